@@ -71,7 +71,9 @@ package final class AuditedCall: TransactionReviewer {
       return state
     }
     if last.hasEnded { return }
-    let failure = error.map { $0 as? WarrenError ?? WarrenError($0 is CancellationError ? .cancelled : .internalError, "") }
+    let failure = error.map {
+      $0 as? WarrenError ?? WarrenError($0 is CancellationError ? .cancelled : .internalError, "")
+    }
     if let failure, failure.code == .permissionDenied {
       return await write {
         $0.result = last.isRecorded ? .failed : .denied

@@ -25,7 +25,9 @@ package struct TarMember: Equatable, Sendable {
   var modified = 0
 
   /// What precedes its content, in the GNU format.
-  package var header: [UInt8] { Self.overflow(of: name, as: .longName) + Self.overflow(of: link, as: .longLink) + block }
+  package var header: [UInt8] {
+    Self.overflow(of: name, as: .longName) + Self.overflow(of: link, as: .longLink) + block
+  }
 
   /// What follows its content.
   package var padding: [UInt8] { [UInt8](repeating: 0, count: -size & 511) }

@@ -60,7 +60,8 @@ package actor NodeFirewall {
     let local = portUsers.values.flatMap { task in task.spec.ports.compactMap { RelayedPort($0, of: task.spec) } }
     let meshed = remote.values.joined().flatMap(\.ports).compactMap { RelayedPort($0, of: nil) }
     // While the proxy is updated its two tasks may differ, and only the new one would understand a header.
-    let ports = Set((local.sorted { !$0.sendsHeader && $1.sendsHeader } + meshed).distinct { "\($0.address) \($0.port) \($0.isUDP)" })
+    let ports = Set(
+      (local.sorted { !$0.sendsHeader && $1.sendsHeader } + meshed).distinct { "\($0.address) \($0.port) \($0.isUDP)" })
     lastRelayUpdate = Task { [previous = lastRelayUpdate, logger, isRemoved] in
       await previous?.value
       do { try await relay.serve(isRemoved ? [] : ports) } catch {
@@ -77,7 +78,9 @@ package actor NodeFirewall {
     let known = reservations.failures
     // A task with the host's network binds ports itself, in an update perhaps those of the task that it replaces.
     let exempt = Set(portUsers.values.filter { $0.spec.network == .host }.map(\.serviceID))
-    let local = portUsers.values.filter { !exempt.contains($0.serviceID) }.flatMap(\.spec.ports).filter { !$0.isIPv6Only }
+    let local = portUsers.values.filter { !exempt.contains($0.serviceID) }.flatMap(\.spec.ports).filter {
+      !$0.isIPv6Only
+    }
     reservations.reserve(local + remote.filter { !exempt.contains($0.key) }.values.joined().flatMap(\.ports))
     let new = reservations.failures.filter { known[$0.key] == nil }
     guard let (port, error) = new.first else { return }

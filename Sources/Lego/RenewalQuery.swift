@@ -37,7 +37,8 @@ package struct RenewalQuery: Sendable {
       (try? Date(text.replacing(/\.[0-9]+/, with: ""), strategy: .iso8601))?.timeIntervalSince1970
     }
     guard let window = try? JSONDecoder().decode(Answer.self, from: answer).suggestedWindow,
-      let start = seconds(window.start), let end = seconds(window.end), (0..<4e9).contains(start), (start..<4e9).contains(end)
+      let start = seconds(window.start), let end = seconds(window.end), (0..<4e9).contains(start),
+      (start..<4e9).contains(end)
     else { return nil }
     return Timestamp(seconds: Int64(start + (end - start) * Double(serial.last ?? 0) / 256))
   }
@@ -50,7 +51,8 @@ extension Lego {
     defer { files.remove() }
     func get(_ url: String) async throws -> Data {
       let trust = settings.acmeCA.isEmpty ? [] : ["--cacert", "\(files.path)/ca.pem"]
-      let curl = ChildCommand("curl", ["--disable", "--silent", "--fail", "--globoff", "--proto", "=https"] + trust + ["--url", url])
+      let curl = ChildCommand(
+        "curl", ["--disable", "--silent", "--fail", "--globoff", "--proto", "=https"] + trust + ["--url", url])
       return Data(try await curl.text(timeout: .seconds(20), limit: 64 << 10).output.utf8)
     }
     do {

@@ -60,7 +60,8 @@ extension Deployer {
       return narrow(status: status, isOwn, in: view) as? Answer
     case let event as Warren_V1_Event:
       let service = String(event.name.prefix { $0 != "." })
-      let isShown = event.kind == .stack ? stacks.contains(event.id) : [.service, .task].contains(event.kind) && isOwn(service)
+      let isShown =
+        event.kind == .stack ? stacks.contains(event.id) : [.service, .task].contains(event.kind) && isOwn(service)
       return isShown || event.kind == .node ? answer : nil
     default: return answer
     }

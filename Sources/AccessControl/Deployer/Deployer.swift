@@ -90,7 +90,9 @@ package struct Deployer: Sendable {
     let known = old?.spec.task.container.mounts.map(\.source) ?? []
     let added = wire.task.container.mounts.first { $0.kind == .bind && !known.contains($0.source) }
     if let old, !ownership.owns(old.spec.labels) { throw foreign("service \(old.spec.name)") }
-    if let added { throw refusal("change '\("volumes: \(added.source)".clipped(toBytes: 200))' of service \(wire.name)") }
+    if let added {
+      throw refusal("change '\("volumes: \(added.source)".clipped(toBytes: 200))' of service \(wire.name)")
+    }
   }
 
   private func requireConfined(_ target: CallSubject.Target, in view: StoreView) throws {
@@ -130,10 +132,14 @@ package struct Deployer: Sendable {
       case .volume(let old, let new): try review(old, new, before)
       case .secret(var old, let new):
         old?.bindings = new?.bindings ?? 0
-        if old != new { try requireOwn(old?.labels, new?.labels, (new ?? old).map { ObjectName($0.kind, $0.name) }, before) }
+        if old != new {
+          try requireOwn(old?.labels, new?.labels, (new ?? old).map { ObjectName($0.kind, $0.name) }, before)
+        }
       case .network(var old, let new):
         old?.bindings = new?.bindings ?? 0
-        if old != new { try requireOwn(old?.labels, new?.labels, (new ?? old).map { ObjectName(.network, $0.name) }, before) }
+        if old != new {
+          try requireOwn(old?.labels, new?.labels, (new ?? old).map { ObjectName(.network, $0.name) }, before)
+        }
       case .stack(let old, let new):
         if let name = (new ?? old)?.name, !stacks.contains(name) { throw foreign("stack \(name)") }
       // These follow from the changes above, and no request names their content.

@@ -47,7 +47,8 @@ struct ServiceLimits {
     }
     if let network = foreignNetwork(from: reference.task, to: new.task) { return "networks: \(network)" }
     if rest == reference { return nil }
-    return (try? SpecFields.differences(reference, rest).first.map { String($0.prefix { $0 != ":" }) }) ?? "its settings"
+    return (try? SpecFields.differences(reference, rest).first.map { String($0.prefix { $0 != ":" }) })
+      ?? "its settings"
   }
 
   private static var freeRules: [Rule] {
@@ -70,7 +71,9 @@ struct ServiceLimits {
       .free(\.task.container.stopGrace), .free(\.task.container.allowNewPrivileges),
     ]
     let options: WritableKeyPath<ServiceSpec, ContainerOptions> = \.task.container.options
-    func option<Value>(_ field: WritableKeyPath<ContainerOptions, Value>) -> Rule { .free(options.appending(path: field)) }
+    func option<Value>(_ field: WritableKeyPath<ContainerOptions, Value>) -> Rule {
+      .free(options.appending(path: field))
+    }
     return service + task + container + [
       option(\.extraHosts), option(\.dns), option(\.dnsSearch), option(\.dnsOptions), option(\.groups),
       option(\.shmBytes), option(\.hasTTY), option(\.keepsStdinOpen), option(\.pullPolicy), option(\.logMaxBytes),

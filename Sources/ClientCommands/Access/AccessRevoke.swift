@@ -33,7 +33,9 @@ struct AccessRevoke: AsyncParsableCommand {
       if case .managers(_, let own) = try await options.target() {
         let named = known.filter { [$0.name, $0.serial].contains(name) }.map(\.serial)
         let context = known.first { $0.serial == own.certificate.serialText }
-        if named.contains(own.certificate.serialText) || withIssued && context?.ancestors.contains(where: named.contains) == true {
+        if named.contains(own.certificate.serialText)
+          || withIssued && context?.ancestors.contains(where: named.contains) == true
+        {
           throw WarrenError(
             .failedPrecondition,
             "that would also end the context that you are using; nothing was changed; run it on a manager, "

@@ -15,7 +15,8 @@ struct ClusterUpgrade: AsyncParsableCommand {
   @Argument(help: "How SSH reaches nodes that the context does not know (default: at their addresses).")
   var machines: [String] = []
   @Option(
-    help: ArgumentHelp("Debian package to install, one for each architecture (default: this program).", valueName: "file"),
+    help: ArgumentHelp(
+      "Debian package to install, one for each architecture (default: this program).", valueName: "file"),
     completion: .file())
   var package: [String] = []
   @Flag(help: "Also install it on nodes that run its version.") var reinstall = false
@@ -44,7 +45,8 @@ struct ClusterUpgrade: AsyncParsableCommand {
         guard let machine = found[node.id] else { continue }
         try machine.requireSupported()
         pending[node.id] = (machine.destination, try packages.fitting(machine))
-        Terminal.safeLine("\(node.id) (\(machine.destination)): \(node.description.warrenVersion) → \(packages.version)")
+        Terminal.safeLine(
+          "\(node.id) (\(machine.destination)): \(node.description.warrenVersion) → \(packages.version)")
       }
       try confirmation.require("Upgrade \(counted(pending.count, "node"))?")
       let backup = try await backUp(cluster, before: packages.version, client)

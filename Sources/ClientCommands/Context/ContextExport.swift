@@ -19,7 +19,8 @@ struct ContextExport: AsyncParsableCommand {
   enum Role: String, Choice { case admin, viewer, deployer }
 
   @Argument(help: "The file to write, which must not be there yet.", completion: .file()) var file: String
-  @Option(help: ArgumentHelp("Its name in the audit log (default: the file's name).", valueName: "name")) var name: String?
+  @Option(help: ArgumentHelp("Its name in the audit log (default: the file's name).", valueName: "name"))
+  var name: String?
   @Option(help: "A viewer reads state and logs. A deployer also changes what runs in its stacks.")
   var role = Role.admin
   @Option(help: ArgumentHelp("A stack of the deployer (repeatable).", valueName: "name")) var stack: [String] = []

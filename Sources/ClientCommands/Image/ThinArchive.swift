@@ -1,7 +1,8 @@
 import ClusterModel
-import struct Crypto.SHA256
 import FileCopy
 import OCI
+
+import struct Crypto.SHA256
 
 /// Rewrites an uncompressed image archive as it is read, without the layers that the node has.
 struct ThinArchive {

@@ -24,7 +24,8 @@ enum ClusterMachines {
     let user = (given + (context?.managers ?? []) + [fallback]).lazy.compactMap { $0?.user }.first
     for node in nodes {
       let byAddress = node.reachableAddress.map { (user.map { "\($0)@" } ?? "") + $0 }
-      let urls = [context?.machines[node.id.rawValue]].compactMap(\.self) + (context?.ssh ?? []) + [byAddress].compactMap(\.self)
+      let urls =
+        [context?.machines[node.id.rawValue]].compactMap(\.self) + (context?.ssh ?? []) + [byAddress].compactMap(\.self)
       for destination in urls.compactMap({ try? SSHDestination($0) })
       where found[node.id] == nil && tried.insert(destination).inserted {
         do {
@@ -35,9 +36,8 @@ enum ClusterMachines {
     }
     let missing = nodes.map(\.id.rawValue).filter { found[NodeID($0)] == nil }
     if missing.isEmpty { return found }
-    throw WarrenError(
-      .unavailable,
-      "SSH does not reach \(missing.joined(separator: ", ")); nothing was changed\(reasons.first.map { "; \($0)" } ?? "")")
+    let parts = ["SSH does not reach \(missing.joined(separator: ", "))", "nothing was changed"] + reasons.prefix(1)
+    throw WarrenError(.unavailable, parts.joined(separator: "; "))
   }
 }
 

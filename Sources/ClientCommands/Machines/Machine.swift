@@ -19,7 +19,8 @@ struct Machine: Sendable {
     echo "version=$(warren --version 2>/dev/null | cut -d' ' -f2)"
     echo "package=$(dpkg-query -W -f '${db:Status-Status}' warren 2>/dev/null)"
     [ ! -d /run/systemd/system ] || echo "unit=$(systemctl is-active warren.service)"
-    data=$(sed -n 's/.*--data-dir \([^ ]*\).*/\1/p' /etc/systemd/system/warren.service.d/detach.conf 2>/dev/null || true)
+    unit=/etc/systemd/system/warren.service.d/detach.conf
+    data=$(sed -n 's/.*--data-dir \([^ ]*\).*/\1/p' $unit 2>/dev/null || true)
     data=${data:-/var/lib/warren}
     [ ! -e "$data/raft" ] || echo state=yes
     [ ! -e "$data/security/identity" ] || echo "identity=$(base64 -w0 "$data/security/identity")"

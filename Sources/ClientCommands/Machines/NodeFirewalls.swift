@@ -43,9 +43,11 @@ enum NodeFirewalls {
     let tries = targets.flatMap { target in ports.map { (target, $0) } }
     let script = tries.enumerated().map { index, attempt in
       let connect = "timeout 5 bash -c 'exec 3<>/dev/tcp/\(attempt.0.address)/\(attempt.1)' 2>&1"
-      return "{ said=$(\(connect)) || case $said in *refused*) \(isListening ? "echo \(index)" : ":") ;; *) echo \(index) ;; esac; } &"
+      let onRefusal = isListening ? "echo \(index)" : ":"
+      return "{ said=$(\(connect)) || case $said in *refused*) \(onRefusal) ;; *) echo \(index) ;; esac; } &"
     }
-    let output = try await source.machine.destination.run((script + ["wait"]).joined(separator: "\n"), to: "try the ports")
+    let output = try await source.machine.destination.run(
+      (script + ["wait"]).joined(separator: "\n"), to: "try the ports")
     let failed = Set(output.split(separator: "\n").compactMap { Int($0) })
     return tries.indices.filter(failed.contains).map {
       "TCP port \(tries[$0].1) of \(tries[$0].0.name) is not reachable from \(source.name)"
@@ -70,7 +72,9 @@ enum NodeFirewalls {
       let pairs = Set(indirect.map { [$0.nodeID, $0.peerID].sorted().joined(separator: " and ") }).sorted()
       let problem = "UDP port \(mesh.port) is blocked between \(pairs.joined(separator: ", and between "))"
       if pairs.isEmpty { return Terminal.warn("the mesh could not be checked; see: warren network peers") }
-      if indirect.allSatisfy({ $0.path == .relayed }) { return Terminal.warn("\(problem); a manager relays their traffic") }
+      if indirect.allSatisfy({ $0.path == .relayed }) {
+        return Terminal.warn("\(problem); a manager relays their traffic")
+      }
       throw WarrenError(.failedPrecondition, "\(problem), so their containers cannot reach each other; \(remedy)")
     }
   }

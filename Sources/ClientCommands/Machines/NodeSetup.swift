@@ -76,7 +76,8 @@ enum NodeSetup {
         input: .string(token + "\n"), to: "join the cluster")
     }
     let wait = MembershipWait(client: client, patience: .seconds(120))
-    guard try await wait.isReady(node.id.rawValue), try await node.isManager ? wait.votes(node.id.rawValue) : true else {
+    guard try await wait.isReady(node.id.rawValue), try await node.isManager ? wait.votes(node.id.rawValue) : true
+    else {
       throw WarrenError(
         .deadlineExceeded, "node \(node.id) has joined, but is not ready; see 'journalctl -u warren' on it")
     }

@@ -6,7 +6,8 @@ import SwiftProtobuf
 /// What `cluster create` and `node add` share.
 struct SetupOptions: ParsableArguments {
   @Option(
-    help: ArgumentHelp("Debian package to install, one for each architecture (default: this program).", valueName: "file"),
+    help: ArgumentHelp(
+      "Debian package to install, one for each architecture (default: this program).", valueName: "file"),
     completion: .file())
   var package: [String] = []
   @Option(

@@ -40,14 +40,16 @@ struct SetupPlan {
       }
       var node = PlannedNode(
         machine: machine, id: try machine.identity?.node ?? id ?? Self.name(for: machine, among: machines),
-        address: try machine.address(in: network), isManager: machine.identity.map { $0.role == .manager } ?? (index < managers))
+        address: try machine.address(in: network),
+        isManager: machine.identity.map { $0.role == .manager } ?? (index < managers))
       // A new version for a node is `cluster upgrade`'s work.
       if machine.version == nil || machine.version != packages.version && !machine.isOccupied {
         node.package = try packages.fitting(machine)
       }
       if let other = nodes.first(where: { $0.id == node.id || $0.address == node.address }) {
+        let shared = other.id == node.id ? "\(node.id)" : "\(node.address)"
         throw Self.refusal(
-          "\(other.machine.destination) and \(machine.destination) would both be \(other.id == node.id ? "\(node.id)" : "\(node.address)")",
+          "\(other.machine.destination) and \(machine.destination) would both be \(shared)",
           "give them different host names, and choose their addresses with --network")
       }
       nodes.append(node)

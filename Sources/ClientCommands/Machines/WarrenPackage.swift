@@ -30,7 +30,8 @@ struct WarrenPackage: Equatable, Sendable {
         throw WarrenError(.notFound, "the package \(file) cannot be read; nothing was changed; check --package")
       }
       guard let match = file.firstMatch(of: /(?:^|\/)warren_([0-9][\w.+~-]*?)_([a-z0-9]+)\.deb$/) else {
-        throw .invalid("\(file) is not a package of Warren", "its name is not warren_VERSION_ARCH.deb", "check --package")
+        throw .invalid(
+          "\(file) is not a package of Warren", "its name is not warren_VERSION_ARCH.deb", "check --package")
       }
       return WarrenPackage(version: String(match.1), architecture: String(match.2), file: file)
     }

@@ -72,7 +72,8 @@ enum ClusterTarget: Sendable {
     case .ssh(let destinations):
       return try await SSHTunnel.open(to: destinations) { socket in
         // A new connection needs a new login.
-        try await WarrenClient.connected(to: socket, patience: max(patience, .seconds(10)), mayBeStale: mayBeStale, body)
+        try await WarrenClient.connected(
+          to: socket, patience: max(patience, .seconds(10)), mayBeStale: mayBeStale, body)
       }
     }
   }

@@ -15,7 +15,8 @@ struct DialStdioCommand: AsyncParsableCommand {
   func run() async throws {
     guard let connection = DaemonSocket.connection(to: socket) else {
       let reason = String(cString: strerror(errno))
-      throw WarrenError(.unavailable, "no manager answers on \(socket) (\(reason)); see 'systemctl status warren' there")
+      throw WarrenError(
+        .unavailable, "no manager answers on \(socket) (\(reason)); see 'systemctl status warren' there")
     }
     Terminal.write(SSHTunnel.greeting)
     Thread.detachNewThread {

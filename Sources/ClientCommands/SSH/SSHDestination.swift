@@ -60,7 +60,8 @@ struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
   @discardableResult
   func run(_ script: String, input: some InputProtocol = .none, to what: String) async throws -> String {
     // sudo drops SSH_CONNECTION, so the script gets it as $1.
-    let asRoot = #"S=; [ "$(id -u)" = 0 ] || S="sudo -n"; exec $S flock -o -w 1800 /run sh -c "$0" sh "$SSH_CONNECTION""#
+    let asRoot =
+      #"S=; [ "$(id -u)" = 0 ] || S="sudo -n"; exec $S flock -o -w 1800 /run sh -c "$0" sh "$SSH_CONNECTION""#
     let preamble = """
       set -eu
       export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
@@ -68,7 +69,8 @@ struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
 
       """
     let result = try await Subprocess.run(
-      .path(FilePath(Self.program())), arguments: Arguments(arguments(running: ["sh", "-c", asRoot, preamble + script])),
+      .path(FilePath(Self.program())),
+      arguments: Arguments(arguments(running: ["sh", "-c", asRoot, preamble + script])),
       input: input, output: .bytes(limit: 16 << 20), error: .bytes(limit: 16 << 20))
     try Task.checkCancellation()
     let output = String(decoding: result.standardOutput, as: UTF8.self)

@@ -56,9 +56,12 @@ final class SSHTunnel: Sendable {
       let listener = try UnixListener(path: "\(directory)/socket", group: "")
       let serving = Task { await tunnel.serve(listener.descriptor, first: first) }
       defer { serving.cancel() }
-      do { return try await body(listener.path) } catch let error as WarrenError where error.message.contains(listener.path) {
+      do { return try await body(listener.path) } catch let error as WarrenError
+        where error.message.contains(listener.path)
+      {
         let (failure, name) = tunnel.state.withLock { ($0.failure, $0.destinations[0].url) }
-        throw failure ?? WarrenError(error.code, "the manager at \(name) does not answer, or the connection was lost; try again")
+        throw failure
+          ?? WarrenError(error.code, "the manager at \(name) does not answer, or the connection was lost; try again")
       }
     }
   }
@@ -90,7 +93,9 @@ final class SSHTunnel: Sendable {
     for destination in state.withLock({ $0.destinations }) {
       let session = try Self.start(destination)
       let socket = session.socket
-      if await ByteRelay.onThread({ Self.awaitGreeting(on: socket) }, onCancel: { shutdown(socket, Int32(SHUT_RDWR)) }) {
+      let isGreeted = await ByteRelay.onThread(
+        { Self.awaitGreeting(on: socket) }, onCancel: { shutdown(socket, Int32(SHUT_RDWR)) })
+      if isGreeted {
         state.withLock { $0 = State(destinations: [destination] + $0.destinations.filter { $0 != destination }) }
         return session
       }
@@ -119,7 +124,8 @@ final class SSHTunnel: Sendable {
     let process = Task {
       do {
         let result = try await Subprocess.run(
-          .path("/bin/sh"), arguments: Arguments(arguments), input: .fileDescriptor(input, closeAfterSpawningProcess: true),
+          .path("/bin/sh"), arguments: Arguments(arguments),
+          input: .fileDescriptor(input, closeAfterSpawningProcess: true),
           output: .fileDescriptor(output, closeAfterSpawningProcess: true), error: .bytes(limit: 1 << 20))
         return SSHDestination.lastWords(result.standardError)
       } catch { return "ssh did not run (\(error))" }

@@ -21,7 +21,7 @@ package struct AddressFitness: Sendable {
   }
 
   /// A verdict counts for so long. A daemon that restarts renews it in time; one that is stopped or hung does not.
-  package static let lifetime = Duration.seconds(20)
+  package static let lifetime = Duration.seconds(15)
   /// The mesh may find a relay within this time.
   package static let settlingTime = Duration.seconds(6)
   /// Added to a node's rank. A fit node beats an unfit holder, and a holder beats a node that is as fit as it is.

@@ -48,7 +48,8 @@ extension ServiceSpec {
     }
     if !http.isEmpty, labels.keys.contains(where: { $0.lowercased().hasPrefix("traefik.http.routers.") }) {
       throw .invalid(
-        "http of service \(name) is not valid", "it would bypass the routers in its labels", "use https, or remove those")
+        "http of service \(name) is not valid", "it would bypass the routers in its labels",
+        "use https, or remove those")
     }
     try validate(https, as: "https")
     try validate(http, as: "http")

@@ -13,7 +13,8 @@ enum IngressConditions {
     guard view.cluster?.ingress != nil else { return [] }
     return Dictionary(grouping: view.declaredHosts, by: \.service).compactMap { name, hosts in
       guard let service = view.service(named: name) else { return nil }
-      var condition = brokenRoute(to: service, hosts.filter { !$0.problem.isEmpty }) ?? silence(of: service, hosts, inputs)
+      var condition =
+        brokenRoute(to: service, hosts.filter { !$0.problem.isEmpty }) ?? silence(of: service, hosts, inputs)
       condition?.services = [name]
       return condition
     }
@@ -29,7 +30,9 @@ enum IngressConditions {
     return condition
   }
 
-  private static func silence(of service: ClusterService, _ hosts: [IngressHost], _ inputs: ConditionInputs) -> Condition? {
+  private static func silence(of service: ClusterService, _ hosts: [IngressHost], _ inputs: ConditionInputs)
+    -> Condition?
+  {
     let view = inputs.view
     guard !service.control.isStopped, service.spec.mode.replicas != 0, let host = hosts.first else { return nil }
     var changes = [service.meta.updatedAt]

@@ -39,6 +39,7 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
   func configuration(label: String, fitMark: String) -> String {
     // Without a peer keepalived would use multicast. What it sends to the address that it holds stays on this machine.
     let targets = peers.isEmpty ? [ip] : peers
+    let lifetime = AddressFitness.lifetime.components.seconds
     return """
       global_defs {
         vrrp_version 3
@@ -59,7 +60,7 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
         init_fail
       }
       vrrp_script fit {
-        script "/bin/bash -c 'find \(fitMark) -newermt -\(AddressFitness.lifetime.components.seconds)seconds | grep -q .'"
+        script "/bin/bash -c 'find \(fitMark) -newermt -\(lifetime)seconds | grep -q .'"
         interval 1
         timeout 3
         fall 2

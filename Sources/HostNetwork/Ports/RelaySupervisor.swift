@@ -24,7 +24,9 @@ struct RelaySupervisor: Sendable {
       chmod(file, 0o644)
     }
     // The route goes with the bridge. The kernel drops packets from outside that claim a local address.
-    if ports.contains(where: { $0.target == IngressProxy.relaySource }), !HostAddress.canListen(on: IngressProxy.relaySource) {
+    if ports.contains(where: { $0.target == IngressProxy.relaySource }),
+      !HostAddress.canListen(on: IngressProxy.relaySource)
+    {
       try await Tool.check("ip", ["route", "replace", "local", IngressProxy.relaySource, "dev", bridge])
     }
     let descriptor = open(lock, O_RDONLY | O_CREAT | O_CLOEXEC, 0o600)

@@ -22,7 +22,9 @@ struct PrivateIssuer {
 
   /// Creates the authority, or renews its root with the same key if that does not permit one of the names yet.
   init(for names: [String], sealer: SecretSealer, now: Timestamp, in transaction: inout StoreTransaction) throws {
-    guard var cluster = transaction.view.cluster else { throw WarrenError(.unavailable, "the cluster has no state yet") }
+    guard var cluster = transaction.view.cluster else {
+      throw WarrenError(.unavailable, "the cluster has no state yet")
+    }
     let old = cluster.privateAuthority
     let keys = try sealer.keys()
     key = try old.map { try .init(rawRepresentation: keys.open($0.sealedKey, for: .privateAuthorityKey)) } ?? .init()
@@ -33,7 +35,9 @@ struct PrivateIssuer {
     if labels == old?.singleLabels { return }
     try transaction.raiseFeatureLevel(to: .verification)
     cluster = transaction.view.cluster ?? cluster
-    let sealed = try old?.sealedKey ?? keys.shared(in: transaction.view).seal(Array(key.rawRepresentation), for: .privateAuthorityKey)
+    let sealed =
+      try old?.sealedKey
+      ?? keys.shared(in: transaction.view).seal(Array(key.rawRepresentation), for: .privateAuthorityKey)
     cluster.privateAuthority = PrivateAuthority(certificate: try root(labels), sealedKey: sealed, singleLabels: labels)
     try transaction.put(cluster)
   }

@@ -66,7 +66,9 @@ package struct IngressStack {
 
   /// The arguments, with these as the only networks that may set a client's address and scheme.
   package static func arguments(_ arguments: [String], trusting networks: [String]) -> [String] {
-    ["web", "websecure"].reduce(arguments) { setting("--entrypoints.\($1).forwardedHeaders.trustedIPs", to: networks, in: $0) }
+    ["web", "websecure"].reduce(arguments) {
+      setting("--entrypoints.\($1).forwardedHeaders.trustedIPs", to: networks, in: $0)
+    }
   }
 
   /// The proxy as it also serves IPv6, whose clients' addresses the node's relay passes on by the PROXY protocol.

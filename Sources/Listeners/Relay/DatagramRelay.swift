@@ -46,7 +46,9 @@ final class DatagramRelay: ChannelInboundHandler {
       flow.flatMap(\.closeFuture).assumeIsolated().whenComplete { _ in self.flows[client] = nil }
     }
     flows[client]?.whenSuccess { [target] flow in
-      if flow.isWritable { flow.writeAndFlush(AddressedEnvelope(remoteAddress: target, data: datagram.data), promise: nil) }
+      if flow.isWritable {
+        flow.writeAndFlush(AddressedEnvelope(remoteAddress: target, data: datagram.data), promise: nil)
+      }
     }
   }
 

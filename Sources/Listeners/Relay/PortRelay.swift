@@ -24,9 +24,13 @@ package enum PortRelay {
     var channels: [Listener: any Channel] = [:]
     while let text = try? String(contentsOfFile: arguments[2], encoding: .utf8) {
       let wanted = Set(text.split(separator: "\n").compactMap { RelayedPort(line: $0) }.flatMap(listeners))
-      for listener in Set(channels.keys).subtracting(wanted) { try? channels.removeValue(forKey: listener)?.close().wait() }
+      for listener in Set(channels.keys).subtracting(wanted) {
+        try? channels.removeValue(forKey: listener)?.close().wait()
+      }
       // A port that another program has is tried again each time.
-      for listener in wanted where channels[listener] == nil { channels[listener] = try? bind(listener, on: loop).wait() }
+      for listener in wanted where channels[listener] == nil {
+        channels[listener] = try? bind(listener, on: loop).wait()
+      }
       usleep(500_000)
     }
     return 0
@@ -50,12 +54,16 @@ package enum PortRelay {
       return DatagramBootstrap(group: loop).channelOption(onlyIPv6, value: 1)
         .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: DatagramRelay.largestDatagram))
         .channelInitializer { channel in
-          channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(DatagramRelay(to: target)) }
+          channel.eventLoop.makeCompletedFuture {
+            try channel.pipeline.syncOperations.addHandler(DatagramRelay(to: target))
+          }
         }.bind(to: listener.address)
     }
     return ServerBootstrap(group: loop).serverChannelOption(onlyIPv6, value: 1)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1).serverChannelOption(.backlog, value: 1024)
-      .childChannelOption(.allowRemoteHalfClosure, value: true).childChannelOption(.socketOption(.so_keepalive), value: 1)
+      .childChannelOption(.allowRemoteHalfClosure, value: true).childChannelOption(
+        .socketOption(.so_keepalive), value: 1
+      )
       .childChannelInitializer { StreamRelay.connect($0, to: target, sendsHeader: listener.port.sendsHeader) }
       .bind(to: listener.address)
   }

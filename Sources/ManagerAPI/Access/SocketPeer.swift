@@ -28,7 +28,9 @@ struct SocketPeer: Sendable {
   }
 
   static func announce(on stream: any Channel) -> EventLoopFuture<Void> {
-    guard let socket = stream.parent as? any SocketOptionProvider else { return stream.eventLoop.makeSucceededVoidFuture() }
+    guard let socket = stream.parent as? any SocketOptionProvider else {
+      return stream.eventLoop.makeSucceededVoidFuture()
+    }
     let credentials: EventLoopFuture<(pid: Int32, uid: UInt32, gid: UInt32)> = socket.unsafeGetSocketOption(
       level: .socket, name: NIOBSDSocket.Option(rawValue: SO_PEERCRED))
     return credentials.flatMapThrowing {

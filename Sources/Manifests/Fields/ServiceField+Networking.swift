@@ -19,7 +19,7 @@ extension ServiceField {
     choice("endpoint-mode", "vip (the default), or dnsrr: its name resolves to its tasks' addresses.", ["vip": false, "dnsrr": true]) {
       $0.task.isRoundRobin = $1
     },
-  ] + ingress
+  ]
 
   static let ingress = [
     list(

@@ -2,7 +2,7 @@ import ClusterModel
 
 extension ServiceField {
   /// How many tasks run, where, with which resources, and what happens when one ends.
-  package static let policies: [ServiceField] = placement + networking + resources + restarts + schedule
+  package static let policies: [ServiceField] = placement + networking + ingress + resources + restarts + schedule
 
   private static let placement: [ServiceField] = [
     choice("mode", "replicated (the default), or global for one on every node.", ["replicated": false, "global": true]) {

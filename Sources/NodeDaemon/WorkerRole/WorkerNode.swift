@@ -116,7 +116,8 @@ struct WorkerNode: Service {
       volumes: volumes, source: copies, peers: peers, logger: logger, isFenced: { await leases.isFenced($0) })
     address = AddressReconciler(host: Keepalived(network: network.configuration), logger: logger)
     let challenges = ChallengeResponder(
-      namespace: { [network] in network.namespacePath($0) }, isFit: { [address] in await address.isFit }, logger: logger)
+      namespace: { [network] in network.namespacePath($0) }, isFit: { [address] in await address.isFit }, logger: logger
+    )
     let reconcilers = ReconcilerList(
       secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),
       images: ImageReconciler(runtime: runtime), leases: leases, volumes: volumes, copies: copies, backups: backups,

@@ -38,7 +38,8 @@ package enum ContextRules {
     guard transaction.view.contexts.count < mostContexts else {
       throw WarrenError(
         .resourceExhausted,
-        "the cluster lists \(mostContexts) contexts; none was issued; reuse one, or end all with 'warren cluster rotate-ca'")
+        "the cluster lists \(mostContexts) contexts; none was issued; reuse one, or wait for some to expire"
+      )
     }
     try transaction.put(context)
   }
@@ -58,7 +59,9 @@ package enum ContextRules {
   }
 
   /// - Parameter context: as its certificate describes it, should it have no record.
-  package static func noteUse(of context: IssuedContext, now: Timestamp, in transaction: inout StoreTransaction) throws {
+  package static func noteUse(
+    of context: IssuedContext, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
     var stored = transaction.view.contexts[context.id] ?? context
     if let last = stored.lastUsedAt, now - last < usePrecision { return }
     stored.lastUsedAt = now

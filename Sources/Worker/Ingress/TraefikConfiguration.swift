@@ -98,7 +98,9 @@ struct TraefikConfiguration {
       services[name] = service(for: entry, of: route)
       guard route.isBehindProxy, let rule = router["rule"] else { continue }
       // No host name gives two underscores in a row there.
-      routers["\(name)__forwarded"] = router.merging(["entryPoints": ["web"], "rule": "\(rule) && \(Self.forwardedRule)"]) { $1 }
+      routers["\(name)__forwarded"] = router.merging([
+        "entryPoints": ["web"], "rule": "\(rule) && \(Self.forwardedRule)",
+      ]) { $1 }
     }
     for entry in route.plainHosts {
       let name = "\(name(of: entry))__plain"
@@ -139,7 +141,8 @@ struct TraefikConfiguration {
       guard route.isBehindProxy else { continue }
       spec.labels.merge(forwardedTwin(of: String(key.dropLast(".rule".count)), in: spec.labels)) { own, _ in own }
     }
-    for key in route.labels.keys where route.usesGRPC && key.hasPrefix("traefik.http.") && key.hasSuffix(".server.port") {
+    let ports = route.labels.keys.filter { $0.hasPrefix("traefik.http.") && $0.hasSuffix(".server.port") }
+    for key in ports where route.usesGRPC {
       spec.labels.merge(["\(key.dropLast("port".count))scheme": "h2c"]) { own, _ in own }
     }
     var service = ClusterService(id: route.id, spec: spec)
