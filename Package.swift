@@ -326,7 +326,7 @@ let package = Package(
       path: "Benchmarks",
       exclude: [
         "catch-up.sh", "cluster.sh", "creations.py", "network.sh", "raft.sh", "requests.py", "rollout.sh", "service.sh", "steady.sh", "volumes.sh",
-        "backups.sh", "compose.py", "dashboard.sh", "standby.sh",
+        "backups.sh", "compose.py", "dashboard.sh", "standby.sh", "compare.sh", "ingress.sh",
       ],
       swiftSettings: settings),
     testProgram(
@@ -345,7 +345,7 @@ let package = Package(
     tests("FaultTests", ["warren-faults"]),
     tests("LeaseSimulatorTests", ["LeaseSimulator", "SimulationEngine"], exclude: ["Mutations"]),
     tests("OCITests", ["OCI"]),
-    tests("WarrenAPITests", ["WarrenAPI", "ClusterModel", "GRPCSupport", "TestKit", .grpc, .protobuf, .nioCore, .nioEmbedded]),
+    tests("WarrenAPITests", ["AccessControl", "ManagerAPI", "TestKit", .grpc, .protobuf, .nioCore, .nioEmbedded]),
     tests("RaftTests", ["Raft", "raft-script"], exclude: ["Vectors", "Scripts"]),
     tests("RaftSimulatorTests", ["Raft", "RaftSimulator", "SimulationEngine"], exclude: ["Mutations"]),
     tests("RolloutSimulatorTests", ["ClusterModel", "Orchestration", "RolloutSimulator"], exclude: ["Mutations"]),

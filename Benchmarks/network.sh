@@ -3,24 +3,18 @@
 # same run. Needs root and "dependencies.sh bench".
 set -euo pipefail
 E2E=$(cd "$(dirname "$0")/../test/e2e" && pwd)
-WARREN=$(readlink -f "$1") TRIALS=${TRIALS:-5}
+WARREN=$(readlink -f "$1")
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE
 for library in machine lib fleet probes; do
   # shellcheck source=/dev/null
   source "$E2E/$library.sh"
 done
+# shellcheck source=/dev/null
+source "$E2E/../../Benchmarks/compare.sh"
 trap 'fleet_down; rm -rf "$MACHINE"' EXIT
 "$E2E/../../scripts/web-image.sh" "$MACHINE/web.tar"
 export API=h1
-
-median() { sort -g | awk '{ values[NR] = $1 } END { print values[int((NR + 1) / 2)] }'; }
-report() { awk -v what="$1" -v ours="$2" -v other="$3" 'BEGIN { printf "%s: %g against %g, × %.2f\n", what, ours, other, ours / other }'; }
-# compare WHAT FUNCTION REFERENCE: medians of trials in turns.
-compare() {
-  for _ in $(seq "$TRIALS"); do echo "$($2) $($3)"; done >"$MACHINE/trials"
-  report "$1" "$(cut -d' ' -f1 "$MACHINE/trials" | median)" "$(cut -d' ' -f2 "$MACHINE/trials" | median)"
-}
 
 cluster_up() {
   fleet_up h1 h2
