@@ -11,6 +11,8 @@ struct ProtoSchema {
   }
 
   private(set) var messages: [String: [Field]] = [:]
+  /// The request and the response of each RPC.
+  private(set) var methods: [String: [String]] = [:]
 
   init() throws {
     let directory = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../api/proto")
@@ -37,6 +39,10 @@ struct ProtoSchema {
       let words = statement.split { " <>,=".contains($0) }.map(String.init)
       statement = ""
       let owner = owners.last ?? nil
+      if words.first == "rpc" {
+        let names = words.joined(separator: " ").split { " ()".contains($0) }.map(String.init)
+        methods[names[1]] = names.dropFirst(2).filter { $0 != "stream" && $0 != "returns" }
+      }
       if character == "}" {
         owners.removeLast()
       } else if character == "{", words[0] == "message" {

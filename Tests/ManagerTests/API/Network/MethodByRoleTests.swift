@@ -46,7 +46,15 @@ import WarrenProto
     ]
   }
 
-  @Test(arguments: [NodeIdentity.Role.admin, .manager, .worker, nil]) func holdsTheTable(_ role: NodeIdentity.Role?) async throws {
+  @Test func aViewerMayOnlyRead() {
+    let methods = RPCPolicy.table.filter { $0.value.access.scope(for: .viewer) != nil }.keys
+    let others = methods.filter { !$0.hasPrefix("Get") && !$0.hasPrefix("List") }
+    #expect(others.sorted() == ["CheckDeploy", "ServiceLogs", "StreamEvents", "WatchTasks"])
+    #expect(!methods.contains("GetStackFiles") && !methods.contains("ListProcesses"))
+  }
+
+  @Test(arguments: [NodeIdentity.Role.admin, .manager, .worker, .viewer, .deployer, nil])
+  func holdsTheTable(_ role: NodeIdentity.Role?) async throws {
     try await NetworkFixture.run(services: Self.sessions) { fixture in
       let credentials = if let role { try await fixture.member(role, "x1") } else { nil as NodeCredentials? }
       let methods = Warren_V1_WarrenAPI.Method.descriptors + Warren_V1_WorkerSessions.Method.descriptors

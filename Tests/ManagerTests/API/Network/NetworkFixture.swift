@@ -102,6 +102,14 @@ struct NetworkFixture: Sendable {
   func member(_ role: NodeIdentity.Role, _ name: NodeID, validity: Duration = CertificateAuthority.nodeValidity) async throws -> NodeCredentials {
     let credentials = try Self.credentials(role, name, by: authority, now: clock.now, validity: validity)
     if role == .admin { return credentials }
+    if role.isLimitedContext {
+      let leaf = credentials.certificate
+      let context = IssuedContext(
+        serial: leaf.serialText, name: name.rawValue, role: role == .viewer ? .viewer : .deployer,
+        expiresAt: leaf.expiresAt)
+      try await store.update { try $0.put(context) }
+      return credentials
+    }
     try await store.update { transaction in
       let stored = transaction.view.node(name)
       var node = stored ?? ClusterNode(id: name, roles: [role == .manager ? .manager : .worker], description: NodeDescription(hostname: "\(name)"))

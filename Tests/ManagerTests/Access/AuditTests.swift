@@ -1,0 +1,55 @@
+import ClusterModel
+import Testing
+
+@testable import AccessControl
+@testable import ClusterStore
+
+@Suite struct AuditTests {
+  private let store = ClusterStore(now: { .epoch })
+  private let log: InstantLog
+
+  init() async throws {
+    log = InstantLog(store: store)
+    try await store.update { try $0.put(Cluster(id: "c")) }
+  }
+
+  private func createNetwork() async throws {
+    let record = AuditRecord(id: "r", caller: "alice", action: "network create")
+    let call = AuditedCall(record, recordsChanges: true, deployer: nil, store: store, logger: APIFixture.logger)
+    try await ClusterStore.$reviewer.withValue(call) {
+      try await store.update { try $0.put(ClusterNetwork(id: "n", name: "back")) }
+    }
+    await call.end(nil)
+  }
+
+  @Test func aChangeAndItsRecordAreOneEntryOfTheLog() async throws {
+    let before = store.view.index
+    try await createNetwork()
+    #expect(store.view.index == before + 1 && store.view.network(named: "back") != nil)
+    #expect(store.view.auditRecords.map(\.caller) == ["alice"])
+  }
+
+  @Test func aChangeThatIsNotStoredLeavesNoRecord() async throws {
+    log.fail(with: WarrenError(.resourceExhausted, "the disk is full"))
+    await #expect(throws: WarrenError.self) { try await createNetwork() }
+    #expect(store.view.auditRecords.isEmpty)
+  }
+
+  @Test func theOldestRecordsGoAndRefusalsFlushNoOthers() async throws {
+    for (result, count) in [(AuditRecord.Result.ok, AuditRecord.mostKept + 100), (.denied, AuditRecord.mostKept)] {
+      for first in stride(from: 0, to: count, by: 100) {
+        try await store.update { transaction in
+          for number in first..<first + 100 {
+            var record = AuditRecord(id: Identifier("\(result)\(number)"), caller: "eve", action: "deploy")
+            record.result = result
+            try transaction.put(record)
+          }
+        }
+      }
+    }
+    let records = store.view.auditRecords
+    #expect(records.count { $0.result == .ok } == AuditRecord.mostKept)
+    #expect(records.count { $0.result == .denied } == AuditRecord.mostRefusals)
+    #expect(records["ok99"] == nil && records["ok100"] != nil)
+  }
+}

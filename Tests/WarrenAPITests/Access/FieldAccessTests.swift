@@ -1,0 +1,70 @@
+import ClusterModel
+import Foundation
+import SwiftProtobuf
+import Testing
+import WarrenAPI
+import WarrenProto
+
+@testable import AccessControl
+@testable import ManagerAPI
+
+@Suite struct FieldAccessTests {
+  @Test func everyFieldThatAViewerOrADeployerCanReachIsClassified() throws {
+    let schema = try ProtoSchema()
+    var levels: [String: [String: FieldAccess.Level]] = [:]
+    for (name, fields) in FieldAccess.levels { levels[try #require(name.components(separatedBy: ".").last)] = fields }
+    let open = RPCPolicy.table.filter { $0.value.has(.viewers) || $0.value.has(.deployers) }.keys
+    var pending = try open.flatMap { try #require(schema.methods[$0]) }
+    var reached: Set<String> = []
+    while let message = pending.popLast() {
+      guard let fields = schema.messages[message], !fields.isEmpty, reached.insert(message).inserted else { continue }
+      let listed = levels[message] ?? [:]
+      #expect(Set(listed.keys) == Set(fields.map(\.name)), "classify the fields of \(message) in FieldAccess")
+      pending += fields.filter { listed[$0.name] != .adminOnly }.map(\.type)
+    }
+    #expect(reached == Set(levels.keys))
+  }
+
+  @Test func theFilterChangesNoFieldThatIsOpen() throws {
+    for seed: UInt64 in 1...30 {
+      var random = RandomModel(seed: seed)
+      let service = random.service().wire
+      let task = random.task().wire
+      let node = random.node().wire
+      #expect(try FieldFilter.answer(service, for: .deployer) == service)
+      #expect(try FieldFilter.answer(task, for: .deployer) == task)
+      #expect(try FieldFilter.answer(node, for: .viewer) == node)
+    }
+  }
+
+  @Test func aViewerSeesNoValueThatMayBeAPassword() throws {
+    let password = "hunter2"
+    var wire = Warren_V1_Service()
+    wire.spec.labels = ["auth": password, ServiceSpec.stackLabel: "shop"]
+    wire.spec.task.container = .with {
+      $0.env = ["PASSWORD=\(password)"]
+      $0.entrypoint = [password]
+      $0.args = [password]
+      $0.labels = ["auth": password]
+      $0.options.postStart = [.with { $0.command = [password] }, .with { $0.env = ["A=\(password)"] }]
+    }
+    wire.spec.task.readiness.exec.command = [password]
+    wire.spec.task.liveness.http.path = "/?key=\(password)"
+    let shown = try FieldFilter.answer(wire, for: .viewer)
+    #expect(try !shown.jsonString().contains(password))
+    #expect(shown.spec.task.container.env == ["PASSWORD=(hidden)"])
+    #expect(shown.spec.labels == ["auth": "(hidden)", ServiceSpec.stackLabel: "shop"])
+  }
+
+  @Test func aFieldForAdministratorsIsRefusedByName() throws {
+    let request = Warren_V1_CreateVolumeRequest.with { $0.options = ["device": "/"] }
+    let error = #expect(throws: WarrenError.self) { try FieldFilter.check(request: request, for: .deployer) }
+    #expect(error?.code == .permissionDenied && error?.message.contains("'options'") == true)
+  }
+
+  @Test func aFieldOfALaterReleaseIsRefused() throws {
+    // Field 1000, with the value 1.
+    let request = try Warren_V1_ApplyServicesRequest(serializedBytes: [0xc0, 0x3e, 1] as [UInt8])
+    #expect(throws: WarrenError.self) { try FieldFilter.check(request: request, for: .deployer) }
+  }
+}
