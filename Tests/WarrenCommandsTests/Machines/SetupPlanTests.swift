@@ -1,0 +1,49 @@
+import ClusterModel
+import Testing
+
+@testable import ClientCommands
+
+@Suite struct SetupPlanTests {
+  private let package = WarrenPackage(version: "1.0.0", architecture: "amd64", file: nil)
+
+  private func machine(_ number: Int, _ facts: String...) throws -> Machine {
+    let fresh = [
+      "system=ubuntu debian", "hostname=host\(number)", "boot=\(number)", "architecture=amd64", "unit=inactive",
+      "addresses=203.0.113.\(number) 10.0.0.\(number)", "connection=198.51.100.1 5000 203.0.113.\(number) 22",
+    ]
+    return Machine(try SSHDestination("me@m\(number)"), report: (fresh + facts).joined(separator: "\n"))
+  }
+
+  private func plan(_ machines: [Machine], network: IPv4Subnet? = nil) throws -> [PlannedNode] {
+    let managers = SetupPlan.managerCount(among: machines.count)
+    return try SetupPlan(machines, managers: managers, cluster: nil, packages: [package], network: network).nodes
+  }
+
+  @Test func managersAreAnOddNumber() throws {
+    let counts = try (1...6).map { try plan((1...$0).map { try machine($0) }).count(where: \.isManager) }
+    #expect(counts == [1, 1, 3, 3, 5, 5])
+  }
+
+  @Test func nodesDialTheAddressOfTheLoginOrThatInTheNetwork() throws {
+    #expect(try plan([machine(1)]).map(\.name) == ["host1 (203.0.113.1)"])
+    #expect(try plan([machine(1)], network: IPv4Subnet("10.0.0.0/24")).map(\.name) == ["host1 (10.0.0.1)"])
+  }
+
+  @Test func machinesWithOneHostNameAreNamedAsTheUserNamedThem() throws {
+    #expect(try plan([machine(1), machine(2, "hostname=host1"), machine(3)]).map(\.id) == ["m1", "m2", "host3"])
+  }
+
+  @Test func onlyAMachineWithoutThisVersionGetsThePackage() throws {
+    let machines = try [machine(1), machine(2, "version=1.0.0", "package=installed"), machine(3, "version=0.3.0")]
+    #expect(try plan(machines).map(\.package) == [package, nil, package])
+  }
+
+  @Test(arguments: [
+    ("boot=1", "are one machine"), ("state=yes", "another cluster"), ("architecture=arm64", "--package"),
+    ("system=fedora", "Debian or Ubuntu"), ("addresses=203.0.113.1", "would both be 203.0.113.1"),
+  ])
+  func oneUnsuitableMachineStopsAll(fact: String, words: String) throws {
+    let error = #expect(throws: WarrenError.self) { try plan([machine(1), machine(2, fact)]) }
+    #expect(error?.message.contains(words) == true && error?.message.contains("nothing was changed") == true)
+  }
+}

@@ -1,0 +1,32 @@
+import ClusterModel
+import Testing
+import WarrenProto
+
+@testable import ClientCommands
+
+@Suite struct UpgradeProgressTests {
+  private var progress: UpgradeProgress
+
+  init() {
+    let nodes = ["a-worker", "b", "c", "d"].map { name in
+      var node = ClusterNode(
+        id: NodeID(name), roles: [name.count == 1 ? .manager : .worker], description: NodeDescription(hostname: name))
+      node.state = .ready
+      return node
+    }
+    progress = UpgradeProgress(nodes: nodes, info: .with { $0.leaderID = "b" })
+  }
+
+  @Test func theLeaderIsTheLastManagerAndWorkersFollow() {
+    #expect(progress.order(of: ["a-worker", "b", "c", "d"]).map(\.id) == ["c", "d", "b", "a-worker"])
+    #expect(progress.order(of: ["b"]).map(\.id) == ["b"])
+  }
+
+  @Test mutating func noNodeRestartsWhileAnotherIsNotHealthy() {
+    #expect(progress.obstacle == nil)
+    progress.info.servers = [.with { $0.id = "c" }]
+    #expect(progress.obstacle == "manager c does not answer")
+    progress.nodes[0].state = .down
+    #expect(progress.obstacle == "node a-worker is down")
+  }
+}
