@@ -16,6 +16,7 @@ package final class LeaseSimulation: SimulatedRun {
     case writerStarted = "starts of a writer"
     case writerStopped = "stops of a writer"
     case availabilityJudged = "runs that had to end with a writer"
+    case addressJudged = "moments at which a machine had to give way at the address"
   }
 
   private static let faultsEnd = VirtualTime.seconds(300)
@@ -31,6 +32,7 @@ package final class LeaseSimulation: SimulatedRun {
 
   private let world: World
   private let isHarmless: Bool
+  private var election = AddressElection()
 
   package convenience init(seed: UInt64, traceLines: Int) { self.init(seed: seed, traceLines: traceLines, bug: nil) }
 
@@ -62,6 +64,7 @@ package final class LeaseSimulation: SimulatedRun {
   private func tick() {
     if let leader = world.workingLeader { leader.tick() } else if world.random.chance(50) { world.elect() }
     for machine in world.machines where machine.isAwake { machine.daemon?.tick() }
+    if !election.tick(in: world) { world.violation = .addressMoves }
     world.after(world.time(upTo: 1), tick)
   }
 

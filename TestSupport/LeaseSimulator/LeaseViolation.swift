@@ -6,6 +6,7 @@ package struct LeaseViolation: SimulatedViolation {
     case availability = "a writer is reachable when one can be"
     case returningNode = "a node that returns does not start its old task"
     case noNeedlessFailover = "a short or site-wide outage causes no failover"
+    case addressMoves = "a machine that is cut off, or whose daemon is dead or hung, gives way at the address"
   }
 
   package let property: Property

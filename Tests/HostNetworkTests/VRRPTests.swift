@@ -23,14 +23,14 @@ import Testing
     return VRRPFilter.parse(#"{"nftables":[\#(chain)\#(rest)]}"#, instance: instance()) != nil
   }
 
-  @Test(arguments: [1, 3, 200]) func prioritiesDiffer(count: Int) {
-    let priorities = Set((1...count).map { instance($0, of: count).priority })
+  @Test(arguments: [1, 3, AddressFitness.highestRank]) func prioritiesDiffer(count: Int) {
+    let priorities = Set((1...count).map { instance($0, of: count).rank })
     #expect(priorities.count == count)
-    #expect(priorities.isSubset(of: 1...254))
+    #expect(priorities.isSubset(of: 1...AddressFitness.highestRank))
   }
 
   @Test func aSingleNodeDoesNotFallBackToMulticast() {
-    #expect(instance(of: 1).configuration(label: "l").contains("unicast_peer {\n    10.0.0.250 "))
+    #expect(instance(of: 1).configuration(label: "l", fitMark: "f").contains("unicast_peer {\n    10.0.0.250 "))
   }
 
   @Test func theMostSpecificSubnetIsChosen() {

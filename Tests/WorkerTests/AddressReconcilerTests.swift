@@ -14,6 +14,9 @@ import Testing
     var running: VRRPInstance?
     var held: IPv4Address?
     var failure: WarrenError?
+    var isFit = false
+    /// The MAC address of another machine that has the address.
+    var rival: String?
     var calls: [String] = []
   }
 
@@ -27,7 +30,8 @@ import Testing
     var running: VRRPInstance? { state.running }
 
     func edit(_ change: (inout Machine) -> Void) { machine.withLockedValue(change) }
-    func resolve(_ ip: IPv4Address, on lan: LANInterface) -> String? { nil }
+    func resolve(_ ip: IPv4Address, on lan: LANInterface) -> String? { state.rival }
+    func mark(isFit: Bool) { edit { $0.isFit = isFit } }
     func reload(_ instance: VRRPInstance) { record("reload", instance) }
 
     func start(_ instance: VRRPInstance) throws {
@@ -88,6 +92,23 @@ import Testing
     await address.transition(proxy("new"), to: .stopping)
     #expect(host.state.calls == ["start", "stop"])
     #expect(await state(address) == .proxyNotReady)
+  }
+
+  @Test func aHolderThatIsCutOffYieldsWhileAnotherMachineAnswers() async throws {
+    let address = await daemon(journal: plan())
+    host.edit { $0.held = $0.running?.ip }
+    let watch = Task { await address.watch { .init(hasSession: false, peers: 2, silentPeers: 2, lostServices: 1) } }
+    defer { watch.cancel() }
+    try await eventually("an unfit node") {
+      clock.advance(by: .seconds(1))
+      return await !address.isFit
+    }
+    #expect(await state(address) == .holding)
+    #expect(!host.state.isFit && host.running?.isQuiet == true)
+    host.edit { $0.rival = "02:00:00:00:00:02" }
+    #expect(await state(address) == .cutOff)
+    host.edit { $0.rival = nil }
+    #expect(await state(address) == .backup)
   }
 
   @Test func newPeersReloadAndANewAddressRestarts() async {

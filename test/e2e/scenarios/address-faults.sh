@@ -38,26 +38,27 @@ is_served() {
 }
 has_moved() { [[ $(holders) = h? && $(holders) != "$holder" ]]; }
 keeps_answering() { for _ in {1..20}; do fetch ca "$FLOATING" db.lan && sleep 0.5 || return 1; done; }
+has_recovered() { has_moved && is_served; }
 recovers() {
   local start
   start=$(now_ms)
-  check "the application answers at the address and over IPv6" eventually 30 is_served
+  check "another node takes the address, and the application answers there and over IPv6" eventually 30 has_recovered
   echo "        after $(($(now_ms) - start)) ms"
-  check "one other node holds the address" eventually 15 has_moved
   check "and the application keeps answering" keeps_answering
   check "the health URL turns a load balancer away" eventually 30 not proxy_is_healthy ca "$holder"
   for host in "${others[@]}"; do check "but not from $host" proxy_is_healthy ca "$host"; done
 }
-# block NFT-MATCH: between the holder and the others.
+# block NFT-MATCH: between the holder and the others. The mesh would turn to IPv6.
 block() {
-  local peers
+  local peers peers6
   peers="{ $(address_of "${others[0]}"), $(address_of "${others[1]}") }"
-  on "$holder" nft "table ip fault {
-    chain in { type filter hook input priority -10; ip saddr $peers $1 drop; }
-    chain out { type filter hook output priority -10; ip daddr $peers $1 drop; }
+  peers6="{ $(ipv6_of "${others[0]}"), $(ipv6_of "${others[1]}") }"
+  on "$holder" nft "table inet fault {
+    chain in { type filter hook input priority -10; ip saddr $peers $1 drop; ip6 saddr $peers6 $1 drop; }
+    chain out { type filter hook output priority -10; ip daddr $peers $1 drop; ip6 daddr $peers6 $1 drop; }
   }"
 }
-unblock() { on "$holder" nft delete table ip fault; }
+unblock() { on "$holder" nft delete table inet fault; }
 
 echo "  -- a daemon that restarts"
 check "the cluster is whole" settle off

@@ -19,6 +19,19 @@ check "which is five" certificate closed.example.com '.failures == 5'
 check "it is deleted" api certificate delete closed.example.com
 check "which does not reset the limit" refuses 1 'rate limits' api certificate add closed.example.com
 
+# points NAME HOST: for Pebble and for the leader. The hosts have the file mounted, so it must keep its inode.
+points() {
+  local hosts
+  hosts=$(grep -v "$1" "$FLEET/hosts")
+  printf '%s\n' "$hosts" "$(address_of "$2") $1" >"$FLEET/hosts"
+  dns_points "$@"
+}
+points late.example.com ca
+check "a failure says where the name points" refuses 1 "points at $(address_of ca)" api certificate add late.example.com
+check "the next attempt is minutes away" refuses 1 'another web server' api certificate renew late.example.com
+points late.example.com h1
+check "a change in DNS starts it" eventually 60 is_trusted h1 late.example.com
+
 on ca kill -STOP "$(on ca pidof pebble)"
 check "a name is added while the server hangs" api certificate add gone.example.com --detach
 check "lego waits" eventually 60 lego_order h1

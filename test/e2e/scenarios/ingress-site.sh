@@ -33,6 +33,18 @@ check "a name is served over plain HTTP" says '10.250.0.12 /a' get laptop -H 'Ho
 speaks_http2() { fetch laptop h1 rpc.lan /call || true && says '/call HTTP/2.0' api service logs rpc; }
 check "gRPC reaches its service over HTTP/2" eventually 30 speaks_http2
 
+hash=$(openssl passwd -apr1 sesame)
+check "a name gets a redirect from www and a password" api service update web --https-add www.nas.lan:8000 \
+  --http-rm plain.lan --label-add traefik.http.routers.site.middlewares=bare,login \
+  --label-add 'traefik.http.middlewares.bare.redirectregex.regex=^https://www\.(.*)' \
+  --label-add 'traefik.http.middlewares.bare.redirectregex.replacement=https://${1}' \
+  --label-add "traefik.http.middlewares.login.basicauth.users=alice:$hash"
+check "www redirects" eventually 20 says https://nas.lan/e fetch laptop h1 www.nas.lan /e -w '%{redirect_url}'
+check "a request without the password is refused" refuses 22 401 fetch laptop h1 nas.lan
+check "one with it is served" says /f fetch laptop h1 nas.lan /f -u alice:sesame
+check "the password is removed" api service update web --label-rm traefik.http.routers.site.middlewares
+check "and no longer asked for" eventually 20 fetch laptop h1 nas.lan
+
 echo "  -- behind a proxy"
 forwarded=(-H 'Host: nas.lan' -H 'X-Forwarded-Proto: https' -H 'X-Forwarded-For: 192.0.2.7' -w '%{http_code}')
 check "a trusted one is served on port 80, and names the client" says 192.0.2.7 get laptop "${forwarded[@]}" http://h1/

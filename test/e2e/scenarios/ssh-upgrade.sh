@@ -44,7 +44,8 @@ check "the same command goes on" eventually 60 says 'Every node runs' upgrade
 check "every node has the new version" equal "$(versions)" "$("$WARREN" --version | cut -d' ' -f2)"
 check "no request has failed" stop_load
 check "no container has restarted" equal "$(containers)" "$before"
-check "no standby has failed over" equal "$(laptop volume inspect shop_data -o json | jq .standbyStatus.lastFailover)" null
+check "no standby has failed over" \
+  equal "$(laptop volume inspect shop_data -o json | jq .standbyStatus.lastFailover)" null
 check "the backup is there" ls "$MACHINE"/laptop/.config/warren/*.backup
 
 on h4 hostname h1

@@ -59,7 +59,7 @@ check "CI ships a new build" says 'Service updated' ship
 check "which runs, with the changed file" says 'two second' \
   as ci service exec shop_app -- /busybox sh -c 'echo $WORD $(/busybox cat /page.txt) # swordfish'
 check "it reads the logs" says up as ci stack logs shop
-check "it runs a command" says done as ci service run shop_app -- /busybox echo "done"
+check "it runs a command" says hello as ci service run shop_app -- /busybox echo hello
 check "it rolls back" as ci stack rollback shop
 check "it sees one stack" equal "$(as ci service list -o json | jq -r '[.[].spec.name] | join(" ")')" shop_app
 for call in "service inspect blog_app" "service logs blog_app" "service exec blog_app -- /busybox env" \
