@@ -57,7 +57,7 @@ package struct RestorePlacement {
     if let obstacle = node.obstacleToVolumes { return obstacle }
     for record in arriving {
       guard let home = record.nodeID, view.node(home) != nil else { continue }
-      if record.name.hasSuffix("@\(home)") || record.owner?.slot == 0 {
+      if record.name.hasSuffix("@\(home)") || record.owner?.slot == 0 || record.isOfGlobalService {
         return "a global service mounts it only on node \(home) (--as NEW gives a copy)"
       }
     }

@@ -36,6 +36,17 @@ package struct MountRecords {
   }
 }
 
+extension ClusterVolume {
+  private static let globalLabel = "io.warren.volume.global"
+
+  /// Whether a global service mounted it last. Its volume on the first node has a plain name, so nothing else tells
+  /// that once the service is deleted.
+  package var isOfGlobalService: Bool {
+    get { labels[Self.globalLabel] != nil }
+    set { labels[Self.globalLabel] = newValue ? "true" : nil }
+  }
+}
+
 extension ClusterService {
   /// The slots that have data. A service without replicas counts as having one, and a global service has slot 0.
   package var dataSlots: ClosedRange<Int> { spec.mode.replicas.map { 1...max($0, 1) } ?? 0...0 }

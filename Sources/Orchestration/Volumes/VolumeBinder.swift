@@ -187,6 +187,7 @@ package struct VolumeBinder {
       if let lock = Self.lock(volume) { return lock }
       if let other = volume.nodeID, other != node.id { return "volume \(volume.name) is on node \(other)" }
       if !volume.options.isShared { volume.nodeID = node.id }
+      if !task.isOneOff, !volume.options.isShared { volume.isOfGlobalService = task.slot == 0 }
       let template = TaskTemplate(service: task.serviceID, name: task.serviceName, slot: task.slot)
       let pins = template.resolve(mount.source) != nil && !volume.options.isShared
       bound.append(Bound(volume: volume, target: mount.target, pins: pins))
