@@ -14,6 +14,8 @@ struct PathPlacement {
 
     var spec: ServiceSpec { service.spec }
     var firstSlot: Int { max(slot, 1) }
+    /// No other slot of its service has a directory of its own.
+    var isAlone: Bool { slot == 0 || service.dataSlots.count == 1 }
   }
 
   let plan: DataPlan
@@ -35,8 +37,11 @@ struct PathPlacement {
       return claimant.spec.task.writtenPaths.contains { !knownNodes(of: $0, for: claimant, in: view).isEmpty } ? 1 : 2
     }
     let claimants = users.filter { !$0.spec.task.writtenPaths.isEmpty }.flatMap(Self.claimants)
-    let order = claimants.enumerated().map { (freedom: freedom($1), index: $0) }.sorted { $0 < $1 }
-    for (_, index) in order { findings += try claimWrittenPaths(claimants[index], among: services, in: &transaction) }
+    // Replicas that spread come after their equals, so that the first of them joins the stack's other writers.
+    let order = claimants.enumerated().map { (freedom($1), $1.isAlone ? 0 : 1, $0) }.sorted { $0 < $1 }
+    for (_, _, index) in order {
+      findings += try claimWrittenPaths(claimants[index], among: services, in: &transaction)
+    }
     let stacks = Set(users.compactMap(\.spec.stack))
     // The other services of a stack may read what these write.
     let others = stacks.sorted().flatMap(view.services(ofStack:)).filter { !$0.deleting && $0.spec.mode != .global }
@@ -186,9 +191,7 @@ struct PathPlacement {
     if let first = ofStack.first {
       // Paths above or below it on several nodes do not say which of those it belongs to.
       let isOwnPath = PathRecords(view.volumes)[path].contains { $0.nodeID == first }
-      if !isOwnPath, claimant.slot == 0 || service.dataSlots.count == 1 {
-        try requireOne(of: ofStack, path, for: claimant)
-      }
+      if !isOwnPath, claimant.isAlone { try requireOne(of: ofStack, path, for: claimant) }
       return first
     }
     if let pin, knownNodes(of: path, for: claimant, in: view).contains(pin) { return pin }
@@ -239,7 +242,7 @@ struct PathPlacement {
       let isOpen = known.isEmpty ? !unasked.isEmpty : (1..<claimant.service.dataSlots.count).contains(claimant.slot)
       let answering = isOpen ? survey.nodes.keys.filter(isUsable) : known.prefix(1) + filled
       try requireOne(of: answering + unasked, path, for: claimant)
-    } else if claimant.slot == 0 || claimant.service.dataSlots.count == 1 {
+    } else if claimant.isAlone {
       // Replicas that spread take one each. Among the others, a directory in the cluster's use goes before the rest.
       let recorded = PathRecords(view.volumes).overlapping(path).compactMap(\.nodeID).filter(filled.contains)
       try requireOne(of: recorded.isEmpty ? filled : known.prefix(1) + recorded, path, for: claimant)
@@ -306,9 +309,8 @@ struct PathPlacement {
     let view = transaction.view
     let spec = claimant.spec
     let wasRestored = view.cluster?.restoration != nil
-    let isAlone = claimant.slot == 0 || claimant.service.dataSlots.count == 1
     var others = wasRestored || claimant.slot <= 1 && record?.hasData == false ? survey.silent.sorted() : []
-    if wasRestored || isAlone && record?.bindings == 0 { others += survey.nodes(where: path, is: .hasContent) }
+    if wasRestored || claimant.isAlone && record?.bindings == 0 { others += survey.nodes(where: path, is: .hasContent) }
     others.removeAll {
       $0 == record?.nodeID || !wasRestored && (!spec.allows($0, in: view) || plan.abandoned.contains($0))
     }
