@@ -13,8 +13,12 @@ extension DataJudge {
     forget(markers)
   }
 
-  /// What the operator has deleted is given up, also if it survives on a disk that is not mounted.
+  /// What the operator has deleted is given up, also if it survives on a disk that is not mounted, or on a node that
+  /// it was moved to after a restored backup.
   func noteDisposal(of location: DataLocation) {
+    if let marker = account.entries[.volume(location.volume)]?.marker, account.permits[marker] != nil {
+      account.entries[.volume(location.volume)] = nil
+    }
     forget(
       markers(in: ModelDisk.directory(of: location.dataID), on: location.node).filter { account.permits[$0] != nil })
   }
