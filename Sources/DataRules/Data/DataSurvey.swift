@@ -35,6 +35,13 @@ package struct DataSurvey: Sendable {
     view.cluster?.restoration == nil ? [] : strays(in: view) { $0.path == path }.map(\.node)
   }
 
+  /// Those of them that used it between the backup and the restore. At any other time the store gave it up itself.
+  func nodes(thatUsedAfterBackup path: String, in view: StoreView) -> [NodeID] {
+    guard let gap = view.cluster?.restoration else { return [] }
+    let notes = strays(in: view) { $0.path == path }.filter { $0.usedAt > gap.from && $0.usedAt <= gap.at }
+    return notes.map(\.node).distinct(by: \.self)
+  }
+
   /// The directory that the record names, or its node's note of its path. It may be in the trash.
   func copy(of volume: ClusterVolume) -> VolumeCopy? {
     volume.nodeID.flatMap { nodes[$0] }?.copies.first { $0.dataID == volume.dataID }

@@ -15,6 +15,12 @@ enum PathClaims {
       existing.first { $0.hasUser(user.service) } ?? existing.first
       ?? ClusterVolume(id: .random(), path: path, on: node)
     let isNoted = survey.nodes(thatHaveUsed: path, in: transaction.view).contains(node)
+    if isNoted, existing.isEmpty {
+      // The node finds its note by this id, and tells by the note whether the path's disk is mounted.
+      let note = survey.copies { $0.path == path }.first { $0.node == node }?.copy
+      let isFree = !transaction.view.volumes.contains { $0.dataID == note?.dataID }
+      if let note, note.name == path, isFree { record.dataID = note.dataID }
+    }
     if isNoted || survey.state(of: path, on: node) == .hasContent { record.hasData = true }
     if user.slot == 0 || !record.hasUser(user.service, slot: 0) { record.addUser(user) }
     try transaction.put(record)

@@ -149,9 +149,19 @@ struct PathPlacement {
         other.removeUser(spec.name, slot: 0)
         try transaction.put(other)
       }
-      if own.count != 1 { findings += unusedData(in: path, besides: record, of: claimant, in: transaction) }
+      if own.count != 1 || mayHaveForgottenData(in: path, claimant, in: transaction) {
+        findings += unusedData(in: path, besides: record, of: claimant, in: transaction)
+      }
     }
     return findings
+  }
+
+  /// Whether the change gives the path to a slot that may have had it elsewhere after the restored backup.
+  private func mayHaveForgottenData(in path: String, _ claimant: Claimant, in transaction: StoreTransaction) -> Bool {
+    let old = transaction.base.service(claimant.service.id)
+    let slots = old.map { $0.spec.task.writtenPaths.contains(path) ? $0.dataSlots.count : 0 } ?? 0
+    return claimant.service.dataSlots.count > slots
+      && !survey.nodes(thatUsedAfterBackup: path, in: transaction.view).isEmpty
   }
 
   /// Its data on nodes that it may not use.

@@ -86,6 +86,13 @@ struct RecordRepair {
         findings += try followFailbacks(of: service, in: &transaction)
         findings += try noteNewerPaths(of: service, in: &transaction)
       }
+      let forgotten = ForgottenPaths(survey: survey, now: now)
+      if service.spec.mode == .global {
+        try forgotten.claim(forGlobal: service, in: &transaction)
+      } else if occasion != .deploy {
+        // A deploy can refuse instead, which `PathPlacement` does.
+        findings += try forgotten.claim(forSlotsOf: service, in: &transaction)
+      }
       findings += try adoptAnonymousVolumes(of: service, in: &transaction)
       if occasion == .restore { try noteResumedUse(by: service, in: &transaction) }
       if occasion != .deploy { try forgetDeletedVolumes(of: service, in: &transaction) }

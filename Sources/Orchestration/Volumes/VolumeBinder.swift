@@ -115,9 +115,11 @@ package struct VolumeBinder {
       // Elsewhere a one-off command would take the claim away from its service.
       if !mount.createsSource, !task.isOneOff {
         demand.preferred = demand.preferred ?? first.nodeID
-        if !mount.readOnly, demand.unpinned.map({ isDropped($0, by: task) }) ?? true { demand.unpinned = first }
+        if !mount.readOnly, demand.unpinned.map({ isLeft($0, for: first, by: task) }) ?? true { demand.unpinned = first }
       } else if claims.allSatisfy({ $0.nodeID == first.nodeID }) {
         anchors.append(first)
+      } else if !mount.readOnly, mount.createsSource {
+        demand.obstacle = demand.obstacle ?? Self.choice(among: claims, of: first.path, for: task)
       } else {
         let nodes = claims.compactMap(\.nodeID).filter { demand.candidates?.nodes.contains($0) ?? true }
         demand.candidates = (nodes, first.path)
@@ -139,9 +141,20 @@ package struct VolumeBinder {
     return demand
   }
 
-  /// Such a volume does not take its slot from a path that it still mounts.
-  private func isDropped(_ volume: ClusterVolume, by task: ClusterTask) -> Bool {
-    volume.owner.map { service(task.serviceID)?.hasDropped(anonymousVolume: $0.target) == true } ?? false
+  /// A writer has one directory, and the scheduler does not guess which.
+  private static func choice(among claims: [ClusterVolume], of path: String, for task: ClusterTask) -> String {
+    let nodes = claims.compactMap(\.nodeID).prefix(20).map { "node \($0)" }.joined(separator: " or ")
+    let isOwn = claims.contains { $0.hasUser(task.serviceName, slot: task.slot) }
+    let user = isOwn ? "\(task.serviceName).\(task.slot)" : task.serviceName
+    return "its \(path) may be on \(nodes); choose with: warren volume adopt NODE:\(path) --service \(user)"
+  }
+
+  /// Whether the slot has left this anonymous volume for a path that it still mounts. A service that was deleted and
+  /// created again has no earlier templates to tell that, but the times of use do.
+  private func isLeft(_ volume: ClusterVolume, for path: ClusterVolume, by task: ClusterTask) -> Bool {
+    guard let owner = volume.owner, task.spec.container.mount(at: owner.target) == nil else { return false }
+    return service(task.serviceID)?.hasDropped(anonymousVolume: owner.target) == true
+      || owner.serviceID != task.serviceID && path.usedAt ?? .epoch > volume.usedAt ?? .epoch
   }
 
   /// A deploy leaves a path without a claim when no node fits. Its writers then follow the first that is placed.

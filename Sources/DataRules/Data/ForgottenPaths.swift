@@ -1,0 +1,60 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// Turns the nodes' notes of paths that a restored store does not know into claims. Pure.
+///
+/// The scheduler and the workers see only records, so without a claim they would take such a path for a new one.
+struct ForgottenPaths {
+  let survey: DataSurvey
+  let now: Timestamp
+
+  /// A global service has its paths on every node, so a node's own directory is evident.
+  func claim(forGlobal service: ClusterService, in transaction: inout StoreTransaction) throws {
+    let spec = service.spec
+    let records = PathRecords(transaction.base.volumes)
+    for path in Self.createdPaths(of: spec) {
+      for node in Set(survey.nodes(thatHaveUsed: path, in: transaction.view)).sorted() {
+        // By the base, so that a release does not get back the record that it has just removed.
+        guard spec.allows(node, in: transaction.view), !records[path].contains(where: { $0.nodeID == node }) else {
+          continue
+        }
+        try PathClaims.claim(path, on: node, for: ClusterVolume.User(spec), survey, in: &transaction)
+      }
+    }
+  }
+
+  /// A slot that has no data in a path also claims each node that has used the path since the backup. A note does not
+  /// name its service, so a slot with several claims waits for the operator's choice.
+  func claim(forSlotsOf service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let spec = service.spec
+    var findings: [Finding] = []
+    for path in Self.createdPaths(of: spec) {
+      let records = PathRecords(transaction.view.volumes)
+      let taken = records[path].filter { $0.hasUser(spec.name) }.compactMap(\.nodeID)
+      let nodes = survey.nodes(thatUsedAfterBackup: path, in: transaction.view).filter {
+        spec.allows($0, in: transaction.view) && !taken.contains($0)
+      }
+      for slot in service.dataSlots where !nodes.isEmpty {
+        let own = records.claims(of: spec.name, slot: slot, on: path)
+        // Without a claim of its own, a further slot would share the first one's directory.
+        guard own.isEmpty ? slot == 1 : !own.contains(where: \.hasData) else { continue }
+        let isShared = own.isEmpty ? spec.sharesPaths : !own.contains { $0.hasUser(spec.name, slot: slot) }
+        let user = ClusterVolume.User(spec, slot: isShared ? 0 : slot)
+        let placed = transaction.view.tasks(using: own).filter { $0.serviceID == service.id && $0.slot == slot }
+        try VolumeRecords.stop(placed, now: now, in: &transaction)
+        for node in nodes {
+          let record = try PathClaims.claim(path, on: node, for: user, survey, in: &transaction)
+          let text = "\(record.placeText) was used after the restored backup, and may be the data of \(spec.name)"
+          findings.append(record.finding(.dataFound, text))
+        }
+      }
+    }
+    return findings.distinct(by: \.self)
+  }
+
+  /// The written paths that a node would make, empty, if it lacked them.
+  private static func createdPaths(of spec: ServiceSpec) -> [String] {
+    Set(spec.task.container.mounts.filter { $0.createsSource && !$0.readOnly }.compactMap(\.dataPath)).sorted()
+  }
+}
