@@ -37,8 +37,8 @@ package struct DataSurvey: Sendable {
 
   /// Those of them that used it between the backup and the restore. At any other time the store gave it up itself.
   func nodes(thatUsedAfterBackup path: String, in view: StoreView) -> [NodeID] {
-    guard let gap = view.cluster?.restoration else { return [] }
-    let notes = strays(in: view) { $0.path == path }.filter { $0.usedAt > gap.from && $0.usedAt <= gap.at }
+    guard let restoration = view.cluster?.restoration else { return [] }
+    let notes = strays(in: view) { $0.path == path }.filter { restoration.hasForgotten($0.usedAt) }
     return notes.map(\.node).distinct(by: \.self)
   }
 
@@ -85,6 +85,11 @@ package struct DataSurvey: Sendable {
       "node \(stray.node) has data of volume \(volume.name) that the cluster does not know; nothing was imported; "
         + "use that with 'warren volume adopt \(stray.copy.dataID)', or import with --replace")
   }
+}
+
+extension Cluster.Restoration {
+  /// Whether that time is between the backup and the restore.
+  func hasForgotten(_ time: Timestamp) -> Bool { time > from && time <= at }
 }
 
 extension VolumeCopier {

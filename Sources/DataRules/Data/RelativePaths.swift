@@ -83,6 +83,10 @@ package struct RelativePaths {
     guard case (var record, let subpath)? = lookup.find(for: use, in: transaction.view) else {
       return (try create(for: use, of: spec, in: &transaction), "")
     }
+    if subpath.isEmpty, isOutdated(record, for: use, in: transaction.view) {
+      try retire(record, in: &transaction)
+      return (try create(for: use, of: spec, in: &transaction), "")
+    }
     if isReplaced(record, subpath: subpath, by: use, in: transaction.view) {
       if record.isPath, record.hasData, !use.mount.usesLocal {
         let start = use.mount.hasContent ? "is now" : "starts empty in"
@@ -143,6 +147,14 @@ package struct RelativePaths {
       mount.noCopy = true
       spec.task.container.mounts.append(mount)
     }
+  }
+
+  /// Whether a restored record names a directory that was never used, while a node has data of that relative path.
+  private func isOutdated(_ record: ClusterVolume, for use: Use, in view: StoreView) -> Bool {
+    guard record.isPath, !record.hasData, !use.mount.usesLocal, plan.survey.copy(of: record) == nil,
+      let restoration = view.cluster?.restoration
+    else { return false }
+    return stray(of: use, in: view).map { restoration.hasForgotten($0.usedAt) } ?? false
   }
 
   private func isReplaced(_ record: ClusterVolume, subpath: String, by use: Use, in view: StoreView) -> Bool {
