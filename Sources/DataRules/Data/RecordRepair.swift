@@ -167,7 +167,9 @@ struct RecordRepair {
       record.usedAt = usedAt
       try transaction.put(record)
     }
-    let strays = survey.strays(in: view) { $0.path.isEmpty && $0.name.lowercased() == record.name.lowercased() }
+    let plainName = Self.plainName(record.name)
+    let strays = survey.strays(in: view) { $0.path.isEmpty && Self.plainName($0.name) == plainName }
+      .filter { volumeName(of: $0, in: view).lowercased() == record.name.lowercased() }
     guard let found = strays.first(where: { isNewer($0, than: record, own: own, in: view) }) else { return [] }
     // On that node a global service mounts another volume, so only `volume adopt` can give it this data.
     let ofNode = "\(record.name.prefix { $0 != "@" })@\(found.node)"
@@ -180,6 +182,20 @@ struct RecordRepair {
       "node \(found.node) has the newest data of volume \(record.name), which the cluster did not know; it is used"
     return [record.finding(.dataFound, text)]
   }
+
+  /// The volume that a directory belongs to. For a global service that is the one which its node mounts: if the
+  /// service was created again after the backup, another node may have had the plain name.
+  private func volumeName(of found: DataSurvey.Found, in view: StoreView) -> String {
+    let name = found.copy.name
+    guard view.cluster?.restoration != nil, let first = view.volume(named: Self.plainName(name)),
+      first.isOfGlobalService, first.dataID != found.copy.dataID,
+      !name.contains("@") || name.hasSuffix("@\(found.node)")
+    else { return name }
+    return view.volume(named: "\(first.name)@\(found.node)")?.name ?? (first.nodeID == found.node ? first.name : name)
+  }
+
+  /// In lower case, and without `@NODE`.
+  private static func plainName(_ name: String) -> String { name.prefix { $0 != "@" }.lowercased() }
 
   /// A failover after the store's state has made volumes of the relative paths of this node.
   private func followFailover(of path: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
@@ -207,7 +223,8 @@ struct RecordRepair {
     if let own { return occasion == .restore && found.usedAt > own.usedAt ?? .epoch }
     guard record.hasData, let node = record.nodeID else { return true }
     let wasRestored = view.cluster?.restoration != nil || occasion == .restore
-    let recorded = record.usedAt ?? .epoch
+    // A task that waits for a directory in the trash has made the record's time later, but has not used it.
+    let recorded = survey.copy(of: record)?.usedAt ?? record.usedAt ?? .epoch
     // The machine has joined again under another name. A clone of its disk looks the same, so only a deploy takes it.
     if found.copy.dataID == record.dataID { return view.node(node) == nil && occasion == .deploy }
     // A spare copy of an interrupted move is as old as the record. It counts only if the original is known to be gone.
@@ -238,15 +255,21 @@ struct RecordRepair {
 
   /// A slot may have returned to an earlier anonymous volume after the store's state.
   private func followFailbacks(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
-    let own = transaction.view.volumes.filter { $0.owner?.isOf(service) == true && $0.owner?.isRenewed == false }
+    let restoration = transaction.view.cluster?.restoration
+    let own = transaction.view.volumes.filter { record in
+      guard let owner = record.owner, owner.isOf(service) else { return false }
+      // A renewed one is mounted again only when the operator has brought it back.
+      return !owner.isRenewed || restoration?.hasForgotten(lastUse(of: record)) == true
+    }
     var findings: [Finding] = []
     for var record in own.sorted(on: \.name) {
-      guard let owner = record.owner, owner.isSuperseded, let node = record.nodeID, !survey.lacks(record),
+      guard let owner = record.owner, !owner.isCurrent, let node = record.nodeID, !survey.lacks(record),
         own.allSatisfy({
           $0.id == record.id || $0.owner?.isSameMount(as: owner) == false || lastUse(of: $0) < lastUse(of: record)
         })
       else { continue }
       record.owner?.isSuperseded = false
+      record.owner?.isRenewed = false
       try VolumeRecords.makeCurrent(record, data: record.dataID, on: node, now: now, in: &transaction)
       let text = "node \(node) has the newest data of \(owner.target) of \(service.spec.name); it is used"
       findings.append(record.finding(.dataFound, text))
