@@ -38,11 +38,12 @@ package struct MountResolver {
       }
     }
     for volume in mounts.anonymousVolumes(of: service) {
+      let tasks = view.tasks(ofService: service.id)
       guard let owner = volume.owner, slots.contains(owner.slot), !spec.task.container.covers(owner.target) else {
         continue
       }
       if let home = home(of: service, slot: owner.slot).node, home != volume.nodeID, view.node(home) != nil { continue }
-      guard mayMount(owner.target, service) else { continue }
+      guard service.mayMount(anonymousVolume: owner.target, after: tasks) else { continue }
       found.append(MountedData(service: spec.name, target: owner.target, record: volume, isWritten: true))
     }
     guard spec.mode == .global else { return found }
@@ -79,19 +80,6 @@ package struct MountResolver {
     let volumes = task.namedVolumes.flatMap { mounts.records(of: $0, slot: slot, service) }
     let anchors = mounts.paths.anchors(of: service.spec.name, slot: slot, task)
     return VolumeHome(of: task, volumes: volumes + guarded, paths: anchors, pin: service.pins[slot])
-  }
-
-  /// Whether its next task may have an anonymous volume there. Only a task tells which `VOLUME`s an image has.
-  private func mayMount(_ target: String, _ service: ClusterService) -> Bool {
-    let container = service.spec.task.container
-    if container.mount(at: target) != nil { return true }
-    let ofImage = view.tasks(ofService: service.id).filter {
-      $0.spec.container.image == container.image && $0.status.hasMountedVolumes
-        && $0.spec.container.mount(at: target) == nil
-        && !$0.spec.container.covers(target)
-    }
-    if !ofImage.isEmpty { return ofImage.contains { $0.status.anonymousVolumes.contains(target) } }
-    return !service.hasDropped(anonymousVolume: target)
   }
 
   /// Where the slot has anonymous volumes.

@@ -16,6 +16,10 @@ struct PathPlacement {
     var firstSlot: Int { max(slot, 1) }
     /// No other slot of its service has a directory of its own.
     var isAlone: Bool { slot == 0 || service.dataSlots.count == 1 }
+
+    func createsSource(_ path: String) -> Bool {
+      spec.task.container.mounts.contains { $0.dataPath == path && $0.createsSource }
+    }
   }
 
   let plan: DataPlan
@@ -205,6 +209,12 @@ struct PathPlacement {
       return first
     }
     if let pin, knownNodes(of: path, for: claimant, in: view).contains(pin) { return pin }
+    // A path that is expected on every node is no reason to leave an anonymous volume.
+    if !claimant.createsSource(path), let node = resolver.anonymousNode(of: service, slot: 1),
+      knownNodes(of: path, for: claimant, in: view).contains(node)
+    {
+      return node
+    }
     if let node = try evidentNode(of: path, for: claimant, in: view) { return node }
     // Without records, because the claims of this deploy are not all made yet.
     let group = DataGraph(services: view.services, records: [], nodes: []).sameNode(slot: (service.id, 1))
@@ -265,8 +275,7 @@ struct PathPlacement {
 
   /// A mount that does not create its source is expected on every node, so any of them will do for that.
   private func requireOne(of nodes: [NodeID], _ path: String, for claimant: Claimant) throws {
-    let pins = claimant.spec.task.container.mounts.contains { $0.dataPath == path && $0.createsSource }
-    guard pins, Set(nodes).count > 1 else { return }
+    guard claimant.createsSource(path), Set(nodes).count > 1 else { return }
     throw PathChoice(path: path, service: claimant.spec.name, slot: claimant.slot, candidates: Set(nodes)).refusal(
       survey)
   }

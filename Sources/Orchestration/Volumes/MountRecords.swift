@@ -56,10 +56,17 @@ extension ClusterService {
 
   package var volumeSources: [String] { (spec.task.namedVolumes + previousVolumes).map(\.source) }
 
-  /// Whether only an earlier template asks for an anonymous volume there.
-  package func hasDropped(anonymousVolume target: String) -> Bool {
-    spec.task.container.mount(at: target) == nil
-      && revisions.contains { $0.task.container.mount(at: target)?.isAnonymousVolume == true }
+  /// Whether its next task may have an anonymous volume there. Only a task tells which `VOLUME`s an image has.
+  /// - Parameter tasks: its own.
+  package func mayMount(anonymousVolume target: String, after tasks: some Sequence<ClusterTask>) -> Bool {
+    let container = spec.task.container
+    if container.mount(at: target) != nil { return true }
+    let ofImage = tasks.filter {
+      $0.spec.container.image == container.image && $0.status.hasMountedVolumes
+        && $0.spec.container.mount(at: target) == nil && !$0.spec.container.covers(target)
+    }
+    if !ofImage.isEmpty { return ofImage.contains { $0.status.anonymousVolumes.contains(target) } }
+    return !revisions.contains { $0.task.container.mount(at: target)?.isAnonymousVolume == true }
   }
 
   /// In lower case, without those whose name depends on the node or the task.

@@ -53,6 +53,7 @@ package struct VolumeBinder {
   private let makeGraph: () -> DataGraph
   private let makeWriters: () -> DepartingWriters
   private let service: (ServiceID) -> ClusterService?
+  private let tasks: (ServiceID) -> [ClusterTask]
   private let newID: () -> VolumeID
 
   package init(_ transaction: some ReconcilerTransaction, newID: @escaping () -> VolumeID) {
@@ -76,6 +77,7 @@ package struct VolumeBinder {
     makeGraph = { DataGraph(transaction) }
     makeWriters = { [nodes] in DepartingWriters(transaction.tasks, nodes: nodes, service: transaction.service) }
     service = transaction.service
+    tasks = { Array(transaction.tasks(ofService: $0)) }
     self.newID = newID
   }
 
@@ -84,6 +86,7 @@ package struct VolumeBinder {
     makeGraph = { DataGraph(services: [], records: [], nodes: []) }
     makeWriters = { DepartingWriters([], nodes: NodeDirectory([])) { _ in nil } }
     service = { _ in nil }
+    tasks = { _ in [] }
     newID = { .random() }
   }
 
@@ -104,6 +107,7 @@ package struct VolumeBinder {
     if !task.isOneOff { demand.unpinned = current.first }
     if task.slot == 1, !task.isOneOff { demand.preferred = demand.preferred ?? service(task.serviceID)?.portNode }
     var anchors: [ClusterVolume] = []
+    var holding = current
     for mount in task.spec.container.mounts {
       let claims = claims(of: task, for: mount)
       guard let first = claims.first else {
@@ -115,7 +119,9 @@ package struct VolumeBinder {
       // Elsewhere a one-off command would take the claim away from its service.
       if !mount.createsSource, !task.isOneOff {
         demand.preferred = demand.preferred ?? first.nodeID
-        if !mount.readOnly, demand.unpinned.map({ isLeft($0, for: first, by: task) }) ?? true { demand.unpinned = first }
+        guard !mount.readOnly, demand.unpinned?.isPath != true else { continue }
+        holding.removeAll { $0.nodeID != first.nodeID && isLeft($0, for: first, by: task) }
+        demand.unpinned = holding.first { !isLeft($0, for: first, by: task) } ?? first
       } else if claims.allSatisfy({ $0.nodeID == first.nodeID }) {
         anchors.append(first)
       } else if !mount.readOnly, mount.createsSource {
@@ -127,7 +133,7 @@ package struct VolumeBinder {
     }
     let pin = service(task.serviceID)?.pins[task.slot] ?? newPins[task.serviceID]?[task.slot]
     // With a standby, an anonymous volume fails over, so its slot must not start empty elsewhere first.
-    let guarded = current.filter { $0.standby != nil }
+    let guarded = holding.filter { $0.standby != nil }
     demand.home = VolumeHome(of: task.spec, volumes: named + guarded, paths: anchors, pin: pin)
     if demand.home == .anywhere, named.count(where: \.options.isShared) < names.count { followGroup(of: task, &demand) }
     if !task.spec.networkOf.isEmpty || networkOwners.contains(task.serviceName.lowercased()), !task.isOneOff {
@@ -153,7 +159,7 @@ package struct VolumeBinder {
   /// created again has no earlier templates to tell that, but the times of use do.
   private func isLeft(_ volume: ClusterVolume, for path: ClusterVolume, by task: ClusterTask) -> Bool {
     guard let owner = volume.owner, task.spec.container.mount(at: owner.target) == nil else { return false }
-    return service(task.serviceID)?.hasDropped(anonymousVolume: owner.target) == true
+    return service(task.serviceID)?.mayMount(anonymousVolume: owner.target, after: tasks(task.serviceID)) == false
       || owner.serviceID != task.serviceID && path.usedAt ?? .epoch > volume.usedAt ?? .epoch
   }
 
