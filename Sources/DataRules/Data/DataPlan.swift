@@ -31,16 +31,17 @@ package struct DataPlan: Sendable {
     to ids: [ServiceID], orphans: [ClusterService] = [], in transaction: inout StoreTransaction
   ) throws -> [Finding] {
     guard transaction.view.supports(.dataRecords) else {
-      try requireOneNode(for: ids, in: transaction)
+      try requireOneNode(for: ids, since: transaction.view, in: transaction)
       return []
     }
     let mounts = ids.compactMap(transaction.view.service).contains { !$0.spec.task.container.mounts.isEmpty }
     if !mounts, transaction.view.volumes.isEmpty, survey.nodes.isEmpty { return [] }
     try requireVolumes(of: ids, in: transaction.view)
     var findings = try RecordRepair(survey: survey, now: now).repairVolumes(of: ids, in: &transaction)
+    let repaired = transaction.view
     findings += try PathPlacement(plan: self).claimPaths(of: ids, in: &transaction)
     findings += try remakeMissingPaths(of: ids, in: &transaction)
-    try requireOneNode(for: ids, in: transaction)
+    try requireOneNode(for: ids, since: repaired, in: transaction)
     let report = DataReport(of: ids, orphans: orphans, from: transaction.base, to: transaction.view, survey: survey)
     try report.requireOneWriter()
     findings += report.findings(except: findings)
@@ -61,9 +62,15 @@ package struct DataPlan: Sendable {
     }
   }
 
-  private func requireOneNode(for ids: [ServiceID], in transaction: StoreTransaction) throws(WarrenError) {
-    for service in ids.compactMap(transaction.view.service)
-    where service.spec != transaction.base.service(service.id)?.spec {
+  /// A service that does not change is refused only for a conflict that the plan itself has made.
+  /// - Parameter earlier: before the plan placed any path.
+  private func requireOneNode(
+    for ids: [ServiceID], since earlier: StoreView, in transaction: StoreTransaction
+  ) throws(WarrenError) {
+    for service in ids.compactMap(transaction.view.service) {
+      let isChanged = service.spec != transaction.base.service(service.id)?.spec
+      let old = earlier.service(service.id) ?? service
+      guard isChanged || (try? VolumeUsage.checkVolumes(of: old, in: earlier)) != nil else { continue }
       try VolumeUsage.checkVolumes(of: service, in: transaction.view)
     }
   }

@@ -199,6 +199,13 @@ struct PathPlacement {
     if claimant.slot > 1, view.commonVolume(of: service) != nil {
       return home ?? resolver.home(of: service, slot: 1).node
     }
+    if claimant.slot > 1, claimant.createsSource(path) {
+      let own = recordedNodes(of: path, for: claimant, in: view) {
+        $0.hasData && $0.hasUser(service.spec.name, slot: claimant.slot)
+      }
+      // If its other data is elsewhere, this makes the conflict show.
+      if let home, let first = own.first, !own.contains(home) { return first }
+    }
     // Further slots were asked to spread, so they only take what a slot has had.
     if claimant.slot > 1 { return try home ?? pin ?? ofStack.first ?? evidentNode(of: path, for: claimant, in: view) }
     if let home, ofStack.isEmpty || ofStack.contains(home) { return home }

@@ -181,7 +181,8 @@ package struct RelativePaths {
       let text = "\(record.placeText) is left behind; to get it back, mount it on that node again"
       findings.append(record.finding(.dataLeftBehind, text))
     }
-    try PathClaims.unpin(users, from: node, in: &transaction)
+    let inner = transaction.view.volumes.filter { $0.isPath && $0.isInside(record) }
+    try PathClaims.unpin(users + inner.flatMap(\.lastUsers).map(\.service), from: node, in: &transaction)
     let twins = PathRecords(transaction.view.volumes)[record.path].filter { $0.nodeID == node && $0.id != record.id }
     guard twins.isEmpty else { return try transaction.remove(record) }
     var record = record
