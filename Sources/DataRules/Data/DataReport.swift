@@ -200,6 +200,7 @@ struct DataReport {
     let created = services.filter { base.service($0.id) == nil }.map(\.spec.name)
     let isOfCreated = { (record: ClusterVolume) in created.contains { record.hasUser($0) } }
     var candidates = before.map { (record: $0.record, mount: Optional($0.mountText)) }
+    candidates += mountedByReplacedTasks().map { ($0, nil) }
     candidates += dormant().filter { isAnyNew || isAnyCreated && ($0.kind == .anonymous || isOfCreated($0)) }.map {
       ($0, nil)
     }
@@ -218,6 +219,16 @@ struct DataReport {
         : "mount the volume by that name (in a Compose file, with 'name: \(record.name)')"
       return record.finding(.dataLeftBehind, "\(record.placeText) is left behind; \(was); to get it back, \(back)")
     }
+  }
+
+  /// A running task may have anonymous volumes that its template, resolved today, would no longer get.
+  private func mountedByReplacedTasks() -> [ClusterVolume] {
+    let replaced = orphans + services.filter { $0.revision != base.service($0.id)?.revision }
+    let tasks = replaced.flatMap { service in
+      base.tasks(ofService: service.id).filter { $0.isMeantToRun && service.dataSlots.contains($0.slot) }
+    }
+    let records = tasks.flatMap(\.volumeIDs).compactMap(view.volume)
+    return records.filter { $0.owner?.isCurrent == true }.sorted(on: \.name)
   }
 
   /// What these services or their stack used before they were deleted.

@@ -171,9 +171,13 @@ struct PathPlacement {
   /// Its data on nodes that it may not use.
   private func excludedData(in path: String, of spec: ServiceSpec, in transaction: StoreTransaction) -> [Finding] {
     let view = transaction.view
+    // A record forgets a user that a constraint has taken elsewhere, but the service's templates remember the path.
+    let templates = transaction.base.service(named: spec.name)?.revisions.map(\.task) ?? []
+    let hasWritten = templates.contains { $0.writtenPaths.contains(path) }
     // The claims that this deploy has dropped are still in the base.
     let records = [transaction.base, view].flatMap { PathRecords($0.volumes).overlapping(path) }.filter { record in
-      record.hasData && (record.hasUser(spec.name) || record.lastUsers.contains { $0.stack == spec.stack })
+      let isOwn = record.hasUser(spec.name) || record.lastUsers.contains { $0.stack == spec.stack }
+      return record.hasData && (isOwn || hasWritten && record.path == path)
     }
     let excluded = records.filter {
       $0.nodeID.map { !spec.allows($0, in: view) || plan.abandoned.contains($0) } == true
@@ -337,12 +341,15 @@ struct PathPlacement {
     let wasRestored = view.cluster?.restoration != nil
     var others = wasRestored || claimant.slot <= 1 && record?.hasData == false ? survey.silent.sorted() : []
     if wasRestored || claimant.isAlone && record?.bindings == 0 { others += survey.nodes(where: path, is: .hasContent) }
+    // A note outlasts a disk that is not mounted.
+    if wasRestored { others = (others + survey.copies { $0.path == path }.map(\.node)).distinct(by: \.self) }
     others.removeAll {
       $0 == record?.nodeID || !wasRestored && (!spec.allows($0, in: view) || plan.abandoned.contains($0))
     }
     return excludedData(in: path, of: spec, in: transaction)
       + others.prefix(5).map { node in
-        let state = survey.silent.contains(node) ? "could not be asked for that path" : "has files in that path too"
+        let use = survey.state(of: path, on: node) == .hasContent ? "has files in" : "has used"
+        let state = survey.silent.contains(node) ? "could not be asked for that path" : "\(use) that path too"
         let user = "\(spec.name).\(claimant.firstSlot)"
         let start = record.map { "\(spec.name) gets \($0.placeText)" } ?? "\(user) gets \(path) on any node"
         let command = record.map { "release \($0.id)" } ?? "adopt \(node):\(path) --service \(user)"
