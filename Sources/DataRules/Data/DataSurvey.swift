@@ -62,13 +62,14 @@ package struct DataSurvey: Sendable {
   }
 
   /// Those that no record names, and that were not given up on purpose.
-  func strays(in view: StoreView, where isWanted: (VolumeCopy) -> Bool) -> [Found] {
+  func strays(in view: StoreView, countsStoppingTasks: Bool = true, where isWanted: (VolumeCopy) -> Bool) -> [Found] {
     copies(where: isWanted).filter { found in
       let discardedAt = view.cluster?.discardedVolumes[found.copy.name.lowercased()]
       let isDiscarded = discardedAt.map { found.usedAt <= $0 } ?? false
       // It was undeleted or adopted since, and its machine has another name now.
       let isWantedAgain = view.volume(named: found.copy.name)?.dataID == found.copy.dataID
-      return (!isDiscarded || isWantedAgain) && !view.knows(data: found.copy.dataID, on: found.node)
+      return (!isDiscarded || isWantedAgain)
+        && !view.knows(data: found.copy.dataID, on: found.node, countsStoppingTasks: countsStoppingTasks)
     }
   }
 

@@ -132,8 +132,7 @@ extension DataUpkeep {
     volume.transfer == nil && view.volumeUsers()[volume.id] == nil
   }
 
-  /// Those of volumes with `o=bind`, whose use a node does not note.
-  static func pathsToVerify(in view: StoreView) -> Set<String> { Set(view.volumes.compactMap(\.options.boundPath)) }
+  static func pathsToVerify(in view: StoreView) -> Set<String> { Set(view.volumes.compactMap(\.unnotedPath)) }
 
   static func subjectsOfRepair(in view: StoreView) -> [RecordRepair.Subject] {
     view.volumes.map(\.id).sorted().map { .volume($0) } + view.services.map(\.id).sorted().map { .service($0) } + [

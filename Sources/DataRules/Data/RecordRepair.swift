@@ -53,8 +53,11 @@ struct RecordRepair {
       return record.finding(.dataLeftBehind, "the restored cluster does not use \(record.placeText)")
     }
     let unbound = view.volumes.sorted(on: \.name).flatMap { volume -> [Finding] in
-      guard let path = volume.options.boundPath, let own = volume.nodeID else { return [] }
-      return survey.nodes(where: path, is: .hasContent).filter { $0 != own }.map { node in
+      guard let path = volume.unnotedPath, let own = volume.nodeID else { return [] }
+      // One finding for a node and a path is enough, and a node that has noted the path is among the strays.
+      guard !volume.isPath || paths[path].first(where: \.hasData)?.id == volume.id else { return [] }
+      let noted = volume.isPath ? survey.copies { $0.path == path }.map(\.node) + paths[path].compactMap(\.nodeID) : []
+      return survey.nodes(where: path, is: .hasContent).filter { $0 != own && !noted.contains($0) }.map { node in
         let text = "the restored cluster uses \(volume.placeText), but node \(node) has files in \(path) too"
         return ClusterVolume(id: "", path: path, on: node).finding(.dataLeftBehind, text)
       }
@@ -170,7 +173,9 @@ struct RecordRepair {
     let plainName = Self.plainName(record.name)
     let strays = survey.strays(in: view) { $0.path.isEmpty && Self.plainName($0.name) == plainName }
       .filter { volumeName(of: $0, in: view).lowercased() == record.name.lowercased() }
-    guard let found = strays.first(where: { isNewer($0, than: record, own: own, in: view) }) else { return [] }
+    // An older one must not take the place of the newest, even while that cannot be used.
+    let newest = strays.filter { $0.usedAt == strays.first?.usedAt }
+    guard let found = newest.first(where: { isNewer($0, than: record, own: own, in: view) }) else { return [] }
     // On that node a global service mounts another volume, so only `volume adopt` can give it this data.
     let ofNode = "\(record.name.prefix { $0 != "@" })@\(found.node)"
     let isOfOtherNode = record.name != ofNode && (record.name.contains("@") || view.volume(named: ofNode) != nil)
@@ -283,7 +288,11 @@ struct RecordRepair {
   {
     let name = service.spec.name.lowercased()
     var findings: [Finding] = []
-    for found in survey.strays(in: transaction.view, where: { $0.owner?.serviceName.lowercased() == name }) {
+    // A task of the backup that a repair has stopped will not report the volumes that it made.
+    let strays = survey.strays(in: transaction.view, countsStoppingTasks: occasion != .restore) {
+      $0.owner?.serviceName.lowercased() == name
+    }
+    for found in strays {
       guard let owner = found.copy.owner, transaction.view.volume(named: found.copy.name) == nil,
         (try? ClusterVolume.validate(name: found.copy.name)) != nil
       else { continue }
@@ -304,6 +313,12 @@ struct RecordRepair {
     }
     return findings
   }
+}
+
+extension ClusterVolume {
+  /// Its directory, if another node may have the data there without a note: a node does not note the device of a
+  /// volume with `o=bind`, nor a path that `backup restore` has filled and no task has mounted.
+  var unnotedPath: String? { isPath && !hasData ? nil : hostPath }
 }
 
 extension DataSurvey {
