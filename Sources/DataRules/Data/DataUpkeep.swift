@@ -132,7 +132,8 @@ extension DataUpkeep {
     volume.transfer == nil && view.volumeUsers()[volume.id] == nil
   }
 
-  static func pathsToVerify(in view: StoreView) -> Set<String> { Set(view.volumes.compactMap(\.unnotedPath)) }
+  /// A node notes neither the device of a volume with `o=bind`, nor a path that only `backup restore` has filled.
+  static func pathsToVerify(in view: StoreView) -> Set<String> { Set(view.volumes.compactMap(\.hostPath)) }
 
   static func subjectsOfRepair(in view: StoreView) -> [RecordRepair.Subject] {
     view.volumes.map(\.id).sorted().map { .volume($0) } + view.services.map(\.id).sorted().map { .service($0) } + [

@@ -53,9 +53,9 @@ struct RecordRepair {
       return record.finding(.dataLeftBehind, "the restored cluster does not use \(record.placeText)")
     }
     let unbound = view.volumes.sorted(on: \.name).flatMap { volume -> [Finding] in
-      guard let path = volume.unnotedPath, let own = volume.nodeID else { return [] }
+      guard let path = volume.hostPath, let own = volume.nodeID else { return [] }
       // One finding for a node and a path is enough, and a node that has noted the path is among the strays.
-      guard !volume.isPath || paths[path].first(where: \.hasData)?.id == volume.id else { return [] }
+      guard !volume.isPath || paths[path].first?.id == volume.id else { return [] }
       let noted = volume.isPath ? survey.copies { $0.path == path }.map(\.node) + paths[path].compactMap(\.nodeID) : []
       return survey.nodes(where: path, is: .hasContent).filter { $0 != own && !noted.contains($0) }.map { node in
         let text = "the restored cluster uses \(volume.placeText), but node \(node) has files in \(path) too"
@@ -313,12 +313,6 @@ struct RecordRepair {
     }
     return findings
   }
-}
-
-extension ClusterVolume {
-  /// Its directory, if another node may have the data there without a note: a node does not note the device of a
-  /// volume with `o=bind`, nor a path that `backup restore` has filled and no task has mounted.
-  var unnotedPath: String? { isPath && !hasData ? nil : hostPath }
 }
 
 extension DataSurvey {
