@@ -13,7 +13,8 @@ extension PathPlacement {
         let path = volume.hostPath
       else { continue }
       // If the slot's other data is on a node without the directory, this makes the conflict show.
-      let home = MountResolver(transaction.view).home(of: service, slot: 1).node
+      let isAllowed = { [view = transaction.view] in service.spec.allows($0, in: view) }
+      let home = MountResolver(transaction.view).home(of: service, slot: 1).node.flatMap { isAllowed($0) ? $0 : nil }
       defer {
         if transaction.view.cluster?.restoration != nil {
           let others = survey.nodes(where: path, is: .hasContent).filter { $0 != volume.nodeID ?? home }
@@ -22,8 +23,13 @@ extension PathPlacement {
           }
         }
       }
-      if home != nil, survey.state(of: path, on: home) != .missing { continue }
-      let isAllowed = { [view = transaction.view] in service.spec.allows($0, in: view) }
+      if home != nil, survey.state(of: path, on: home) != .missing {
+        // Without a node, it would follow a move of the other data to a directory with other files.
+        guard survey.state(of: path, on: home) == .hasContent else { continue }
+        volume.nodeID = home
+        try transaction.put(volume)
+        continue
+      }
       let filled = survey.nodes(where: path, is: .hasContent)
       let chosen = PathRecords(transaction.view.volumes).claims(of: service.spec.name, slot: 0, on: path).first
       let candidates = filled.filter(isAllowed) + unaskedNodes(in: transaction.view).filter(isAllowed)

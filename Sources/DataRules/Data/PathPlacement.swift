@@ -75,6 +75,8 @@ struct PathPlacement {
       if let new = survey.successor(of: record, in: transaction) {
         findings.append(try PathClaims.relocate(record, to: new, now: plan.now, in: &transaction))
       } else if !record.hasData, record.origin == nil {
+        // It is part of a tree that has data, and waits with that.
+        if record.isPath, view.volumes.contains(where: { $0.hasData && $0.overlaps(record) }) { continue }
         try PathClaims.unpin(record.lastUsers.map(\.service), from: node, in: &transaction)
         record.nodeID = nil
         if record.isPath { try transaction.remove(record) } else { try transaction.put(record) }
@@ -212,6 +214,12 @@ struct PathPlacement {
     }
     // Further slots were asked to spread, so they only take what a slot has had.
     if claimant.slot > 1 { return try home ?? pin ?? ofStack.first ?? evidentNode(of: path, for: claimant, in: view) }
+    // The directory of a further replica is not the one that the stack shares.
+    let shared = recordedNodes(of: path, for: claimant, in: view) { record in
+      record.path == path && record.hasData
+        && record.lastUsers.contains { $0.stack == service.spec.stack && $0.slot <= 1 }
+    }
+    if let home, let first = shared.first, !shared.contains(home) { return first }
     if let home, ofStack.isEmpty || ofStack.contains(home) { return home }
     if let first = ofStack.first {
       // Paths above or below it on several nodes do not say which of those it belongs to.
