@@ -128,8 +128,9 @@ extension DataUpkeep {
     }
   }
 
+  /// After a restore the nodes are asked first, because the volume may have been undeleted since the backup.
   static func isDisposable(_ volume: ClusterVolume, in view: StoreView) -> Bool {
-    volume.transfer == nil && view.volumeUsers()[volume.id] == nil
+    view.cluster?.verifiesData != true && volume.transfer == nil && view.volumeUsers()[volume.id] == nil
   }
 
   /// A node notes neither the device of a volume with `o=bind`, nor a path that only `backup restore` has filled.

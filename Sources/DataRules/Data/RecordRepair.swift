@@ -275,6 +275,7 @@ struct RecordRepair {
       else { continue }
       record.owner?.isSuperseded = false
       record.owner?.isRenewed = false
+      record.disposal = nil
       try VolumeRecords.makeCurrent(record, data: record.dataID, on: node, now: now, in: &transaction)
       let text = "node \(node) has the newest data of \(owner.target) of \(service.spec.name); it is used"
       findings.append(record.finding(.dataFound, text))

@@ -124,11 +124,6 @@ package struct Refounding: Sendable, Equatable {
       operation.failure = ClusterOperation.Failure(WarrenError(.failedPrecondition, reason))
       view.rewrite(operation)
     }
-    // It may have been brought back from the trash since. `volume prune` still takes one that is not in use.
-    for var volume in view.volumes where volume.disposal != nil && backup != nil {
-      volume.disposal = nil
-      view.rewrite(volume)
-    }
     for var group in view.standbyGroups where group.move != nil || group.promotion != nil {
       group.promotion = nil
       if group.move == nil { view.rewrite(group) } else { view.remove(group) }

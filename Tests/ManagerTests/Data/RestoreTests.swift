@@ -1,4 +1,5 @@
 import ClusterModel
+import DataRules
 import Testing
 
 @testable import ClusterStore
@@ -65,6 +66,39 @@ import Testing
     try cluster.restore()
     try cluster.cutOff(1)
     #expect(try cluster.up(file).text(.dataMissing).contains("node n1 could not be asked"))
+  }
+
+  @Test func aSlotWithoutDataWaitsForAChoiceIfAnotherNodeHasUsedItsPathSince() throws {
+    let db = DataService("db", .path("/srv/db"))
+    try cluster.deploy(DataFile(db), from: .on(2))
+    cluster.backUp()
+    try cluster.up(DataFile(db, machine: 1))
+    let data = cluster.data(of: "shop_db")
+    try cluster.restore()
+    let task = try cluster.task(of: "shop_db")
+    #expect(task.dataFindings.map(\.node) == ["n1", "n2"])
+    #expect(task.status.message.hasSuffix("warren volume adopt NODE:/srv/db --service shop_db"))
+    try cluster.choose(.init(path: "/srv/db", user: "shop_db"), on: 1)
+    try cluster.settle()
+    #expect(cluster.data(of: "shop_db") == data)
+  }
+
+  @Test func aDeployWarnsThatAForgottenPathOfAGlobalServiceIsMissing() throws {
+    let file = DataFile(DataService("agent", .path("/mnt/db"), replicas: nil))
+    cluster.backUp()
+    try cluster.up(file)
+    try cluster.restore()
+    cluster.reboot(1, without: "/mnt")
+    #expect(try cluster.up(file).text(.dataMissing).contains("/mnt/db on node n1 had data and is missing"))
+  }
+
+  @Test func aVolumeOfADeletedGlobalServiceIsNotRestoredOnAnotherNode() throws {
+    try cluster.up(DataFile(DataService("agent", .volume("state"), replicas: nil), machine: 1))
+    cluster.backUpVolumes()
+    try cluster.down()
+    try cluster.cutOff(1)
+    let refusal = try cluster.refusal { try cluster.restore(volume: cluster.volume("shop_state")) }
+    #expect(refusal.contains("a global service mounts it only on node n1"))
   }
 
   @Test func aWorkerIsToldWhenItsTaskIsVerified() throws {
