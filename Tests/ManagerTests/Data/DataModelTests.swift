@@ -34,7 +34,7 @@ import Testing
     #expect(comparisons >= 10 * Self.seeds.count)
   }
 
-  /// Each of these has found a fault of another kind.
+  /// Each of these has found a fault.
   @Test(
     arguments: [
       785, 2430, 10187, 10325, 10549, 10561, 10728, 10968, 10976, 10991, 11175,
@@ -42,6 +42,8 @@ import Testing
       20741, 21192, 21557, 32172, 32426, 32765, 32945, 40027, 50198, 50268, 50418, 50451, 50630, 50812, 51186, 51201,
       51576,
       51872, 60291, 60300, 70606, 71206, 71961,
+      80022, 80112, 80151, 80439, 80616, 81017, 81124, 81505, 81514, 81731, 90172, 90384, 90576, 90680, 91591, 92441,
+      92826, 92878, 93010, 93050, 93188, 93227, 93232, 93637, 93648, 93817, 95109, 95244, 95256, 95657, 97072, 97168,
     ] as [UInt64])
   func aFixedFaultStaysFixed(seed: UInt64) throws {
     #expect(try DataRun(seed: seed).violation?.description == nil)
