@@ -75,8 +75,11 @@ package final class AuditedCall: TransactionReviewer {
       $0 as? WarrenError ?? WarrenError($0 is CancellationError ? .cancelled : .internalError, "")
     }
     if let failure, failure.code == .permissionDenied {
+      // A refusal is a record of its own, since it has its own limit.
+      if last.isRecorded { await write { $0.result = .failed } }
       return await write {
-        $0.result = last.isRecorded ? .failed : .denied
+        if last.isRecorded { $0 = Self.copy(of: $0) }
+        $0.result = .denied
         $0.reason = String(failure.message.split(separator: "; nothing").first ?? "").clipped(toBytes: 300)
       }
     }
@@ -117,6 +120,14 @@ package final class AuditedCall: TransactionReviewer {
       "object": record.object, "result": "\(record.result)", "reason": record.reason,
     ]
     logger.notice("audit", metadata: fields.filter { !$0.value.isEmpty }.mapValues { .string($0) })
+  }
+
+  private static func copy(of record: AuditRecord) -> AuditRecord {
+    var copy = AuditRecord(id: .random(), caller: record.caller, action: record.action)
+    copy.serial = record.serial
+    copy.object = record.object
+    copy.stacks = record.stacks
+    return copy
   }
 
   private static func createdObjects(in transaction: StoreTransaction) -> String {

@@ -13,6 +13,9 @@ package struct CallSubject: Sendable {
     case stack(String)
     case volume(String)
     case operation(String)
+    /// By id or name. It may be a config or a registry login.
+    case secret(String)
+    case network(String)
     /// An object that belongs to no stack.
     case other(String)
   }
@@ -24,7 +27,12 @@ package struct CallSubject: Sendable {
 
   private(set) var targets: [Target] = []
   private(set) var command: [String] = []
-  package private(set) var isDryRun = false
+  /// More exact than the RPC's name in the audit log.
+  private var action: String?
+  /// What the call concerns within its stack.
+  private var part: String?
+  /// It neither changes anything nor reads data.
+  package private(set) var isHarmless = false
 
   /// - Parameter message: the first one of the call.
   package init(of message: (some Sendable)?) {
@@ -32,12 +40,19 @@ package struct CallSubject: Sendable {
     targets = (Self.workloads(in: message) ?? Self.data(in: message) ?? Self.settings(in: message))
     switch message {
     case let request as Warren_V1_ExecRequest: command = request.start.command
-    case let request as Warren_V1_StartRunRequest: command = request.overrides.entrypoint + request.overrides.args
+    case let request as Warren_V1_StartRunRequest:
+      command = request.overrides.entrypoint + request.overrides.args
+      part = "service \(request.service)"
     case let request as Warren_V1_CopyFromTaskRequest: command = [request.path]
     case let request as Warren_V1_CopyToTaskRequest: command = [request.start.path]
     case let request as Warren_V1_SignalTaskRequest: command = [request.signal]
-    case let request as Warren_V1_SyncFilesRequest: isDryRun = request.sync.dryRun
-    case let request as Warren_V1_PruneBackupsRequest: isDryRun = request.dryRun
+    case let request as Warren_V1_SyncFilesRequest: isHarmless = request.sync.dryRun
+    case let request as Warren_V1_PruneBackupsRequest: isHarmless = request.dryRun
+    case let request as Warren_V1_GetSecretByNameRequest: isHarmless = request.kind != .config
+    case let request as Warren_V1_ControlServicesRequest: action = "service \(request.action)"
+    case let request as Warren_V1_ChangeRolloutRequest:
+      if case .rollBackTo = request.action { action = "service rollback" }
+    case let request as Warren_V1_CreateVolumeRequest: part = "volume \(request.name)"
     default: break
     }
   }
@@ -102,6 +117,8 @@ package struct CallSubject: Sendable {
   }
 
   private static func settings(in message: some Sendable) -> [Target] {
+    if let request = message as? Warren_V1_DeleteSecretRequest { return [.secret(request.id)] }
+    if let request = message as? Warren_V1_DeleteNetworkRequest { return [.network(request.id)] }
     let name: String? =
       switch message {
       case let request as Warren_V1_JoinClusterRequest: request.node.id
@@ -110,12 +127,10 @@ package struct CallSubject: Sendable {
       case let request as Warren_V1_ChangeNodeRoleRequest: request.id
       case let request as Warren_V1_StartDrainRequest: request.nodeID
       case let request as Warren_V1_GenerateJoinTokenRequest: "\(request.role)"
-      case let request as Warren_V1_CreateSecretRequest: request.name
-      case let request as Warren_V1_UpdateSecretRequest: request.name
-      case let request as Warren_V1_GetSecretByNameRequest: request.name
-      case let request as Warren_V1_DeleteSecretRequest: request.id
+      case let request as Warren_V1_CreateSecretRequest: "\(request.kind) \(request.name)"
+      case let request as Warren_V1_UpdateSecretRequest: "\(request.kind) \(request.name)"
+      case let request as Warren_V1_GetSecretByNameRequest: "\(request.kind) \(request.name)"
       case let request as Warren_V1_CreateNetworkRequest: request.name
-      case let request as Warren_V1_DeleteNetworkRequest: request.id
       case let request as Warren_V1_AddCertificateRequest: request.names.first
       case let request as Warren_V1_RenewCertificateRequest: request.name
       case let request as Warren_V1_DeleteCertificateRequest: request.name
@@ -128,7 +143,7 @@ package struct CallSubject: Sendable {
       case let request as Warren_V1_RepairBackupsRequest: request.destination
       case let request as Warren_V1_PruneBackupsRequest: request.destination
       case let request as Warren_V1_RevokeContextRequest: request.name
-      case let request as Warren_V1_RevokeCertificateRequest: request.serial
+      case let request as Warren_V1_RevokeCertificateRequest: "\(request.subject) \(request.serial)"
       default: nil
       }
     return name.map { [.other($0)] } ?? []
@@ -149,7 +164,9 @@ package struct CallSubject: Sendable {
   /// Its objects and stacks, as the audit log names them.
   package func describe(in record: inout AuditRecord, _ view: StoreView) {
     let objects = targets.prefix(20).map { (try? $0.object(in: view)) ?? Object(text: $0.text) }
-    record.object = SafeText.singleLine(objects.map(\.text).joined(separator: ", ").clipped(toBytes: 200))
+    let names = (objects.map(\.text) + [part].compactMap(\.self)).distinct(by: \.self)
+    record.action = action ?? record.action
+    record.object = SafeText.singleLine(names.joined(separator: ", ").clipped(toBytes: 200))
     record.stacks = Set(objects.compactMap { $0.stack?.clipped(toBytes: 64) }).sorted()
     record.command = command.joined(separator: " ").clipped(toBytes: 500)
   }
@@ -163,6 +180,8 @@ extension CallSubject.Target {
     case .stack(let name): "stack \(name)"
     case .volume(let name): "volume \(name)"
     case .operation(let id): "operation \(id)"
+    case .secret(let id): "secret \(id)"
+    case .network(let id): "network \(id)"
     case .other(let text): text
     }
   }
@@ -179,6 +198,8 @@ extension CallSubject.Target {
     case .volume(let name):
       let volume = try view.findVolume(name)
       return .init(text: "volume \(volume.name)", stack: volume.labels[ServiceSpec.stackLabel])
+    case .secret(let id): return .init(text: view.secret(Identifier(id)).map { "\($0.kind.noun) \($0.name)" } ?? text)
+    case .network(let id): return .init(text: "network \(try view.findNetwork(id).name)")
     case .operation(let id):
       let operation = view.operation(OperationID(id))
       return .init(text: operation?.title ?? text, stack: operation?.kind == .pruneStack ? operation?.subject : nil)

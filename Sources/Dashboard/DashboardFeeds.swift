@@ -134,6 +134,10 @@ struct DashboardFeeds: Sendable {
           let json = try await read(cluster.client)
           if json != sent { await send(name, json) }
           (sent, hasSent) = (json, true)
+        } catch let error as WarrenError where error.code == .permissionDenied {
+          // Each further try would be a record in the audit log.
+          await fail(name, error)
+          return group.cancelAll()
         } catch {
           // For a page that is opened while the cluster has no quorum.
           if !hasSent, let json = try? await StaleReads.allowed({ try await read(cluster.client) }) {

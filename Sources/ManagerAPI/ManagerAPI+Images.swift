@@ -71,12 +71,16 @@ extension ManagerAPI {
     _ archive: AsyncThrowingStream<[UInt8], any Error>, on node: NodeID, _ operations: any NodeOperations
   ) async throws -> [NodeImage] {
     guard store.view.supports(.safeguards) else { return try await operations.loadImages(archive) }
+    let audit = ClusterStore.reviewer as? AuditedCall
     var approve: (@Sendable ([ImageRecord]) throws -> Void)?
     if let deployer = AuthorizedCall.current?.deployer {
-      approve = { [store] in try deployer.requireLoadable($0, in: store.view) }
+      approve = { [store, audit] records in
+        audit?.name(object: records.map(\.id.rawValue).abridgedList)
+        try deployer.requireLoadable(records, in: store.view)
+      }
     }
     let (images, records) = try await ArchiveInspector.inspect(archive, approve: approve, during: operations.loadImages)
-    (ClusterStore.reviewer as? AuditedCall)?.name(object: images.map(\.reference).abridgedList)
+    audit?.name(object: images.map(\.reference).abridgedList)
     guard images.count == records.count, records.allSatisfy({ images.contains(where: $0.matches) }) else {
       throw WarrenError(
         .dataLoss,

@@ -47,6 +47,11 @@ package struct Deployer: Sendable {
       if update.hasSpec { try requireKnownPaths(in: update.spec, of: try view.findService(update.id), ownership) }
       update.localNodeID = ""
       return update as? Request ?? request
+    case let control as Warren_V1_ControlServicesRequest:
+      for spec in try control.services.map({ try view.findService($0).spec }) {
+        try requireConfined(spec.task, of: spec.name, to: "change", in: view)
+      }
+      return request
     case let pull as Warren_V1_PullImageRequest where !ownership.mayRun(pull.reference):
       throw refusal("pull image \(pull.reference.quoted)")
     case let sync as Warren_V1_SyncFilesRequest where !ownership.owns(volume: try view.findVolume(sync.volume).name):
@@ -152,10 +157,14 @@ package struct Deployer: Sendable {
   private func review(_ old: ClusterService?, _ new: ClusterService?, _ limits: ServiceLimits) throws {
     guard let name = (new ?? old)?.spec.name else { return }
     try requireOwn(old?.spec.labels, new?.spec.labels, ObjectName(.service, name), limits.ownership)
-    // Every deploy starts its services, and does the bookkeeping of those that it leaves unchanged.
+    // Every deploy does the bookkeeping of the services that it leaves unchanged.
     let isSame = old?.spec == new?.spec && old?.revision == new?.revision && old?.pulledDigest == new?.pulledDigest
-    if isSame, old?.deleting == new?.deleting, old?.rollout == new?.rollout { return }
+    let isInSameState = old?.deleting == new?.deleting && old?.control.isStopped == new?.control.isStopped
+    if isSame, isInSameState, old?.rollout == new?.rollout { return }
     if let old { try requireConfined(old.spec.task, of: name, to: "change", in: limits.ownership.view) }
+    if let old, new?.deleting != false, let key = limits.obstacleToRemoval(of: old.spec) {
+      throw refusal("remove service \(name), which has '\(key.clipped(toBytes: 200))'")
+    }
     guard let new, let key = limits.violation(from: old?.spec, to: new.spec) else { return }
     throw refusal("change '\(key.clipped(toBytes: 200))' of service \(name)")
   }
@@ -171,6 +180,8 @@ package struct Deployer: Sendable {
     try requireConfined(service.spec.task, of: task.serviceName, to: "enter", in: limits.ownership.view)
     var run = service.spec
     run.task = task.spec
+    // A run leaves out its service's ports, which is no removal.
+    run.task.ports += service.spec.task.ports
     guard let key = limits.violation(from: service.spec, to: run) else { return }
     throw refusal("change '\(key.clipped(toBytes: 200))' for a run of service \(task.serviceName)")
   }

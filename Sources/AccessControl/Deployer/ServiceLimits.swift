@@ -51,6 +51,17 @@ struct ServiceLimits {
       ?? "its settings"
   }
 
+  /// - Returns: the key of a setting that would go with the service, and that a deployer may not remove.
+  func obstacleToRemoval(of spec: ServiceSpec) -> String? {
+    var bare = spec
+    bare.backups = [:]
+    bare.standbys = [:]
+    bare.https = []
+    bare.http = []
+    bare.task.ports = []
+    return violation(from: spec, to: bare)
+  }
+
   private static var freeRules: [Rule] {
     let service: [Rule] = [
       .free(\.mode), .free(\.update), .free(\.rollback), .free(\.schedule), .free(\.startsAfter),
@@ -87,14 +98,16 @@ struct ServiceLimits {
       let changed = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }
       return changed.filter { proxyLabels.contains(where: $0.lowercased().hasPrefix) }.min().map { "labels: \($0)" }
     }
-    func addedPort(_ old: [PublishedPort], _ new: [PublishedPort]) -> String? {
+    // It could not undo the removal of a port or a host name, so that is refused too.
+    func changedPort(_ old: [PublishedPort], _ new: [PublishedPort]) -> String? {
+      let removed = old.first { port in !new.contains(where: port.conflicts) }
       let added = new.first { port in
         !old.contains {
           ($0.hostIP, $0.hostPort, $0.transport) == (port.hostIP, port.hostPort, port.transport)
             && ($0.isMesh || !port.isMesh) && ($0.servesIPv6 || !port.servesIPv6)
         }
       }
-      return added.map { "ports: \($0.displayText)" }
+      return (added ?? removed).map { "ports: \($0.displayText)" }
     }
     func addedLivePath(_ old: [LivePath], _ new: [LivePath]) -> String? {
       let added = new.first { path in !old.contains { ($0.nodeID, $0.source) == (path.nodeID, path.source) } }
@@ -102,11 +115,11 @@ struct ServiceLimits {
     }
     func names(_ field: WritableKeyPath<ServiceSpec, [HTTPSName]>, _ key: String) -> Rule {
       Rule(field) { old, new in
-        new.first { name in !old.contains { $0.host == name.host } }.map { "x-warren.\(key): \($0.host)" }
+        Set(old.map(\.host)).symmetricDifference(new.map(\.host)).min().map { "x-warren.\(key): \($0)" }
       }
     }
     return [
-      Rule(\.labels, proxyLabel), Rule(\.task.container.labels, proxyLabel), Rule(\.task.ports, addedPort),
+      Rule(\.labels, proxyLabel), Rule(\.task.container.labels, proxyLabel), Rule(\.task.ports, changedPort),
       Rule(\.task.container.options.livePaths, addedLivePath),
       names(\.https, "https"), names(\.http, "http"),
       Rule(\.task.network) { $1 == .host ? "network_mode: host" : nil },

@@ -11,7 +11,14 @@ struct StackOwnership {
   func owns(_ labels: [String: String]) -> Bool { labels[ServiceSpec.stackLabel].map(stacks.contains) ?? false }
 
   /// Otherwise a deployer could take the name of an object that another stack has yet to create.
-  func mayCreate(_ name: String) -> Bool { stacks.contains { name.lowercased().hasPrefix("\($0.lowercased())_") } }
+  func mayCreate(_ name: String) -> Bool { ownsLongestPrefix(of: name.lowercased()) { "\($0.lowercased())_" } }
+
+  /// The prefix of `shop` also fits the names of `shop_eu`.
+  private func ownsLongestPrefix(of name: String, _ prefix: (_ stack: String) -> String) -> Bool {
+    let owners = stacks.union(view.stacks.map(\.name)).filter { name.hasPrefix(prefix($0)) }
+    guard let longest = owners.map({ prefix($0).count }).max() else { return false }
+    return stacks.isSuperset(of: owners.filter { prefix($0).count == longest })
+  }
 
   func owns(network name: String) -> Bool { view.network(named: name).map { owns($0.labels) } ?? false }
 
@@ -29,11 +36,10 @@ struct StackOwnership {
 
   /// A loaded name replaces that image for every service, so only the names of the stacks' own builds are allowed.
   func mayLoad(_ image: ImageReference) -> Bool {
-    let owners = view.stacks.map(\.name).filter { image.name.hasPrefix(Self.buildPrefix(of: $0)) }
-    let longest = owners.map { Self.buildPrefix(of: $0).count }.max()
-    guard longest != nil, stacks.isSuperset(of: owners.filter { Self.buildPrefix(of: $0).count == longest })
-    else { return false }
-    return users(of: image).allSatisfy { owns($0.labels) && RootSetting.find(in: $0.task, view) == nil }
+    let users = users(of: image)
+    let isInUse = !users.isEmpty && stacks.contains { image.name.hasPrefix(Self.buildPrefix(of: $0)) }
+    guard isInUse || ownsLongestPrefix(of: image.name, Self.buildPrefix) else { return false }
+    return users.allSatisfy { owns($0.labels) && RootSetting.find(in: $0.task, view) == nil }
   }
 
   /// Any image but one that was loaded, or that another stack pulls with the cluster's login.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterSecurity
 import ClusterModel
 import CommandKit
 import Dashboard
@@ -22,13 +23,16 @@ struct DashboardCommand: AsyncParsableCommand {
   func run() async throws {
     var options = options
     options.timeout = options.timeout ?? .seconds(10)
-    try await options.withClient { [options] client in
+    var isReadOnly = readOnly
+    let found = try await ClusterTarget.find(socket: options.socket, manager: options.manager, context: options.context)
+    if case .managers(_, let credentials) = found.0, credentials.identity.role == .viewer { isReadOnly = true }
+    try await options.withClient { [options, isReadOnly] client in
       // Fails now if the cluster cannot be reached. A lost quorum is for the page to show.
       _ = try await StaleReads.allowed { try await client.allNodes(options.callOptions) }
       let cluster = DashboardCluster(client: client, call: options.callOptions) {
         try await options.withClient($0)
       }
-      let routes = DashboardRoutes(backend: cluster, isReadOnly: readOnly)
+      let routes = DashboardRoutes(backend: cluster, isReadOnly: isReadOnly)
       let listener = try TCPListener(host: "127.0.0.1", port: Int(port ?? 0), for: .dashboard)
       Terminal.line("http://127.0.0.1:\(listener.port)/\(routes.token)/")
       Terminal.note("Open this URL in a browser. Ctrl-C stops the dashboard.")

@@ -83,7 +83,9 @@ struct AccessInterceptor: ServerInterceptor {
     }
     var call = AuthorizedCall(method: method, caller: caller, scope: .own, certificate: certificate, source: source)
     try await identify(&call, metadata)
-    do { call.scope = try policy.access.check(method, by: caller, now: now()) } catch {
+    // A person knows the command, and a node's log is read beside the protocol.
+    let name = call.context == nil ? method : policy.action?.quoted ?? method
+    do { call.scope = try policy.access.check(name, by: caller, now: now()) } catch {
       if error.code == .permissionDenied { try await audit.record(error, of: call, request) }
       throw error
     }

@@ -35,7 +35,7 @@ struct AuditInterceptor: ServerInterceptor {
         first = message
       }
       // A viewer is sent no content.
-      if policy.actsOutsideStore, !subject.isDryRun, call.context?.role != .viewer { await audit.begin() }
+      if policy.actsOutsideStore, !subject.isHarmless, call.context?.role != .viewer { await audit.begin() }
       let admitted = StreamingServerRequest(metadata: request.metadata, messages: messages.resumed(with: first))
       var response = try await ClusterStore.$reviewer.serve(with: audit) { try await next(admitted, context) }
       var contents = try response.accepted.get()

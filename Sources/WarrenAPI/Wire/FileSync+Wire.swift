@@ -45,7 +45,7 @@ extension FileSync {
       $0.dryRun = isDryRun
       $0.dataID = dataID
       $0.exclusive = isExclusive
-      $0.displaced = displaced.wire
+      if displaced != FileSync().displaced { $0.displaced = displaced.wire }
     }
   }
 }

@@ -1,4 +1,5 @@
 import ClusterModel
+import OCI
 import Testing
 import WarrenAPI
 import WarrenProto
@@ -34,9 +35,10 @@ import WarrenProto
   }
 
   /// - Returns: empty if the deploy is allowed.
-  private func refusal(of file: StackFixture.File) throws -> String {
+  private func refusal(of file: StackFixture.File, prunes: Bool = false) throws -> String {
     do {
-      let request = try deployer.admit(stack.request(file), entersContainers: false, in: stack.view)
+      let sent = stack.request(file, prunes: prunes)
+      let request = try deployer.admit(sent, entersContainers: false, in: stack.view)
       var transaction = StoreTransaction(base: stack.view)
       let deploy = try Deploy(request) { .random() }.decided(in: stack.view)
       _ = try deploy.apply(to: &transaction, Deploy.Context(sealer: stack.sealer, now: stack.cluster.now))
@@ -70,10 +72,28 @@ import WarrenProto
     for (key, change) in changes { #expect(try refusal(of: Self.file("shop", change)).contains("'\(key)'")) }
   }
 
-  @Test func itTakesNoNameThatAnotherStackMayNeed() throws {
+  @Test(arguments: ["blog_uploads", "shop_eu_uploads"])
+  mutating func itTakesNoNameThatAnotherStackMayNeed(_ name: String) throws {
+    try stack.deploy(Self.file("shop_eu"))
     var file = Self.file()
-    file.volumes.append("blog_uploads")
-    #expect(try refusal(of: file).contains("create volume blog_uploads"))
+    file.volumes.append(name)
+    #expect(try refusal(of: file).contains("create volume \(name)"))
+  }
+
+  @Test mutating func itKeepsABuildWhoseNameALaterStackCouldHave() throws {
+    try stack.deploy(Self.file { $0.task.container.image = "localhost/shop-api-worker:1" })
+    try stack.deploy(Self.file("shop-api"))
+    let ownership = StackOwnership(stacks: ["shop"], view: stack.view)
+    #expect(ownership.mayLoad(try ImageReference("localhost/shop-api-worker:2")))
+    #expect(!ownership.mayLoad(try ImageReference("localhost/shop-api-other:2")))
+  }
+
+  @Test mutating func itRemovesNoPortAlsoNotWithItsService() throws {
+    try stack.deploy(Self.file { $0.task.ports = [PublishedPort(hostPort: 81, containerPort: 80)] })
+    #expect(try refusal(of: Self.file()).contains("'ports: 81/tcp'"))
+    var file = Self.file()
+    file.services = [StackFixture.service("shop_other") { $0.task.network = .none }]
+    #expect(try refusal(of: file, prunes: true).contains("remove service shop_app, which has 'ports: 81/tcp'"))
   }
 
   @Test mutating func itNeitherChangesNorEntersAServiceThatIsRoot() throws {
@@ -90,6 +110,8 @@ import WarrenProto
     let view = stack.view
     let error = #expect(throws: WarrenError.self) { try deployer.admit(exec, entersContainers: true, in: view) }
     #expect(error?.message.contains("enter service shop_app") == true)
+    let stop = Warren_V1_ControlServicesRequest.with { $0.services = ["shop_app"] }
+    #expect(throws: WarrenError.self) { try deployer.admit(stop, entersContainers: false, in: view) }
     let image = ImageRecord(reference: "localhost/shop-app:1", digests: [], archiveBytes: 1)
     #expect(throws: WarrenError.self) { try deployer.requireLoadable([image], in: view) }
   }

@@ -10,7 +10,7 @@ import Testing
   }
 
   private func servingIPv6(_ task: TaskSpec, after previous: TaskSpec? = nil) throws -> [Bool] {
-    try PortAssignment.assigningPorts(task, previous: previous, in: StackFixture().view).ports.map(\.servesIPv6)
+    try PortAssignment.assigningPorts(of: task, previous: previous, in: StackFixture().view).ports.map(\.servesIPv6)
   }
 
   @Test func aNewPortServesIPv6UnlessItNamesAnIPv4Address() throws {

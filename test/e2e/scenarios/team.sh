@@ -15,7 +15,8 @@ project=$MACHINE/shop
 mkdir -p "$project" "$project.bin"
 cp "$(command -v busybox)" "$project"
 printf '%s\n' 'FROM scratch' 'ARG WORD' 'COPY busybox /' 'ENV WORD=$WORD' >"$project/Dockerfile"
-echo first >"$project/page.txt"
+mkdir "$project/site"
+echo first | tee "$project/page.txt" >"$project/site/page.txt"
 cat >"$project/compose.yaml" <<'END'
 services:
   app:
@@ -23,7 +24,7 @@ services:
     command: [/busybox, sh, -c, "echo up; exec /busybox sleep 600 # hunter2"]
     environment: {PASSWORD: hunter2}
     ports: ["8081:80"]
-    volumes: ["data:/data", "./page.txt:/page.txt:ro"]
+    volumes: ["data:/data", "./page.txt:/page.txt:ro", "./site:/site"]
     stop_grace_period: 0s
     deploy: {update_config: {monitor: 0s}}
 volumes: {data: }
@@ -53,11 +54,11 @@ check "and a second one" as alice stack deploy -c "$project/blog.yaml" --build b
 check "and issues a deployer's context" issue alice ci --role deployer --stack shop
 check "and a viewer's" issue alice eve --role viewer
 
-echo second >"$project/page.txt"
+echo second | tee "$project/page.txt" >"$project/site/page.txt"
 ship() { WORD=two as ci stack deploy -c "$project/compose.yaml" --build shop; }
 check "CI ships a new build" says 'Service updated' ship
-check "which runs, with the changed file" says 'two second' \
-  as ci service exec shop_app -- /busybox sh -c 'echo $WORD $(/busybox cat /page.txt) # swordfish'
+check "which runs, with the changed files" says 'two second second' \
+  as ci service exec shop_app -- /busybox sh -c 'echo $WORD $(/busybox cat /page.txt /site/page.txt) # swordfish'
 check "it reads the logs" says up as ci stack logs shop
 check "it runs a command" says hello as ci service run shop_app -- /busybox echo hello
 check "it rolls back" as ci stack rollback shop
