@@ -29,22 +29,32 @@ struct ClusterCreate: AsyncParsableCommand {
         "context \(name) is of cluster \(cluster), which \(destinations[0]) is no node of",
         "choose another name, or run: warren context remove \(name)")
     }
-    // The context is written while the first machine is still empty, so a cluster that is there since is this one.
-    let cluster = earlier.flatMap { _ in found[0].identity?.cluster ?? (found[0].isOccupied ? ClusterID("") : nil) }
+    let isOwn = earlier?.cluster != nil || earlier?.setupID == found[0].setupID
+    // A start that was cut off before the node had a certificate has left no cluster that anyone could use.
+    let isUnfinished = earlier != nil && found[0].isOccupied && found[0].identity == nil && !found[0].isRunning
+    let cluster = isUnfinished ? ClusterID("") : isOwn ? found[0].identity?.cluster : nil
+    if earlier != nil, cluster == nil, let other = found[0].identity?.cluster {
+      throw SetupPlan.refusal(
+        "\(destinations[0]) is a node of cluster \(other), which this command may not have started",
+        "if it is the right one, first run: warren context add \(name) \(destinations[0].url)")
+    }
     let plan = try SetupPlan(
       found, managers: SetupPlan.managerCount(among: found.count), cluster: cluster, packages: packages,
       network: setup.network)
     try setup.confirm(plan, "Create cluster \(name)?")
 
     var context = earlier ?? SSHContext(ssh: [])
+    let setupID = context.setupID ?? ClusterID.random().rawValue
+    context.setupID = setupID
     context.ssh = (plan.nodes.filter(\.isManager).map(\.machine.destination.url) + context.ssh).distinct(by: \.self)
     for node in plan.nodes { context.machines[node.id.rawValue] = node.machine.destination.url }
     try await NodeSetup.resumable {
       try await NodeSetup.prepare(plan.nodes)
       for node in plan.nodes where setup.openFirewall { try await NodeFirewalls.open(node, to: plan.nodes) }
       try directory.keep(context, as: name)
-      try await NodeSetup.initialize(plan.nodes[0])
-      try await ClusterTarget.ssh([destinations[0]]).withClient(patience: .seconds(30)) { client in
+      try await NodeSetup.initialize(plan.nodes[0], setupID: setupID)
+      let first = SSHContext(ssh: [destinations[0].url])
+      try await ClusterTarget.ssh(first).withClient(patience: .seconds(30)) { client in
         // It is saved before any join, after which the cluster may have no quorum until this command is repeated.
         let info = try await StaleReads.allowed { try await client.call { try await $0.getClusterInfo(.init()) } }
         context.cluster = info.clusterID
@@ -66,10 +76,10 @@ struct ClusterCreate: AsyncParsableCommand {
   private func earlierContext(in directory: ContextDirectory, first: SSHDestination) throws -> SSHContext? {
     try ContextDirectory.check(name)
     guard directory.names.contains(name) else { return nil }
-    if let context = try directory.sshContext(name), context.managers.first == first { return context }
+    if let context = try directory.sshContext(name), context.managers.contains(first) { return context }
     throw WarrenError(
       .alreadyExists,
-      "context \(name) exists, and does not begin with \(first); nothing was changed; choose another name, "
+      "context \(name) exists, and \(first) is none of its managers; nothing was changed; choose another name, "
         + "or add a machine with 'warren node add'")
   }
 }

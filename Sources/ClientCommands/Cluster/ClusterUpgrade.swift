@@ -26,18 +26,27 @@ struct ClusterUpgrade: AsyncParsableCommand {
   func run() async throws {
     let packages = try WarrenPackage.choices(from: package)
     let given = try machines.map { try SSHDestination($0) }
-    let (target, name) = try await ClusterTarget.find(
+    let (target, _) = try await ClusterTarget.find(
       socket: options.socket, manager: options.manager, context: options.context)
-    var context = name.flatMap { try? ContextDirectory().sshContext($0) }
-    if context == nil, case .ssh(let managers) = target { context = SSHContext(ssh: managers.map(\.url)) }
+    var context: SSHContext?
+    if case .ssh(let known, _) = target { context = known }
     try await target.withClient(patience: .seconds(10)) { [context] client in
       let start = try await look(client)
-      let outdated = start.nodes.filter { reinstall || $0.description.warrenVersion != packages.version }
+      let outdated = start.nodes.filter {
+        reinstall || $0.description.warrenVersion != packages.version || $0.state != .ready
+      }
       if let newer = outdated.first(where: { packages[0].isOlder(than: $0.description.warrenVersion) }) {
         throw SetupPlan.refusal("node \(newer.id) runs a newer version than \(packages.version)", "check --package")
       }
-      if let obstacle = start.obstacle { throw SetupPlan.refusal(obstacle, "mend that first; see: warren status") }
-      if outdated.isEmpty { return Terminal.line("✓ Every node runs Warren \(packages.version)") }
+      if let obstacle = start.obstacle, start.onlyCasualty == nil {
+        throw SetupPlan.refusal(obstacle, "mend that first; see: warren status")
+      }
+      if outdated.isEmpty {
+        return Terminal.line("✓ Every node runs Warren \(packages.version); --reinstall installs it again")
+      }
+      if start.info.servers.count == 2 {
+        Terminal.warn("with two managers nothing can be changed while one is off, also if it does not start again")
+      }
       let cluster = ClusterID(start.info.clusterID)
       let found = try await ClusterMachines.find(outdated, of: cluster, given: given, context: context)
       var pending: [NodeID: (machine: SSHDestination, package: WarrenPackage)] = [:]
@@ -117,23 +126,24 @@ struct ClusterUpgrade: AsyncParsableCommand {
     try await client.allTasks(service: "", node: node.id.rawValue, currentOnly: true, options.callOptions)
   }
 
-  /// A repeated run keeps the earlier file, which is the one that the old version can restore.
+  /// - Returns: a pattern for the files of this run and of earlier ones. The old version may restore only the first.
   private func backUp(_ cluster: ClusterID, before version: String, _ client: WarrenClient) async throws -> String {
     let directory = try ContextDirectory()
     try directory.prepare()
     let time = TimeText.wholeSeconds(TimeText.now()).filter { $0 != ":" && $0 != "-" }
-    let path = "\(directory.path)/\(cluster)-before-\(version)-\(time).backup"
+    let prefix = "\(directory.path)/\(cluster)-before-\(version)-"
+    let path = "\(prefix)\(time).backup"
     let file = try NewFile(path)
     defer { file.discard() }
     _ = try await client.backUpCluster(options.streamOptions) { try file.write($0) }
     try file.finish()
     Terminal.safeLine("✓ Backup written: \(path); it holds the cluster's keys, so delete it when you are sure")
-    return path
+    return "\(prefix)*.backup"
   }
 
   private func ways(_ node: ClusterNode, _ backup: String) -> String {
-    "see 'journalctl -u warren' there; to go on, mend it and run this command again; to go back, install "
-      + "\(node.description.warrenVersion) on the upgraded nodes, and if all managers were upgraded, "
-      + "restore \(backup) (see \"Going back\" in the upgrade guide)"
+    "see 'journalctl -u warren' there; to go on, run this command again, if need be with a corrected package; "
+      + "to go back, install \(node.description.warrenVersion) on the upgraded nodes, and if all managers were "
+      + "upgraded, restore the oldest of \(backup) (see \"Going back\" in the upgrade guide)"
   }
 }

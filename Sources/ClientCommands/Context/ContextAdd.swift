@@ -25,7 +25,7 @@ struct ContextAdd: AsyncParsableCommand {
       }
       context.machines = old.machines
     }
-    context.cluster = try await ClusterTarget.ssh(destinations).withClient(mayBeStale: true) { client in
+    context.cluster = try await ClusterTarget.ssh(context).withClient(mayBeStale: true) { client in
       try await client.call { try await $0.getClusterInfo(.init()) }.clusterID
     }
     try directory.keep(context, as: name)

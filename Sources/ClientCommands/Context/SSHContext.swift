@@ -3,11 +3,13 @@ import ClusterSecurity
 import FoundationEssentials
 
 /// A context that reaches its managers through SSH. Its file holds no key.
-struct SSHContext: Codable, Equatable {
+struct SSHContext: Codable, Equatable, Sendable {
   /// The managers, as URLs.
   var ssh: [String]
   /// Nil while `cluster create` has yet to start the cluster.
   var cluster: String?
+  /// Until then `cluster create` knows its own cluster by this: see `Machine.setupID`.
+  var setupID: String?
   /// By node: the URL of each machine that `cluster create` or `node add` has set up.
   var machines: [String: String] = [:]
 

@@ -1,6 +1,6 @@
 import ClusterModel
 import ClusterSecurity
-import FoundationEssentials
+import Foundation
 import ProgramSupport
 
 /// What a machine says of itself over SSH.
@@ -23,6 +23,8 @@ struct Machine: Sendable {
     data=$(sed -n 's/.*--data-dir \([^ ]*\).*/\1/p' $unit 2>/dev/null || true)
     data=${data:-/var/lib/warren}
     [ ! -e "$data/raft" ] || echo state=yes
+    echo "glibc=$(getconf GNU_LIBC_VERSION | cut -d' ' -f2)"
+    echo "setup=$(grep -sF "$(cksum <"$data/security/identity")" /run/warren-setup 2>/dev/null | cut -d' ' -f1)"
     [ ! -e "$data/security/identity" ] || echo "identity=$(base64 -w0 "$data/security/identity")"
     """#
 
@@ -43,6 +45,8 @@ struct Machine: Sendable {
   /// Equal for two names of one machine.
   var fingerprint: String { facts["boot"] ?? "" }
   var isRunning: Bool { facts["unit"] == "active" }
+  /// Names the run of `cluster create` that has started this machine's cluster; empty if none did since its boot.
+  var setupID: String { facts["setup"] ?? "" }
   /// Nil unless Warren is installed completely.
   var version: String? {
     guard let version = facts["version"], !version.isEmpty else { return nil }
@@ -70,10 +74,12 @@ struct Machine: Sendable {
 
   func requireSupported() throws(WarrenError) {
     let systems = facts["system"]?.split(separator: " ") ?? []
-    if systems.contains("debian") || systems.contains("ubuntu"), facts["unit"] != nil { return }
+    let isRecent = facts["glibc"]?.compare("2.36", options: .numeric) != .orderedAscending
+    if systems.contains("debian") || systems.contains("ubuntu"), facts["unit"] != nil, isRecent { return }
     throw WarrenError(
       .failedPrecondition,
-      "\(destination) does not run Debian or Ubuntu with systemd; nothing was changed; install Warren there by hand")
+      "\(destination) does not run Debian 12, Ubuntu 24.04 or later with systemd; nothing was changed; "
+        + "see what an installation by hand needs")
   }
 
   /// A package would not replace a program that comes earlier in the search path.

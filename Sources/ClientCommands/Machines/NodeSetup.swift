@@ -51,9 +51,12 @@ enum NodeSetup {
     throw WarrenError(.failedPrecondition, "\(machine) cannot be a node; \(failed.joined(separator: "; "))")
   }
 
-  static func initialize(_ node: PlannedNode) async throws {
+  static func initialize(_ node: PlannedNode, setupID: String) async throws {
     if node.machine.isRunning { return }
-    let command = "warren cluster init --detach \(identityFlags(of: node))"
+    let command = """
+      warren cluster init --detach \(identityFlags(of: node)) >/dev/null
+      echo \(setupID.shellQuoted) "$(cksum </var/lib/warren/security/identity)" >/run/warren-setup
+      """
     try await node.machine.destination.run(command, to: "start the cluster")
     Terminal.safeLine("✓ Cluster started: \(node.id)")
   }
@@ -91,7 +94,7 @@ enum NodeSetup {
   /// Says that nothing is lost when a step fails.
   static func resumable(_ steps: () async throws -> Void) async throws {
     do { try await steps() } catch let error as WarrenError where !error.message.contains("this command again") {
-      throw WarrenError(error.code, "\(error.message); run this command again to go on")
+      throw WarrenError(error.code, "\(error.message); mend that, and run this command again")
     }
   }
 }

@@ -16,6 +16,8 @@ struct PlannedNode: Sendable {
 
 /// What `cluster create` and `node add` do to each machine, or why they touch none. Pure.
 struct SetupPlan {
+  static let resetAdvice = "to use it anyway, run there: systemctl stop warren && warren reset"
+
   private(set) var nodes: [PlannedNode] = []
 
   /// An even number of managers survives no more failures than one fewer.
@@ -36,7 +38,7 @@ struct SetupPlan {
       }
       if machine.isOccupied, cluster == nil || machine.identity.map({ $0.cluster != cluster }) ?? (index > 0) {
         let owner = machine.identity.map { "node \($0.node) of cluster \($0.cluster)" } ?? "a node of another cluster"
-        throw Self.refusal("\(machine.destination) is \(owner)", "choose another machine, or run 'warren reset' there")
+        throw Self.refusal("\(machine.destination) is \(owner)", Self.resetAdvice)
       }
       var node = PlannedNode(
         machine: machine, id: try machine.identity?.node ?? id ?? Self.name(for: machine, among: machines),

@@ -62,7 +62,7 @@ struct WarrenPackage: Equatable, Sendable {
       {
         dpkg --configure -a || true
         apt-get -q update || true
-        apt-get -qy -o DPkg::Lock::Timeout=600 --no-remove --reinstall install ./warren.deb
+        apt-get -qy -o DPkg::Lock::Timeout=600 --no-remove --reinstall --allow-downgrades install ./warren.deb
       } >log 2>&1 </dev/null || { tail -n 3 log >&2; exit 1; }
       """
     try await machine.run(

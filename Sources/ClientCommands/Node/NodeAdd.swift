@@ -37,6 +37,9 @@ struct NodeAdd: AsyncParsableCommand {
       try check(node, among: nodes, version: packages.version)
       let others = nodes.filter { $0.id != node.id && (setup.openFirewall || $0.isManager && $0.state == .ready) }
       let members = try await members(others, of: cluster, known, destination)
+      if node.isManager, nodes.count(where: { $0.isManager && $0.id != node.id }) % 2 == 1 {
+        Terminal.warn("an even number of managers survives no more failures than one fewer; add another")
+      }
       try setup.confirm(plan, "Add \(node.id) to cluster \(name ?? cluster.rawValue)?")
       try await NodeSetup.resumable {
         try await NodeSetup.prepare([node])
@@ -57,17 +60,24 @@ struct NodeAdd: AsyncParsableCommand {
 
   private func check(_ node: PlannedNode, among nodes: [ClusterNode], version: String) throws {
     if node.machine.identity != nil {
+      guard nodes.contains(where: { $0.id == node.id }) else {
+        throw SetupPlan.refusal("\(node.id) was removed from this cluster", SetupPlan.resetAdvice)
+      }
       if manager, !node.isManager {
-        throw SetupPlan.refusal("\(node.id) is a worker of this cluster", "run: warren node promote \(node.id)")
+        throw SetupPlan.refusal(
+          "\(node.id) is a worker of this cluster",
+          "if the other nodes can resolve its host name, run 'warren node promote \(node.id)'; or remove it first")
       }
       return
     }
     if node.machine.isOccupied, !nodes.contains(where: { $0.id == node.id }) {
-      throw SetupPlan.refusal("\(node.machine.destination) has the state of a cluster", "run 'warren reset' there")
+      throw SetupPlan.refusal("\(node.machine.destination) has the state of a cluster", SetupPlan.resetAdvice)
     }
     // A join that was cut off leaves a node that has never run.
     if nodes.contains(where: { $0.id == node.id && !$0.description.runtimeVersion.isEmpty }) {
-      throw SetupPlan.refusal("the cluster has a node \(node.id) already", "name this one with --node-id")
+      throw SetupPlan.refusal(
+        "the cluster has a node \(node.id) already",
+        "name this one with --node-id, or if that machine is gone, run: warren node remove \(node.id)")
     }
     let versions = Set(nodes.filter(\.isManager).map(\.description.warrenVersion))
     if !versions.contains(version) {

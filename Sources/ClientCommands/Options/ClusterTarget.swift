@@ -12,8 +12,8 @@ enum ClusterTarget: Sendable {
   case sockets([String])
   /// Managers elsewhere, with the certificate that is shown to them.
   case managers([String], NodeCredentials)
-  /// The sockets of managers elsewhere.
-  case ssh([SSHDestination])
+  /// The sockets of managers elsewhere, and the name under which that context is kept.
+  case ssh(SSHContext, name: String? = nil)
 
   /// What was given with the command counts before what the environment says, and that before the context in use.
   /// - Returns: also the name of the context that says where the managers are, if one does.
@@ -33,14 +33,16 @@ enum ClusterTarget: Sendable {
 
   private static func target(of context: String) async throws -> ClusterTarget {
     if context == ContextDirectory.none { return .sockets([DaemonSocket.defaultPath]) }
-    if let known = try ContextDirectory().sshContext(context) { return .ssh(known.managers) }
+    if let known = try ContextDirectory().sshContext(context) { return .ssh(known, name: context) }
     let known = try await ContextDirectory().contextInUse(context)
     return .managers(known.addresses, known.credentials)
   }
 
   /// A daemon on this machine is reached by its socket; others through SSH, or with the certificate of a context.
   private static func target(at addresses: String, _ named: String?) async throws -> ClusterTarget {
-    if addresses.hasPrefix(SSHDestination.scheme) { return .ssh(try SSHDestination.list(addresses)) }
+    if addresses.hasPrefix(SSHDestination.scheme) {
+      return .ssh(SSHContext(ssh: try SSHDestination.list(addresses).map(\.url)))
+    }
     let directory = try? ContextDirectory()
     if named == nil, let sockets = try? DaemonSocket.find(addresses) { return .sockets(sockets) }
     guard let directory, let name = named ?? directory.current, name != ContextDirectory.none else {
@@ -69,10 +71,15 @@ enum ClusterTarget: Sendable {
       let tls = ManagerTLS(CurrentCredentials(credentials), now: { .now })
       return try await WarrenClient.connected(
         to: ManagerReach(addresses), tls: tls, patience: patience, mayBeStale: mayBeStale, body)
-    case .ssh(let destinations):
-      return try await SSHTunnel.open(to: destinations) { socket in
+    case .ssh(var context, let name):
+      return try await SSHTunnel.open(to: context) { socket, manager in
+        // Otherwise each command would wait for a manager that is off.
+        if let name, manager != context.managers.first {
+          context.ssh = ([manager.url] + context.ssh).distinct(by: \.self)
+          try? ContextDirectory().keep(context, as: name)
+        }
         // A new connection needs a new login.
-        try await WarrenClient.connected(
+        return try await WarrenClient.connected(
           to: socket, patience: max(patience, .seconds(10)), mayBeStale: mayBeStale, body)
       }
     }

@@ -3,6 +3,8 @@ import ClusterModel
 import CommandKit
 import Foundation
 import ProgramSupport
+import WarrenAPI
+import WarrenProto
 
 /// The manager's end of an `ssh://` context.
 struct DialStdioCommand: AsyncParsableCommand {
@@ -11,6 +13,7 @@ struct DialStdioCommand: AsyncParsableCommand {
     discussion: example("warren dial-stdio"), shouldDisplay: false)
 
   @Argument(help: "The manager's socket.") var socket = DaemonSocket.defaultPath
+  @Option(help: "Refuse if the manager is of another cluster.") var cluster = ""
 
   func run() async throws {
     guard let connection = DaemonSocket.connection(to: socket) else {
@@ -18,7 +21,13 @@ struct DialStdioCommand: AsyncParsableCommand {
       throw WarrenError(
         .unavailable, "no manager answers on \(socket) (\(reason)); see 'systemctl status warren' there")
     }
-    Terminal.write(SSHTunnel.greeting)
+    let info = try await WarrenClient.connected(to: socket, mayBeStale: true) { client in
+      try await client.call { try await $0.getClusterInfo(.init(), options: .limited(to: .seconds(10))) }
+    }
+    if !cluster.isEmpty, info.clusterID != cluster {
+      throw WarrenError(.failedPrecondition, "it is a manager of cluster \(info.clusterID), not of \(cluster)")
+    }
+    Terminal.write(info.leaderID.isEmpty ? SSHTunnel.leaderlessGreeting : SSHTunnel.greeting)
     Thread.detachNewThread {
       ByteRelay.copy(from: STDIN_FILENO, to: connection)
       shutdown(connection, Int32(SHUT_RDWR))

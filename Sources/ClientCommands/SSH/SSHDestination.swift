@@ -38,14 +38,22 @@ struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
   var url: String { Self.scheme + description + (socket ?? "") }
 
   /// Options that would break a command's streams are turned off. No agent or port is forwarded.
-  func arguments(running command: [String]) -> [String] {
+  func arguments(running command: [String], options more: [String] = []) -> [String] {
     let options = [
       "ClearAllForwardings=yes", "RemoteCommand=none", "ConnectTimeout=15", "ServerAliveInterval=5",
       "ServerAliveCountMax=4",
     ]
     let login = (user.map { ["-l", $0] } ?? []) + (port.map { ["-p", "\($0)"] } ?? [])
-    return ["-T", "-a", "-x"] + options.flatMap { ["-o", $0] } + login
+    return ["-T", "-a", "-x"] + (options + more).flatMap { ["-o", $0] } + login
       + ["--", host.filter { $0 != "[" && $0 != "]" }, command.map(\.shellQuoted).joined(separator: " ")]
+  }
+
+  /// The steps of a setup share one login, since `ufw limit` admits only six in 30 s.
+  private static var sharedLogin: [String] {
+    guard let directory = try? ContextDirectory(), (try? directory.prepare()) != nil else { return [] }
+    // ssh expands %C to 40 characters and adds 17, and a socket's path has at most 107.
+    guard directory.path.wholeMatch(of: /[\w.\/-]{1,49}/.asciiOnlyWordCharacters()) != nil else { return [] }
+    return ["ControlMaster=auto", "ControlPersist=20", "ControlPath=\(directory.path)/%C"]
   }
 
   static func program() throws(WarrenError) -> String {
@@ -68,9 +76,9 @@ struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
       printf %s \(Self.outputMarker.shellQuoted)
 
       """
+    let command = arguments(running: ["sh", "-c", asRoot, preamble + script], options: Self.sharedLogin)
     let result = try await Subprocess.run(
-      .path(FilePath(Self.program())),
-      arguments: Arguments(arguments(running: ["sh", "-c", asRoot, preamble + script])),
+      .path(FilePath(Self.program())), arguments: Arguments(command),
       input: input, output: .bytes(limit: 16 << 20), error: .bytes(limit: 16 << 20))
     try Task.checkCancellation()
     let output = String(decoding: result.standardOutput, as: UTF8.self)

@@ -10,7 +10,11 @@ import SystemPackage
 /// `ssh`, so no port is opened or forwarded.
 final class SSHTunnel: Sendable {
   /// The manager's end prints it once it is connected. What a login script prints before it is dropped.
+  /// The two have the same length.
   static let greeting = "warren: connected\n"
+  static let leaderlessGreeting = "warren: no leader\n"
+  /// O_PATH, which Swift does not import.
+  private static let openPathOnly: Int32 = 0o10000000
 
   /// Releases before 0.4.0 lack `dial-stdio`, which is then a usage error. Debian and Ubuntu always have this Perl.
   private static let olderManagerRelay = [
@@ -21,7 +25,8 @@ final class SSHTunnel: Sendable {
 
   private static let dial = [
     #"PATH=$PATH:/usr/local/bin; S=; [ -w "$0" ] || [ "$(id -u)" = 0 ] || S="sudo -n";"#,
-    #"$S warren dial-stdio "$0"; status=$?; [ $status = 2 ] || exit $status; exec $S perl -e "$1" "$0""#,
+    #"$S warren dial-stdio "$0" --cluster "$2"; status=$?;"#,
+    #"[ $status = 2 ] || exit $status; exec $S perl -e "$1" "$0""#,
   ].joined(separator: " ")
 
   private struct Session {
@@ -41,28 +46,35 @@ final class SSHTunnel: Sendable {
   }
 
   private let state: Mutex<State>
+  private let cluster: String
 
-  private init(_ destinations: [SSHDestination]) { state = Mutex(State(destinations: destinations)) }
+  private init(_ context: SSHContext) {
+    state = Mutex(State(destinations: context.managers))
+    cluster = context.cluster ?? ""
+  }
 
-  /// - Parameter body: gets the path of the local socket. A new connection goes to the first manager that answers.
+  /// - Parameter body: gets the path of the local socket, and the manager that has answered.
   static func open<Result>(
-    to destinations: [SSHDestination], _ body: (String) async throws -> Result
+    to context: SSHContext, _ body: (String, SSHDestination) async throws -> Result
   ) async throws -> Result {
-    let tunnel = SSHTunnel(destinations)
+    let tunnel = SSHTunnel(context)
     // Before the client starts, so that ssh has the time to ask for a passphrase.
     let first = try await tunnel.connect()
-    // A longer directory could exceed the length of a socket's path.
-    return try await LocalProgram.withTemporaryDirectory(in: "/tmp") { directory in
+    // The socket is reached through a descriptor, so that a command that is killed leaves no file.
+    let (listener, handle) = try await LocalProgram.withTemporaryDirectory(in: "/tmp") { directory in
       let listener = try UnixListener(path: "\(directory)/socket", group: "")
-      let serving = Task { await tunnel.serve(listener.descriptor, first: first) }
-      defer { serving.cancel() }
-      do { return try await body(listener.path) } catch let error as WarrenError
-        where error.message.contains(listener.path)
-      {
-        let (failure, name) = tunnel.state.withLock { ($0.failure, $0.destinations[0].url) }
-        throw failure
-          ?? WarrenError(error.code, "the manager at \(name) does not answer, or the connection was lost; try again")
-      }
+      return (listener.descriptor, Foundation.open(listener.path, openPathOnly | O_CLOEXEC))
+    }
+    defer { close(handle) }
+    let path = "/proc/self/fd/\(handle)"
+    let serving = Task { await tunnel.serve(listener, first: first) }
+    defer { serving.cancel() }
+    do {
+      return try await body(path, tunnel.state.withLock { $0.destinations[0] })
+    } catch let error as WarrenError where error.message.contains(path) {
+      let (failure, name) = tunnel.state.withLock { ($0.failure, $0.destinations[0].url) }
+      throw failure
+        ?? WarrenError(error.code, "the manager at \(name) does not answer, or the connection was lost; try again")
     }
   }
 
@@ -88,30 +100,45 @@ final class SSHTunnel: Sendable {
     unused?.close()
   }
 
+  /// Takes the first manager that knows a leader, or else the first that answers.
   private func connect() async throws -> Session {
     var reasons: [String] = []
+    var leaderless: (session: Session, destination: SSHDestination)?
+    defer { leaderless?.session.close() }
     for destination in state.withLock({ $0.destinations }) {
-      let session = try Self.start(destination)
+      let session = try start(destination)
       let socket = session.socket
-      let isGreeted = await ByteRelay.onThread(
+      let greeting = await ByteRelay.onThread(
         { Self.awaitGreeting(on: socket) }, onCancel: { shutdown(socket, Int32(SHUT_RDWR)) })
-      if isGreeted {
-        state.withLock { $0 = State(destinations: [destination] + $0.destinations.filter { $0 != destination }) }
-        return session
+      if greeting == Self.greeting { return use(session, at: destination) }
+      if greeting != nil, leaderless == nil {
+        leaderless = (session, destination)
+        continue
       }
       defer { session.close() }
       try Task.checkCancellation()
       shutdown(socket, Int32(SHUT_RDWR))
-      reasons.append("\(destination.url): \(await session.process.value)")
+      if greeting == nil { reasons.append("\(destination.url): \(await session.process.value)") }
     }
-    let remedy = "the user must be root, in the group warren, or have 'sudo -n'"
-    let failure = WarrenError(.unavailable, "no manager answers; tried \(reasons.joined(separator: " | ")); \(remedy)")
+    if let (session, destination) = leaderless.take() { return use(session, at: destination) }
+    let tried = reasons.joined(separator: " | ")
+    let remedy =
+      tried.contains("sudo")
+      ? "the user must be root, in the group warren, or have 'sudo -n'"
+      : "check them with ssh, or name others with 'warren context add'"
+    let failure = WarrenError(.unavailable, "no manager answers; tried \(tried); \(remedy)")
     state.withLock { $0.failure = failure }
     throw failure
   }
 
-  private static func start(_ destination: SSHDestination) throws -> Session {
-    let remote = ["sh", "-c", dial, destination.socket ?? DaemonSocket.defaultPath, olderManagerRelay]
+  private func use(_ session: Session, at destination: SSHDestination) -> Session {
+    state.withLock { $0 = State(destinations: [destination] + $0.destinations.filter { $0 != destination }) }
+    return session
+  }
+
+  private func start(_ destination: SSHDestination) throws -> Session {
+    let socket = destination.socket ?? DaemonSocket.defaultPath
+    let remote = ["sh", "-c", Self.dial, socket, Self.olderManagerRelay, cluster]
     // A command may need the connection after Ctrl-C. ssh keeps a signal ignored, and ends with its input.
     let arguments =
       ["-c", #"trap '' INT; exec "$@""#, "ssh", try SSHDestination.program()] + destination.arguments(running: remote)
@@ -134,14 +161,14 @@ final class SSHTunnel: Sendable {
   }
 
   /// Reads single bytes, because the manager's first frame follows at once.
-  private static func awaitGreeting(on socket: Int32) -> Bool {
+  private static func awaitGreeting(on socket: Int32) -> String? {
     var tail: [UInt8] = []
     var byte: UInt8 = 0
     for _ in 0..<1 << 20 {
       guard read(socket, &byte, 1) == 1 else { break }
       tail = tail.suffix(greeting.utf8.count - 1) + [byte]
-      if tail.elementsEqual(greeting.utf8) { return true }
+      if let found = [greeting, leaderlessGreeting].first(where: { tail.elementsEqual($0.utf8) }) { return found }
     }
-    return false
+    return nil
   }
 }

@@ -40,7 +40,8 @@ import Testing
 
   @Test(arguments: [
     ("boot=1", "are one machine"), ("state=yes", "another cluster"), ("architecture=arm64", "--package"),
-    ("system=fedora", "Debian or Ubuntu"), ("addresses=203.0.113.1", "would both be 203.0.113.1"),
+    ("system=fedora", "Debian 12"), ("glibc=2.35", "Ubuntu 24.04"),
+    ("addresses=203.0.113.1", "would both be 203.0.113.1"),
   ])
   func oneUnsuitableMachineStopsAll(fact: String, words: String) throws {
     let error = #expect(throws: WarrenError.self) { try plan([machine(1), machine(2, fact)]) }

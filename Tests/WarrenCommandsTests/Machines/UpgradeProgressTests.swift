@@ -28,5 +28,13 @@ import WarrenProto
     #expect(progress.obstacle == "manager c does not answer")
     progress.nodes[0].state = .down
     #expect(progress.obstacle == "node a-worker is down")
+    #expect(progress.onlyCasualty == nil)
+  }
+
+  @Test mutating func aNodeThatAnUpgradeHasLeftDownComesFirst() {
+    progress.nodes[3].state = .down
+    progress.info.servers = [.with { $0.id = "d" }]
+    #expect(progress.onlyCasualty?.id == "d")
+    #expect(progress.order(of: ["b", "c", "d"]).map(\.id) == ["d", "c", "b"])
   }
 }

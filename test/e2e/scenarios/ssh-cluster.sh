@@ -21,7 +21,10 @@ on h1 iptables -F INPUT
 on h3 iptables -A INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset
 check "a machine that has dropped out is named" refuses 5 'me@h3' create --yes
 on h3 iptables -F INPUT
+logins() { grep -c Accepted "$log/h1.sshd"; }
+before=$(logins)
 check "the same command goes on" says 'Cluster created' create --yes
+check "with few logins, which ufw may limit" test $(($(logins) - before)) -le 4
 nodes() { laptop node list -o json | jq -r '[.[] | "\(.id):\(.roles | length):\(.state)"] | join(" ")'; }
 check "with three managers, and the twins told apart" equal "$(nodes)" \
   "h1:2:NODE_STATE_READY h2:2:NODE_STATE_READY h3:2:NODE_STATE_READY"
@@ -61,5 +64,8 @@ containers() { for host in h1 h2 h3; do on $host pgrep -x busybox; done; }
 before=$(containers)
 check "an upgrade restarts each daemon in turn" says 'Every node runs' laptop cluster upgrade --reinstall --yes
 check "and no container" equal "$(containers)" "$before"
-fleet_power_off h1
-check "the context turns to the next manager" eventually 40 laptop service list
+other() { sed 's/"cluster" *: *"/&x/' "$MACHINE/laptop/.config/warren/contexts/prod.json" >"$1" && chmod 600 "$1"; }
+other "$MACHINE/laptop/.config/warren/contexts/other.json"
+check "a context refuses the managers of another cluster" refuses 5 'not of x' laptop service list --context other
+on h1 iptables -A INPUT -s 10.250.0.12,10.250.0.13 -j DROP
+check "it turns from a manager without a quorum to the next" eventually 60 laptop service list

@@ -32,6 +32,7 @@ END
 printf '#!/bin/sh\nPATH=%s exec buildah --root %s --runroot %s --storage-driver vfs "$@"\n' \
   "$PATH" "$project.store" "$project.run" >"$project.bin/buildah"
 chmod +x "$project.bin/buildah"
+ln -s "$(command -v tar)" "$project.bin"
 # as CONTEXT ARGUMENTS...: the client on the laptop.
 as() {
   on laptop env "PATH=$project.bin" "HOME=$MACHINE/home" "WORD=${WORD:-one}" "WARREN_CONTEXT=$1" \
