@@ -20,8 +20,10 @@ import WarrenProto
 
       for id: NodeID in ["m2", "m3"] { try await fixture.putNode(id, .manager) }
       #expect(fixture.store.view.cluster?.featureLevel == .base, "a downgrade is possible until a feature is used")
-      try await fixture.create("db", "x")
+      try await fixture.store.update { try $0.put(ClusterSecret(id: "s", name: "other")) }
       #expect(fixture.store.view.cluster?.featureLevel == .secrets)
+      try await fixture.create("db", "x")
+      #expect(fixture.store.view.cluster?.featureLevel == .verification, "a call leaves an audit record")
     }
   }
 
@@ -54,7 +56,7 @@ import WarrenProto
     try await SecretFixture.run { fixture in
       func snapshot() throws -> Warren_V1_StoreSnapshot { try .init(serializedBytes: fixture.store.view.encodeSnapshot()) }
       #expect(try snapshot().format == 1)
-      try await fixture.create("db", "x")
+      try await fixture.store.update { try $0.put(ClusterSecret(id: "s", name: "db")) }
       var newer = try snapshot()
       #expect(newer.format == 2)
       newer.cluster.featureLevel = FeatureLevel.current.rawValue + 1

@@ -17,9 +17,22 @@ import WarrenProto
 
   /// These change what a service can reach.
   private static let refused = """
+    backups container.cap_add container.cap_drop container.configs container.devices container.image container.mounts
+    container.secret_env container.secrets container.ulimits http https name options.device_cgroup_rules
+    options.docker_api_paths options.host_ipc options.host_pid options.live_paths options.oom_score_adjust
+    options.post_start options.pre_stop options.privileged options.security_options options.sysctls
+    placement.constraints standbys task.network task.network_aliases task.network_of task.networks task.ports
     """
-  /// These change only what runs. `image` and `labels` have tests of their own in `DeployerTests`.
+  /// These change only what runs. `DeployerTests` has the labels that are an exception.
   private static let allowed = """
+    container.allow_new_privileges container.args container.entrypoint container.entrypoint_set container.env
+    container.hostname container.init container.labels container.read_only container.stop_grace container.stop_signal
+    container.user container.working_directory global grpc labels options.cpu_shares options.dns options.dns_options
+    options.dns_search options.exposed_ports options.extra_hosts options.groups options.keep_files options.log_max_bytes
+    options.log_max_files options.memory_swap_bytes options.pull_policy options.shm_bytes options.stdin_open options.tty
+    options.unset_env placement.max_per_node placement.spread replicated rollback schedule starts_after
+    starts_after_completion starts_after_start task.dns_round_robin task.ignore_image_health task.image_check_timings
+    task.limits task.liveness task.pids_limit task.pin task.readiness task.reservations task.restart update
     """
 
   private func paths(in message: String, _ schema: ProtoSchema) -> [[String]] {
@@ -54,11 +67,10 @@ import WarrenProto
       var random = RandomModel(seed: seed)
       let source = try json(random.service().spec)
       for path in all {
+        var target = target
+        if ["global", "replicated"].contains(path[0]) { target["replicated"] = nil }
         let data = try JSONSerialization.data(withJSONObject: copying(path[...], from: source, to: target))
-        // Two members of one `oneof`.
-        guard let wire = try? Warren_V1_ServiceSpec(jsonUTF8Data: data) else { continue }
-        let spec = try ServiceSpec(wire: wire)
-        guard spec != base else { continue }
+        guard let spec = try? ServiceSpec(wire: .init(jsonUTF8Data: data)), spec != base else { continue }
         let key = limits.violation(from: base, to: spec)
         #expect(key != "its settings", "\(path) is refused without its key")
         let name = path.suffix(2).joined(separator: ".")

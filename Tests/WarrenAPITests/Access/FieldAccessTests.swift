@@ -25,12 +25,17 @@ import WarrenProto
     #expect(reached == Set(levels.keys))
   }
 
+  /// Without the fields of later releases, which JSON drops.
+  private func known<Wire: SwiftProtobuf.Message>(_ message: Wire) throws -> Wire {
+    try Wire(jsonString: message.jsonString())
+  }
+
   @Test func theFilterChangesNoFieldThatIsOpen() throws {
     for seed: UInt64 in 1...30 {
       var random = RandomModel(seed: seed)
-      let service = random.service().wire
-      let task = random.task().wire
-      let node = random.node().wire
+      let service = try known(random.service().wire)
+      let task = try known(random.task().wire)
+      let node = try known(random.node().wire)
       #expect(try FieldFilter.answer(service, for: .deployer) == service)
       #expect(try FieldFilter.answer(task, for: .deployer) == task)
       #expect(try FieldFilter.answer(node, for: .viewer) == node)

@@ -36,7 +36,8 @@ import WarrenAPI
         try await Self.info(stub)
         let refusal = await status { try await Self.list(stub) }
         #expect(refusal?.code == .permissionDenied)
-        #expect(refusal?.message.contains("admin, manager") == true && refusal?.message.contains("w1 has the role worker") == true)
+        #expect(refusal?.message.contains("admin, viewer, deployer, manager") == true)
+        #expect(refusal?.message.contains("w1 has the role worker") == true)
       }
     }
   }
