@@ -7,12 +7,14 @@ struct AddressElection {
   /// The time within which a machine that cannot serve must have lost to one that can.
   private static let limit = VirtualTime.seconds(30)
 
+  private enum Failure { case daemonDeadOrHung, cutOff }
+
   private struct Candidate {
     weak var daemon: Daemon?
     var fitness = AddressFitness()
     /// By the machine's clock.
     var markedAt: Duration?
-    var hasFailedSince: VirtualTime?
+    var failure: (kind: Failure, since: VirtualTime)?
   }
 
   private var candidates: [NodeID: Candidate] = [:]
@@ -27,24 +29,26 @@ struct AddressElection {
         candidate.fitness.observe(reach(of: machine, daemon, in: world), at: machine.clock)
         candidate.markedAt = candidate.fitness.isFit ? machine.clock : nil
       }
-      candidate.hasFailedSince = hasFailed(machine, in: world) ? candidate.hasFailedSince ?? world.now : nil
+      let failure = failure(of: machine, in: world)
+      if failure != candidate.failure?.kind { candidate.failure = failure.map { ($0, world.now) } }
       candidates[machine.id] = candidate
     }
     return !world.machines.contains { machine in
-      guard let since = candidates[machine.id]?.hasFailedSince, world.now - since > Self.limit else { return false }
+      guard let since = candidates[machine.id]?.failure?.since, world.now - since > Self.limit else { return false }
       world.counts[.addressJudged] += 1
       return hasFullPriority(machine) && candidates[machine.id]?.fitness.yieldsToOtherHolder == false
     }
   }
 
-  func hasFullPriority(_ machine: Machine) -> Bool {
+  private func hasFullPriority(_ machine: Machine) -> Bool {
     candidates[machine.id]?.markedAt.map { machine.clock - $0 < AddressFitness.lifetime } ?? false
   }
 
-  /// Its daemon is dead or hung, or it is cut off from all others.
-  private func hasFailed(_ machine: Machine, in world: World) -> Bool {
+  /// A machine with the only manager is the cluster, wherever the others are.
+  private func failure(of machine: Machine, in world: World) -> Failure? {
+    guard machine.isAwake else { return .daemonDeadOrHung }
     let isAlone = world.machines.allSatisfy { $0 === machine || !isLinked(machine, $0) }
-    return !machine.isAwake || isAlone && !world.managers.allSatisfy { $0 === machine }
+    return isAlone && !world.managers.allSatisfy { $0 === machine } ? .cutOff : nil
   }
 
   private func reach(of machine: Machine, _ daemon: Daemon, in world: World) -> AddressFitness.Reach {

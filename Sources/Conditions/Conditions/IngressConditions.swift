@@ -42,15 +42,28 @@ enum IngressConditions {
       let tasks = [service, view.ingressProxy].compactMap(\.self).flatMap { view.tasks(ofService: $0.id) }
       changes += tasks.map(\.meta.updatedAt)
     } else {
-      let holders = AddressProjection.addressNodes(.holding, in: view)
-      guard holders.count == 1, let detail = holders[0].description.floatingAddress?.detail, !detail.isEmpty
-      else { return nil }
-      reason = "on \(holders[0].id), which holds the address, \(detail); see: warren network peers"
-      changes.append(holders[0].meta.updatedAt)
+      guard let entrance = entranceThatMisses(service, in: view) else { return nil }
+      reason = "the proxy on \(entrance.id) reaches none of its tasks; see: warren network peers --node \(entrance.id)"
+      changes.append(entrance.meta.updatedAt)
     }
+    // Only tasks on nodes that are down can be left here, and those may still run.
+    let isUncertain =
+      view.problem(of: host) != nil && view.tasks(ofService: service.id).contains(where: \.status.isServing)
+    let verdict = isUncertain ? "may not answer" : "does not answer"
     let condition = Condition(
       "name-down", .critical, .service(service.spec.name), since: changes.max() ?? inputs.now,
-      summary: "\(hosts.map(\.name).abridgedList) of service \(service.spec.name) does not answer", nextStep: reason)
+      summary: "\(hosts.map(\.name).abridgedList) of service \(service.spec.name) \(verdict)", nextStep: reason)
     return inputs.onsets[condition.id] != nil || condition.since + settlingTime <= inputs.now ? condition : nil
+  }
+
+  /// A node that clients arrive at: the holder of the floating address, or without one any with a proxy.
+  private static func entranceThatMisses(_ service: ClusterService, in view: StoreView) -> ClusterNode? {
+    func places(of service: ClusterService?) -> Set<NodeID> {
+      Set(service.map { view.tasks(ofService: $0.id) }?.filter(\.status.isServing).compactMap(\.nodeID) ?? [])
+    }
+    let holders = AddressProjection.addressNodes(.holding, in: view)
+    let entrances = holders.isEmpty ? places(of: view.ingressProxy).sorted().compactMap(view.node) : holders
+    let serving = places(of: service)
+    return entrances.first { $0.state == .ready && serving.isSubset(of: $0.reportedFaults.unreachablePeers) }
   }
 }

@@ -7,12 +7,18 @@ enum HostAddress {
   /// Asks the kernel as a server does, so that the whole of 127.0.0.0/8 counts, and every address where `ip_nonlocal_bind` is set (for one
   /// that moves between machines).
   static func canListen(on text: String) -> Bool {
+    if let wanted = ipv6Bytes(text) { return interfaces().contains { ipv6Bytes($0.address) == wanted } }
     var address = [UInt8](repeating: 0, count: 4)
     guard inet_pton(AF_INET, text, &address) == 1 else { return false }
     // Without a socket nothing is known against it.
     guard let socket = try? Socket(AF_INET, .stream) else { return true }
     do { try socket.bind(to: RawAddress(IPv4Address(bytes: address))) } catch { return error.code != EADDRNOTAVAIL }
     return true
+  }
+
+  private static func ipv6Bytes(_ text: String) -> [UInt8]? {
+    var bytes = [UInt8](repeating: 0, count: 16)
+    return inet_pton(AF_INET6, text, &bytes) == 1 ? bytes : nil
   }
 
   /// The IPv4 addresses of all interfaces, in the kernel's order.

@@ -22,8 +22,9 @@ package enum HostPorts {
   }
 
   private static func checkAddress(_ port: PublishedPort) throws {
-    // With the node's own network, where IPv6 addresses are possible, the program itself finds out.
-    guard !port.hostIP.isEmpty, !port.hostIP.contains(":"), !HostAddress.canListen(on: port.hostIP) else { return }
+    // With the node's own network the program itself finds out about an IPv6 address.
+    let isChecked = port.hostIP.contains(":") ? port.isIPv6Only && port.servesIPv6 : !port.hostIP.isEmpty
+    guard isChecked, !HostAddress.canListen(on: port.hostIP) else { return }
     throw WarrenError(
       .failedPrecondition,
       "Port \(port.hostPort) cannot be published on \(port.hostIP): this node does not have that address, it has "
@@ -38,6 +39,7 @@ package enum HostPorts {
   /// Whether nobody listens there, found out by taking the address for a moment: the kernel needs milliseconds to print its TCP sockets.
   /// False says nothing. A UDP socket that is taken would look like one that listens to whoever else is checking.
   private static func isFree(_ port: PublishedPort) -> Bool {
+    if port.servesIPv6 { return false }
     guard port.transport == .tcp, let ip = port.hostIP.isEmpty ? 0 : IPv4Address(port.hostIP)?.rawValue else { return false }
     guard let socket = try? Socket(AF_INET, .stream) else { return false }
     // Connections that are over, and sockets that only connected from there, do not count.

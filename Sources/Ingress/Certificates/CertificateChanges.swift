@@ -17,6 +17,12 @@ package enum CertificateChanges {
     }
     var names: [String] = []
     for name in try given.map(HostName.normalized) where !names.contains(name) { names.append(name) }
+    // A private ACME server may issue for such a name.
+    let isPublicServer = transaction.view.cluster?.ingress?.acmeServer.contains(".letsencrypt.org/") == true
+    if let name = names.first(where: HostName.isPrivate), isPublicServer || dns == nil && HostName.isWildcard(name) {
+      throw WarrenError.invalid(
+        refusal, "\(name) is a private name", "give it to a service with --https, and it gets one at once")
+    }
     for wildcard in names.filter(HostName.isWildcard) {
       if dns == nil {
         throw WarrenError.invalid(refusal, "a wildcard needs the DNS challenge", "add --dns PROVIDER --secret NAME")

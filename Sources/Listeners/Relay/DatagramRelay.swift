@@ -6,7 +6,7 @@ final class DatagramRelay: ChannelInboundHandler {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
 
   static let largestDatagram = 65_536
-  private static let mostClients = 4096
+  private static let mostClients = 2048
 
   private final class Answers: ChannelInboundHandler {
     typealias InboundIn = AddressedEnvelope<ByteBuffer>
@@ -33,22 +33,36 @@ final class DatagramRelay: ChannelInboundHandler {
   }
 
   private let target: SocketAddress
-  private var flows: [SocketAddress: EventLoopFuture<any Channel>] = [:]
+  private var flows: [SocketAddress: (channel: EventLoopFuture<any Channel>, lastUse: UInt64)] = [:]
+  private var datagrams: UInt64 = 0
 
   init(to target: SocketAddress) { self.target = target }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let datagram = unwrapInboundIn(data)
     let client = datagram.remoteAddress
-    if flows[client] == nil, flows.count < Self.mostClients {
+    datagrams += 1
+    if flows[client] == nil {
+      if flows.count >= Self.mostClients { closeLeastUsedHalf() }
       let flow = open(for: client, through: context.channel)
-      flows[client] = flow
-      flow.flatMap(\.closeFuture).assumeIsolated().whenComplete { _ in self.flows[client] = nil }
+      flows[client] = (flow, datagrams)
+      flow.flatMap(\.closeFuture).assumeIsolated().whenComplete { _ in
+        if self.flows[client]?.channel === flow { self.flows[client] = nil }
+      }
     }
-    flows[client]?.whenSuccess { [target] flow in
+    flows[client]?.lastUse = datagrams
+    flows[client]?.channel.whenSuccess { [target] flow in
       if flow.isWritable {
         flow.writeAndFlush(AddressedEnvelope(remoteAddress: target, data: datagram.data), promise: nil)
       }
+    }
+  }
+
+  /// DNS clients use a new port for each query.
+  private func closeLeastUsedHalf() {
+    for (client, flow) in flows.sorted(by: { $0.value.lastUse < $1.value.lastUse }).prefix(flows.count / 2) {
+      flows[client] = nil
+      flow.channel.whenSuccess { $0.close(promise: nil) }
     }
   }
 

@@ -178,9 +178,7 @@ package actor AddressReconciler: NodeReconciler {
 
   private var status: AddressStatus? {
     guard let plan else { return nil }
-    if host.heldAddress == plan.ip {
-      return AddressStatus(ip: plan.ip, state: .holding, detail: isFit ? "" : "the mesh does not reach most nodes")
-    }
+    if host.heldAddress == plan.ip { return AddressStatus(ip: plan.ip, state: .holding) }
     if case .stop(let state, let detail) = goal(of: plan) {
       return AddressStatus(ip: plan.ip, state: state, detail: detail)
     }

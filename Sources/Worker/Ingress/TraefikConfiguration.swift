@@ -73,11 +73,12 @@ struct TraefikConfiguration {
   }
 
   /// For a load balancer the health URL also needs a verdict of the daemon. Traefik asks for it by itself, and waits
-  /// for a daemon that restarts. The node's own checks ask for `localhost`, or on the loopback interface.
+  /// for a daemon that restarts. The node's own checks must not depend on that verdict.
   private static func addFitness(to routers: inout Section, _ services: inout Section) {
     let isLocal = "ClientIP(`127.0.0.0/8`) || ClientIP(`::1`)"
+    let isOwn = "\(isLocal) || Host(`localhost`) || Header(`User-Agent`, `warren-health`)"
     routers["warren-balancer"] = [
-      "entryPoints": ["web"], "rule": "\(healthRule) && !Host(`localhost`) && !(\(isLocal))", "priority": ownPriority,
+      "entryPoints": ["web"], "rule": "\(healthRule) && !(\(isOwn))", "priority": ownPriority,
       "service": "warren-balancer",
     ]
     routers["warren-fitness"] = [

@@ -167,7 +167,7 @@ import Testing
 
   @Test(arguments: [
     "gpus: all", "cpuset: 0-1", "mac_address: 02:00:00:00:00:01", "logging: {driver: gelf}", "security_opt: ['seccomp:profile.json']",
-    "pid: service:db", "ports: ['[::1]:80:80']", "ports: ['1-20000:1-20000/udp']", "platform: wasi/wasm",
+    "pid: service:db", "ports: ['80:80/sctp']", "ports: ['1-20000:1-20000/udp']", "platform: wasi/wasm",
     "networks: {default: {ipv4_address: 10.0.0.5}}", "deploy: {resources: {reservations: {devices: [{capabilities: [gpu]}]}}}",
     "deploy: {placement: {constraints: [engine.labels.x==y]}}", "devices: [nvidia.com/gpu=all]", "external_links: ['a:b']",
   ]) func `What would change behaviour is listed with its place and an alternative`(_ line: String) throws {

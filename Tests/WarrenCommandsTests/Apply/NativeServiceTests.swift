@@ -44,6 +44,7 @@ import Testing
     ),
     ("docker-api: true", ["--docker-api"]),
     ("https: [a.test, b.test:81]", ["--https", "a.test", "--https", "b.test:81"]),
+    ("http: [a.lan]\ngrpc: true", ["--http", "a.lan", "--grpc", "true"]),
     ("network: service:vpn", ["--network", "service:vpn"]),
     ("pin: true", ["--pin"]), ("network-alias: [www]", ["--network-alias", "www"]),
     ("network: host", ["--network", "host"]), ("cpus: 0.5", ["--cpus", "0.5"]), ("memory: 64MiB", ["--memory", "64MiB"]),

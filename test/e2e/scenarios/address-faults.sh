@@ -69,8 +69,20 @@ check "and its health URL" proxy_is_healthy ca "$holder"
 
 echo "  -- UDP is blocked"
 check "the cluster is whole" settle off
+proxy=$(runs "$holder")
 block 'meta l4proto udp'
 recovers
+sleep 20
+check "its proxy is not restarted for that" still_run "$holder" "$proxy"
+unblock
+
+echo "  -- UDP to a service's only node is blocked"
+check "the cluster is whole" settle off
+check "a service runs on one other node" service lone --https lone.lan:80 --constraint "node.id==${others[1]}"
+holder=${others[1]}
+others[1]=$(holders)
+block 'meta l4proto udp'
+check "its name is critical" eventually 120 has_condition name-down 'lone.lan of service lone does not answer'
 unblock
 
 echo "  -- the holder is cut off from the others"

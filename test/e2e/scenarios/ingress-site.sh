@@ -47,7 +47,8 @@ check "and no longer asked for" eventually 20 fetch laptop h1 nas.lan
 
 echo "  -- behind a proxy"
 forwarded=(-H 'Host: nas.lan' -H 'X-Forwarded-Proto: https' -H 'X-Forwarded-For: 192.0.2.7' -w '%{http_code}')
-check "a trusted one is served on port 80, and names the client" says 192.0.2.7 get laptop "${forwarded[@]}" http://h1/
+check "a trusted one is served on port 80, and names the client" \
+  eventually 20 says 192.0.2.7 get laptop "${forwarded[@]}" http://h1/
 check "any other is redirected" says 301 get laptop "${forwarded[@]}" "http://[$(ipv6_of h1)]/"
 check "the challenge is served on port 443" says 'no such challenge' \
   get laptop -k https://h1/.well-known/acme-challenge/.
@@ -59,10 +60,14 @@ check "also at ::1" says /c get h1 'http://[::1]:8088/c'
 head -c 20M /dev/urandom >"$MACHINE/upload"
 check "an upload arrives whole" says 20971520 \
   fetch laptop "[$(ipv6_of h1)]" nas.lan /up --data-binary "@$MACHINE/upload" -H Expect:
+check "an address that the node lacks is named" refuses 6 'does not have that address' \
+  service lost --publish '[fd00:999::1]:8089:80' --timeout 10s
+api service delete lost >/dev/null
 check "the daemon stops" ends TERM h1
 check "and IPv6 is still served" says /d fetch laptop "[$(ipv6_of h1)]" nas.lan /d
 check "it starts again" starts h1 start
-check "a port moves to one IPv4 address" api service update web --publish-rm 8000 --publish-add 127.0.0.1:8088:8000
+check "a port moves to one IPv4 address" api service update web --publish-rm 8088:8000 \
+  --publish-add 127.0.0.1:8088:8000
 check "and closes on IPv6" eventually 10 refuses 7 connect get laptop "http://[$(ipv6_of h1)]:8088/"
 ends TERM h1
 check "reset" w h1 reset --yes

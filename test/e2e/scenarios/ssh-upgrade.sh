@@ -14,7 +14,7 @@ laptop_up
 check "a cluster of 0.3.0 is created" laptop cluster create prod me@h1 me@h2 me@h3 --yes --package "$MACHINE"/old/*.deb
 cat >"$MACHINE/compose.yaml" <<'END'
 services:
-  web: {image: "web:demo", ports: ["8088:8080"], deploy: {replicas: 3}}
+  web: {image: "web:demo", ports: ["8088:80"], deploy: {replicas: 3}}
   db:
     image: web:demo
     volumes: ["data:/data"]

@@ -82,7 +82,7 @@ struct ProjectContainer: Sendable {
 
 extension PublishedPort {
   private var host: String { hostIP.isEmpty ? "0.0.0.0" : hostIP }
-  var hostAddress: String { "\(host):\(hostPort)" }
+  var hostAddress: String { isIPv6Only ? "[\(host)]:\(hostPort)" : "\(host):\(hostPort)" }
 
   fileprivate var publisher: Google_Protobuf_Struct {
     var record = Google_Protobuf_Struct(texts: ["URL": host, "Protocol": "\(transport)"])
