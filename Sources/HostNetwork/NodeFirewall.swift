@@ -271,7 +271,7 @@ package actor NodeFirewall {
     (published, remote, cluster, isRemoved) = ([:], [:], ClusterRules(configuration), true)
     closeReservations()
     await lastRelayUpdate?.value
-    try await RelaySupervisor(configuration, program: "").serve([])
+    try await RelaySupervisor(configuration).serve([])
     _ = await lastWrite?.result
     try await Ruleset.load(Ruleset.removal(of: configuration.table) + Ruleset.removal(of: configuration.clusterTable))
     try await ForwardPolicy(configuration.links).forbid()
