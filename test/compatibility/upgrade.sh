@@ -10,9 +10,8 @@ released=$("$COMPATIBILITY/released-binary.sh" "$version")
 source "$COMPATIBILITY/harness.sh"
 # shellcheck source=test/compatibility/standbys.sh
 source "$COMPATIBILITY/standbys.sh"
-# A release's file may change these: whether it has standbys, and whether its checks use a feature level that it lacks.
+# A release's file may change this.
 has_standbys=false
-raises_feature_level=true
 # It defines the before_upgrade, with_* and after_upgrade functions: the checks of what this release lacks.
 # shellcheck source=/dev/null
 source "$COMPATIBILITY/releases/$version/upgrade.sh"
@@ -140,22 +139,12 @@ check_old_managers_are_refused() {
   check "the old worker cannot be promoted" is_refused new_cli h1 node promote w5 --detach
 }
 
-# The upgrade alone does not raise the cluster's level, so the release can still read all that is stored.
-check_old_managers_are_admitted() {
-  require "an old manager joins" \
-    starts h7 manager join --leader h1:8080 --node-id m7 --manager-only --node-down 2m --token "$manager_token"
-  check "four managers vote" eventually 60 has_voters h1 4
-  check "the old manager has every acknowledged write" eventually 60 has_every_write h7
-  check "it leaves" old_cli h7 leave
-  require "three managers vote" eventually 60 has_voters h1 3
-}
-
 section "a cluster of release $version"
 mkdir "$MACHINE/bin"
 cp "$released" "$MACHINE/bin/warren-old"
 cp "$WARREN" "$MACHINE/bin/warren-new"
-fleet_up h1 h2 h3 h4 h5 h6 h7
-for host in h1 h2 h3 h4 h5 h6 h7; do install_on "$host" old; done
+fleet_up h1 h2 h3 h4 h5 h6
+for host in h1 h2 h3 h4 h5 h6; do install_on "$host" old; done
 # A debug build on a busy machine can take longer to restart than the default --node-down allows.
 require "m1 starts" starts h1 cluster init --node-id m1 --manager-only --node-down 2m
 manager_token=$(old_cli h1 cluster join-token manager -q)
@@ -206,7 +195,7 @@ check "the old CLI works against a new daemon" runs_new_task old_cli h1 w4
 check "the new CLI deploys" eventually 10 applies_file new_cli
 check "and so does the old one" applies_file old_cli
 with_old_worker
-if $raises_feature_level; then check_old_managers_are_refused; else check_old_managers_are_admitted; fi
+check_old_managers_are_refused
 check "no old node is a manager" \
   holds 'map(select(.roles | index("ROLE_MANAGER")).id) | sort == ["m1", "m2", "m3"]' new_cli h1 node list
 

@@ -3,8 +3,6 @@
 # The switchovers at the end of upgrade.sh fail for each damaged file that was not repaired.
 
 has_standbys=true
-# Nothing of the next level is stored until the old manager has joined and left.
-raises_feature_level=false
 
 # damage FILE: changes its first byte, and keeps its inode, size and mtime.
 damage() {
