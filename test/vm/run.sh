@@ -4,7 +4,7 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
-all="install limits apparmor restart reboot power-cut volumes fence second-node firewall package"
+all="install limits apparmor restart reboot power-cut volumes fence second-node firewall package ssh-cluster"
 
 refuse() {
   echo "error: $1" >&2
@@ -31,6 +31,8 @@ if [ -z "${VM_IN_NAMESPACE:-}" ]; then
   VM_IN_NAMESPACE=yes exec unshare --net bash "$here/run.sh" "$@"
 fi
 
+# shellcheck disable=SC2034 # the steps use it
+warren=$(realpath "$1/warren")
 base=$dir/base work=$dir/run passed=0 failed=0 completed=''
 # shellcheck source=test/vm/machine.sh
 source "$here/machine.sh"

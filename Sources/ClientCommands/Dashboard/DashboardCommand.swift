@@ -1,6 +1,6 @@
 import ArgumentParser
-import ClusterSecurity
 import ClusterModel
+import ClusterSecurity
 import CommandKit
 import Dashboard
 import HTTPServing
