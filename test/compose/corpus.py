@@ -31,9 +31,8 @@ DIFFERENT = {
     # As in Swarm, the long form creates a missing directory only with create_host_path.
     "bind-options": "mounts",
 }
-# The kinds of refusal that docs/guides/compose.md lists. Of the forms, only these are refused.
+# The kinds of refusal that docs/guides/compose.md lists. None of the forms is refused.
 REASONS = ("has no counterpart in Warren", "does not exist; create it")
-REFUSED_FORMS = {"port-v6"}
 # The order of the other lists means nothing.
 ORDERED = ("args", "command", "dns", "dnsSearch", "entrypoint", "postStart", "preStop", "spread")
 
@@ -136,7 +135,7 @@ def judge(warren: str, root: Path, name: str, case: Json) -> Result:
     run = dry_run(warren, str(root / name), case["env"])
     if run.returncode != 0:
         is_listed = run.returncode == 2 and any(reason in run.stderr for reason in REASONS)
-        is_listed &= root != FORMS or Path(name).parent.name in REFUSED_FORMS
+        is_listed &= root != FORMS
         errors = [line for line in run.stderr.splitlines() if not line.startswith(("note", "warning"))]
         return Result(name, config, "refused" if is_listed else "wrong", "\n".join(errors))
     plan = canonical(planned(json.loads(run.stdout) | {"stderr": run.stderr}, expected.plan(config)))

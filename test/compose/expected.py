@@ -304,6 +304,7 @@ def port(stated: Json, is_bridge: bool, default_address: str) -> Json:
         "containerPort": stated["target"],
         "protocol": enum("PROTOCOL", stated["protocol"]),
         "mesh": is_bridge and stated["mode"] == "ingress" and address in ("", "0.0.0.0", "::"),
+        "ipv6": is_bridge and (not address or ":" in address),
     }
 
 
