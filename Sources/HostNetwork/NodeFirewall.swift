@@ -42,9 +42,11 @@ package actor NodeFirewall {
 
   /// Keeps other programs from binding a container's ports.
   /// - Parameter task: nil ends its reservation.
-  package func reservePorts(of task: ClusterTask?, for id: String) {
+  package func reservePorts(of task: ClusterTask?, for id: String) async {
     let new = task.flatMap { $0.spec.ports.isEmpty && $0.spec.network != .host ? nil : $0 }
     if exchange(&portUsers[id], with: new) != nil || new != nil { updateReservations() }
+    // It may bind ports that the relay has served for the task that it replaces.
+    if new?.spec.network == .host { await lastRelayUpdate?.value }
   }
 
   /// Reserves the ports that another program had when they were last tried.
@@ -55,10 +57,18 @@ package actor NodeFirewall {
   /// - Parameter program: this one, which the relay is a mode of.
   package func relayIPv6(with program: String) { relay = RelaySupervisor(configuration, program: program) }
 
+  /// A task with the host's network binds ports itself, in an update perhaps those of the task that it replaces.
+  private var hostNetworkServices: Set<ServiceID> {
+    Set(portUsers.values.filter { $0.spec.network == .host }.map(\.serviceID))
+  }
+
   private func updateRelay() {
     guard let relay, isRestored else { return }
-    let local = portUsers.values.flatMap { task in task.spec.ports.compactMap { RelayedPort($0, of: task.spec) } }
-    let meshed = remote.values.joined().flatMap(\.ports).compactMap { RelayedPort($0, of: nil) }
+    let exempt = hostNetworkServices
+    let tasks = portUsers.values.filter { !exempt.contains($0.serviceID) }
+    let local = tasks.flatMap { task in task.spec.ports.compactMap { RelayedPort($0, of: task.spec) } }
+    let remotePorts = remote.filter { !exempt.contains($0.key) }.values.joined().flatMap(\.ports)
+    let meshed = remotePorts.compactMap { RelayedPort($0, of: nil) }
     // While the proxy is updated its two tasks may differ, and only the new one would understand a header.
     let ports = Set(
       (local.sorted { !$0.sendsHeader && $1.sendsHeader } + meshed).distinct { "\($0.address) \($0.port) \($0.isUDP)" })
@@ -76,8 +86,7 @@ package actor NodeFirewall {
   private func updateReservations() {
     updateRelay()
     let known = reservations.failures
-    // A task with the host's network binds ports itself, in an update perhaps those of the task that it replaces.
-    let exempt = Set(portUsers.values.filter { $0.spec.network == .host }.map(\.serviceID))
+    let exempt = hostNetworkServices
     let local = portUsers.values.filter { !exempt.contains($0.serviceID) }.flatMap(\.spec.ports).filter {
       !$0.isIPv6Only
     }

@@ -18,12 +18,16 @@ package struct RelaySupervisor: Sendable {
 
   /// For a daemon that starts, and must listen on TCP ports that the relay has served while the node was a worker.
   package func release(_ numbers: [Int]) throws {
-    let ports = KernelFile.text(file).split(separator: "\n").compactMap { RelayedPort(line: $0) }
+    let ports = listed
     let kept = ports.filter { $0.isUDP || !numbers.contains(Int($0.port)) }
     guard kept.count < ports.count else { return }
     try write(kept)
     // The relay reads its file twice a second.
     usleep(1_500_000)
+  }
+
+  private var listed: [RelayedPort] {
+    KernelFile.text(file).split(separator: "\n").compactMap { RelayedPort(line: $0) }
   }
 
   private func write(_ ports: some Collection<RelayedPort>) throws {
@@ -33,8 +37,14 @@ package struct RelaySupervisor: Sendable {
     chmod(file, 0o644)
   }
 
-  /// With no ports the process ends.
+  /// Returns when the relay has had the time to close its other ports. With no ports the process ends.
   func serve(_ ports: Set<RelayedPort>) async throws {
+    let closesPorts = !ports.isSuperset(of: listed)
+    try await start(serving: ports)
+    if closesPorts { try? await Task.sleep(for: .milliseconds(700)) }
+  }
+
+  private func start(serving ports: Set<RelayedPort>) async throws {
     guard !ports.isEmpty, FileManager.default.fileExists(atPath: "/proc/net/if_inet6") else { return _ = unlink(file) }
     try write(ports)
     // The route goes with the bridge. The kernel drops packets from outside that claim a local address.

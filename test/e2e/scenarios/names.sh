@@ -155,6 +155,7 @@ sees_client() { api service logs front 2>&1 | grep -q '10.250.0.13'; }
 check "the task's own node keeps the client's address" eventually 10 sees_client
 check "it is taken for all others" refuses 4 'taken by service front' service other --publish 8088:81
 check "the API's second port is, too" refuses 4 'Warren itself' service other --publish 24781:80,mode=mesh
+check "[::] is accepted" service other --publish '[::]:8089:80' --replicas 0
 
 echo "  -- removal"
 ends KILL h2 >/dev/null

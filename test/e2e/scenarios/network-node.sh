@@ -25,7 +25,7 @@ for option in SO_REUSEADDR, SO_REUSEPORT: s.setsockopt(SOL_SOCKET, option, 1)
 s.bind(('', $1))"
 }
 is_held() { refuses 1 'in use' binds "$@"; }
-listeners() { equal "$(on h1 ss -Hltn 'sport >= 21000 and sport <= 21999' | wc -l)" "$1"; }
+listeners() { equal "$(on h1 ss -4 -Hltn 'sport >= 21000 and sport <= 21999' | wc -l)" "$1"; }
 check "a TCP port is held" is_held 9100
 check "and a UDP port" is_held 9100 DGRAM
 check "a start-first update shares them" api service update web --env-add V=2 --update-order start-first
