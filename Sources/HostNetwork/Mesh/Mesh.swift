@@ -66,6 +66,9 @@ package actor Mesh {
   private var echoing: Task<Void, any Error>?
   /// Ports that tasks have given back. They stay in `reservedPorts`.
   private var returnedPorts: Set<UInt16> = []
+  /// The port that a new device has left to a task. It still has to be yielded, since firewalls admit only its second
+  /// port.
+  package private(set) var displacedPort: UInt16?
 
   private var now: Duration { .now - start }
 
@@ -174,6 +177,7 @@ package actor Mesh {
     }
     settings.port = own.isYielded ? port : nil
     if !own.isYielded { returnedPorts.insert(port) }
+    displacedPort = nil
     report.port = port
     signal.continuation.yield()
   }
@@ -226,7 +230,10 @@ package actor Mesh {
   }
 
   private func open() async throws {
-    let opened = try await MeshLink.open(settings, reserved: reservedPorts.subtracting(returnedPorts))
+    let reserved = reservedPorts.subtracting(returnedPorts)
+    let preferred = MeshLink.freePort(avoiding: [])
+    let opened = try await MeshLink.open(settings, reserved: reserved)
+    displacedPort = settings.port == nil && !opened.wasAdopted && reserved.contains(preferred) ? preferred : nil
     guard paths != nil else { return try RoutingSocket().deleteLink(settings.device) }
     // The mesh may have been moved meanwhile.
     if let port = settings.port, try opened.device.read().port != port {

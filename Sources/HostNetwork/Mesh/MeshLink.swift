@@ -117,7 +117,7 @@ struct MeshLink {
       keepaliveSeconds: staysOpen ? keepaliveSeconds : 0)
   }
 
-  private static func freePort(avoiding reserved: Set<UInt16>) -> UInt16 {
+  static func freePort(avoiding reserved: Set<UInt16>) -> UInt16 {
     (Underlay.defaultPort..<Underlay.defaultPort + 100).first { port in
       !reserved.contains(port) && (try? Socket(AF_INET, .datagram).bind(to: RawAddress(IPv4Address(rawValue: 0), port: port))) != nil
     } ?? Underlay.defaultPort

@@ -22,5 +22,5 @@ extension YieldingListener: PortHolder {
 
 extension Mesh: PortHolder {
   package nonisolated var use: OwnPort.Use { .mesh }
-  package var ownPort: OwnPort? { OwnPort(meshPort: report.port) }
+  package var ownPort: OwnPort? { OwnPort(meshPort: displacedPort ?? report.port) }
 }
