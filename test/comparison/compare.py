@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-GUIDE = HERE.parents[1] / "docs/guides/compose.md"
+GUIDE = HERE.parents[1] / "docs/reference/compose.md"
 SESSION = "-- session --\n"
 # Far below a deploy's own limit, so a deploy that only gives up waiting does not count as one that failed.
 STEP_SECONDS = 150

@@ -31,7 +31,7 @@ DIFFERENT = {
     # As in Swarm, the long form creates a missing directory only with create_host_path.
     "bind-options": "mounts",
 }
-# The kinds of refusal that docs/guides/compose.md lists. None of the forms is refused.
+# The kinds of refusal that docs/reference/compose.md lists. None of the forms is refused.
 REASONS = ("has no counterpart in Warren", "does not exist; create it")
 # The order of the other lists means nothing.
 ORDERED = ("args", "command", "dns", "dnsSearch", "entrypoint", "postStart", "preStop", "spread")

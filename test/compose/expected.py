@@ -1,4 +1,4 @@
-"""Translates the output of `docker compose config` into the plan that docs/guides/compose.md promises for it."""
+"""Translates the output of `docker compose config` into the plan that docs/reference/compose.md promises for it."""
 
 import os
 import re

@@ -1,7 +1,7 @@
 package import ClusterModel
 import Foundation
 
-/// Turns the small read-only relative paths of Compose files into configs: docs/guides/compose.md has the rules.
+/// Turns the small read-only relative paths of Compose files into configs: docs/reference/data.md has the rules.
 package struct LocalPaths {
   /// Of all secrets and configs of a deploy, which is one transaction.
   private static let mostConfigBytes = 1 << 20

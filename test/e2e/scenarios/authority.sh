@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # suite: test-all
-# The cluster's authority is replaced while everything runs: docs/operations/access.md.
+# The cluster's authority is replaced while everything runs: docs/operations/replace-authority.md.
 machine_power_off
 # shellcheck source=test/e2e/fleet.sh
 source "$E2E/fleet.sh"
