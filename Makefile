@@ -1,7 +1,7 @@
 # The front door. `make help` lists what there is.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down cluster cluster-down test test-all soak build fmt lint check proto bench sim rollouts leases faults coverage install package reference size clean deps
+.PHONY: help demo demo-down cluster cluster-down test test-all soak build fmt lint check proto bench sim rollouts leases faults coverage install package reference site size clean deps
 
 PREFIX ?= /usr/local
 SWIFT ?= scripts/swift.sh
@@ -43,7 +43,7 @@ build: deps ## the binary, at bin/warren: a release build that needs no Swift on
 fmt: ## format the sources in place
 	@scripts/swift-files.sh | xargs -0 $(SWIFT) format format --in-place --parallel
 
-lint: ## swift-format, file sizes, shellcheck, ruff, mypy and the Lima template
+lint: ## swift-format, file sizes, shellcheck, ruff, mypy, the Lima template and the manual's links
 	@scripts/lint.sh
 
 check: lint ## lint and a strict build (warnings are errors)
@@ -82,6 +82,9 @@ package: build ## a .deb and a tarball with their checksums, in dist/
 reference: ## regenerate docs/reference/cli.md
 	$(SWIFT) build --product warren
 	@scripts/manual.py "$$($(SWIFT) build --show-bin-path)/warren" --markdown >docs/reference/cli.md
+
+site: ## the manual as a site with search, in .build/site/html; REPOSITORY_URL is where its links to source files lead
+	@scripts/site.sh
 
 size: ## hand-written lines and bytes by target; AT=COMMIT for those of a commit
 	@scripts/size.sh $(AT)

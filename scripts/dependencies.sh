@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# dependencies.sh PURPOSE...: installs what is missing for build, node, run, images, test, lint, buildah, browser, package, crun, lima, vm or bench.
+# dependencies.sh PURPOSE...: installs what is missing for build, node, run, images, test, lint, site, buildah, browser, package, crun, lima, vm or bench.
 # The purpose conda only checks for micromamba, which Debian does not package.
-# Packages come from apt; ruff and mypy go into a virtual environment under .build. Prints nothing when nothing is missing.
+# Packages come from apt; the linters and Zensical go into virtual environments under .build. Prints nothing when nothing is missing.
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/.." && pwd)
-missing=() python_linters=''
+missing=() environments=()
 # need COMMAND PACKAGE: the package is wanted only when nothing on PATH answers to the command.
 need() { PATH="$PATH:/usr/sbin:/sbin" command -v "$1" >/dev/null 2>&1 || missing+=("$2"); }
 need_file() { compgen -G "$1" >/dev/null || missing+=("$2"); }
@@ -65,7 +65,11 @@ for purpose in "$@"; do
       need_file '/usr/lib/python3*/ensurepip/__init__.py' python3-venv
       need_file /usr/lib/python3/dist-packages/yaml/__init__.py python3-yaml
       need_file /usr/lib/python3/dist-packages/jsonschema/__init__.py python3-jsonschema
-      python_linters=yes
+      environments+=(lint)
+      ;;
+    site)
+      need_file '/usr/lib/python3*/ensurepip/__init__.py' python3-venv
+      environments+=(site)
       ;;
     images)
       need mmdebstrap mmdebstrap
@@ -131,12 +135,13 @@ if [ ${#missing[@]} -gt 0 ]; then
   DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 fi
 
-venv=$root/.build/lint-venv requirements=$root/scripts/lint-requirements.txt
 # A virtual environment works only at the path where it was made, so the stamp includes that path.
 stamp() { echo "$venv" && cat "$requirements"; }
-if [ -n "$python_linters" ] && ! stamp | cmp -s - "$venv/stamp"; then
-  echo "Installing ruff and mypy"
+for name in "${environments[@]}"; do
+  venv=$root/.build/$name-venv requirements=$root/scripts/$name-requirements.txt
+  ! stamp | cmp -s - "$venv/stamp" || continue
+  echo "Installing scripts/$name-requirements.txt"
   /usr/bin/python3 -m venv --clear "$venv"
   "$venv/bin/pip" install --quiet --disable-pip-version-check --requirement "$requirements"
   stamp >"$venv/stamp"
-fi
+done

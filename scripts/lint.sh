@@ -59,7 +59,25 @@ lint_scenarios() {
   fi
 }
 
-all=(swift shell python template workflows mutations scenarios)
+lint_docs() {
+  local file line path
+  # cli.md is generated from help texts, whose 'tcp://:5432' lychee takes for a bad link.
+  files '*.md' ':!docs/reference/cli.md' |
+    "$tools/lychee" --offline --include-fragments --no-progress --quiet --files-from - || status=1
+  for file in docs/*/*.md; do
+    [[ $file == docs/adr/0* ]] || grep -qF -- "- ${file#docs/}" mkdocs.yml || { echo "error: mkdocs.yml lacks $file" >&2 && status=1; }
+  done
+  # The bracket leaves out other projects' URLs.
+  while IFS=: read -r file line path; do
+    [ -f "docs/${path#*docs/}" ] || { echo "error: $file:$line: there is no docs/${path#*docs/}" >&2 && status=1; }
+  done < <(files | xargs -d '\n' grep -IHnoE '(^|[^/[:alnum:]]|\.\./)docs/[[:alnum:]/_-]+\.md')
+  LC_ALL=C.UTF-8 wc -w docs/guides/*.md | awk '{ limit = $2 == "total" ? 14000 : 1200 } $1 > limit {
+    print "error: the guides are too long: " $2 " has " $1 " words of at most " limit "; move rare cases to the reference"
+    failed = 1
+  } END { exit failed }' >&2 || status=1
+}
+
+all=(swift shell python template workflows mutations scenarios docs)
 scripts/dependencies.sh lint
 [ $# -gt 0 ] || set -- "${all[@]}"
 for linter in "$@"; do
@@ -72,6 +90,7 @@ for linter in "$@"; do
     workflows) test/lima/check-workflows || status=1 ;;
     mutations) scripts/sim.sh check-mutations || status=1 ;;
     scenarios) lint_scenarios ;;
+    docs) lint_docs ;;
     *)
       echo "error: there is no linter '$linter'; choose from: ${all[*]}" >&2
       exit 2
