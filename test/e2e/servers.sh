@@ -33,7 +33,7 @@ printf 'me:*:4242:65534::/home/me:/bin/bash\nsshd:*:990:65534::/run/sshd:/bin/fa
 echo 'echo Welcome' >/home/me/.bashrc
 install -m 644 "$2/user.pub" /etc/ssh/keys
 printf '%s\n' "HostKey $2/host" 'AuthorizedKeysFile /etc/ssh/keys' 'StrictModes no' 'DisableForwarding yes' \
-  'PasswordAuthentication no' 'PidFile none' >/etc/ssh/sshd_config
+  'PasswordAuthentication no' 'PidFile none' 'Subsystem sftp internal-sftp' >/etc/ssh/sshd_config
 END
   on "$1" "$sshd" -E "$log/$1.sshd"
 }
