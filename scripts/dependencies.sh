@@ -55,6 +55,8 @@ for purpose in "$@"; do
       need mkfs.xfs xfsprogs
       # For the dockerd that the takeover's scenario unpacks.
       need_file '/usr/lib/*/libdevmapper.so.1.02.1' libdevmapper1.02.1
+      need_file /lib/systemd/systemd-journald systemd
+      need_file /usr/share/zoneinfo/UTC tzdata
       need buildah buildah
       # The upgrade test runs 0.1.0, which needs them.
       [ -x /opt/cni/bin/bridge ] || [ -x /usr/lib/cni/bridge ] || missing+=(containernetworking-plugins)

@@ -7,22 +7,31 @@ import Foundation
 /// run the first time, unless the job runs in every hour.
 package struct Timetable {
   private let expression: CronExpression
-  private let zone: TimeZone
+  /// From UTC, at a time in seconds since 1970.
+  private let zoneOffset: (Int) -> Int
 
   private static let day = 86400
   /// The 29th of February falls on each weekday within 40 years.
   private static let mostDays = 40 * 366
 
   /// - Throws: `invalidArgument`.
-  package init(_ schedule: JobSchedule) throws(WarrenError) {
+  package init(_ schedule: JobSchedule) throws(WarrenError) { try self.init(schedule) { ZoneRules.installed($0) } }
+
+  init(_ schedule: JobSchedule, installed: (String) -> ZoneRules?) throws(WarrenError) {
     expression = try CronExpression(schedule.expression)
     let name = schedule.timeZone
-    // Foundation also takes abbreviations and offsets, which mean different things to different programs.
-    let named = name.utf8.count <= 64 && name.utf8.contains(UInt8(ascii: "/")) ? TimeZone(identifier: name) : nil
-    guard let zone = ["", "UTC"].contains(name) ? .gmt : named else {
+    // Abbreviations and offsets mean different things to different programs.
+    let isRegion = name.utf8.count <= 64 && name.utf8.contains(UInt8(ascii: "/"))
+    if ["", "UTC"].contains(name) {
+      zoneOffset = { _ in 0 }
+    } else if isRegion, let rules = installed(name) {
+      zoneOffset = rules.offset
+    } else if isRegion, let builtIn = TimeZone(identifier: name) {
+      // On a machine without tzdata.
+      zoneOffset = { builtIn.secondsFromGMT(for: Date(timeIntervalSince1970: Double($0))) }
+    } else {
       throw .invalid("time zone \(name.quoted) is not valid", "it is unknown", "use UTC, or a name like Europe/Berlin")
     }
-    self.zone = zone
   }
 
   package func next(after time: Timestamp) -> Timestamp? {
@@ -54,5 +63,5 @@ package struct Timetable {
     }
   }
 
-  private func offset(at seconds: Int) -> Int { zone.secondsFromGMT(for: Date(timeIntervalSince1970: Double(seconds))) }
+  private func offset(at seconds: Int) -> Int { zoneOffset(seconds) }
 }
