@@ -251,4 +251,14 @@ import Testing
     _ = rules.apply(router.takeUpdate()!)
     #expect(rules.takeScript().text.contains("delete element ip warren0.cluster idle { 10.79.0.1 }"))
   }
+
+  @Test mutating func `The route of a deleted service goes after a while`() {
+    let address = IPv4Subnet(address: Self.range.virtualIPs[1], prefixLength: 32)
+    router.apply(Changes(removed: [Self.service(0).id]))
+    let early = (1..<ServiceRouter.withdrawnTicks).map { _ in router.tick() }
+    #expect(!early.contains(true) && router.nodeRoutes?.virtualIPs == [address])
+    let hasChanged = router.tick()
+    #expect(hasChanged && router.nodeRoutes?.virtualIPs == [])
+    #expect(router.takeUpdate()?.withdrawn == [])
+  }
 }

@@ -47,6 +47,8 @@ package struct RoutingUpdate: Sendable {
 /// that it touches, however many others there are.
 package struct ServiceRouter: Sendable {
   private static let maximumWithdrawn = 128
+  /// Five minutes at the node's interval, which is longer than resolvers and runtimes cache a name.
+  static let withdrawnTicks = 60
 
   private let node: NodeID
   package private(set) var records: [String: NetworkRecord] = [:]
@@ -67,7 +69,7 @@ package struct ServiceRouter: Sendable {
   private var newlyServing: Set<TaskID> = []
   private var lost: Set<NodeID> = []
   /// The virtual IPs that left the view last. Clients may have cached them, and must not reach the default gateway.
-  private var withdrawn: [IPv4Address] = []
+  private var withdrawn: [(address: IPv4Address, age: Int)] = []
   private var changed: Set<ServiceID> = []
 
   package init(node: NodeID) { self.node = node }
@@ -84,7 +86,7 @@ package struct ServiceRouter: Sendable {
     let virtualIPs =
       services.count > NodeRoutes.maximumVirtualIPs
       ? [range.virtualIPs]
-      : (services.values.map(\.virtualIP) + withdrawn).map { IPv4Subnet(address: $0, prefixLength: 32) }
+      : (services.values.map(\.virtualIP) + withdrawn.map(\.address)).map { IPv4Subnet(address: $0, prefixLength: 32) }
     return NodeRoutes(
       range: range.subnet, blocks: own.blocks, subnets: range.subnets(of: peers.values), virtualIPs: Set(virtualIPs))
   }
@@ -118,6 +120,14 @@ package struct ServiceRouter: Sendable {
     }
     withdrawn = withdrawn.suffix(Self.maximumWithdrawn)
     return differing
+  }
+
+  /// Ages the virtual IPs that have left the view.
+  /// - Returns: whether one was forgotten, so that its route and rule have to go.
+  package mutating func tick() -> Bool {
+    let count = withdrawn.count
+    withdrawn = withdrawn.map { ($0.address, $0.age + 1) }.filter { $0.age < Self.withdrawnTicks }
+    return withdrawn.count < count
   }
 
   package mutating func setServing(_ addresses: Set<IPv4Address>) { observe([node: PeerHealth(serving: addresses)]) }
@@ -165,7 +175,8 @@ package struct ServiceRouter: Sendable {
     }
     let subnets = range.subnets(of: peers.values)
     return RoutingUpdate(
-      node: node, range: range, blocks: own.blocks, subnets: subnets, withdrawn: Set(withdrawn), routes: routes)
+      node: node, range: range, blocks: own.blocks, subnets: subnets, withdrawn: Set(withdrawn.map(\.address)),
+      routes: routes)
   }
 
   private func route(of service: ServiceID) -> ServiceRoute {
@@ -224,7 +235,8 @@ package struct ServiceRouter: Sendable {
       changed.formUnion((byNode[node] ?? [:]).values.map(\.service))
     case .service(let service):
       services[service.id] = isPresent ? service : nil
-      if isPresent { withdrawn.removeAll { $0 == service.virtualIP } } else { withdrawn.append(service.virtualIP) }
+      withdrawn.removeAll { $0.address == service.virtualIP }
+      if !isPresent { withdrawn.append((service.virtualIP, 0)) }
       changed.insert(service.id)
     case .endpoint(let endpoint):
       byService[endpoint.service, default: [:]][endpoint.id] = isPresent ? endpoint : nil

@@ -196,6 +196,7 @@ package actor ClusterRouting {
   /// Call it at a steady interval.
   func tick(linksWereRepaired: Bool) async {
     if loss.tick() { work.send() }
+    if router.tick() { work.send() }
     if linksWereRepaired { await mesh.repair() }
     await network.firewall.checkConnections(of: loss.suspectBlocks)
   }
