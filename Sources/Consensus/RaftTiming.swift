@@ -28,17 +28,18 @@ package struct RaftTiming: Sendable, Hashable {
   /// Managers far apart: five times that.
   package static let wan = RaftTiming(scale: 5)
 
+  /// - Parameter scale: lengthens the tick itself, because each one wakes the process.
   private init(scale: Int) {
-    tick = .milliseconds(10)
-    heartbeatTicks = 5 * scale
-    electionTicks = 30 * scale
+    tick = .milliseconds(10 * scale)
+    heartbeatTicks = 5
+    electionTicks = 30
     hintJitterTicks = 5
-    candidateRetryTicks = 5 * scale...15 * scale
-    stalledDiskTicks = 200
+    candidateRetryTicks = 5...15
+    stalledDiskTicks = 200 / scale
     requestTime = .seconds(4)
-    requestRetryTicks = 20 * scale
-    snapshotRetryTicks = 5 * scale...3000
-    handOverTicks = 100 * scale
-    rollCallTicks = 100 * scale
+    requestRetryTicks = 20
+    snapshotRetryTicks = 5...3000 / scale
+    handOverTicks = 100
+    rollCallTicks = 100
   }
 }

@@ -10,8 +10,11 @@ package struct SessionTiming: Sendable, Equatable {
 
   package init() {}
 
-  /// - Parameter downAfter: how long a worker may be away before its node counts as down: its silence is noticed well before.
-  package init(downAfter: Duration) {
+  /// - Parameters:
+  ///   - downAfter: how long a worker may be away before its node counts as down: its silence is noticed well before.
+  ///   - savesTraffic: halves the manager's heartbeats, so a worker leaves a silent manager after 3 s.
+  package init(downAfter: Duration, savesTraffic: Bool = false) {
     workerInterval = min(workerInterval, downAfter / 4)
+    if savesTraffic { managerInterval = max(managerInterval, workerInterval / 2) }
   }
 }

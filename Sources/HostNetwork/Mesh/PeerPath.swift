@@ -38,6 +38,10 @@ struct PeerPath {
   private static let initiationSize: UInt64 = 148
   static let tickInterval = Duration.milliseconds(500)
   private static let longestTrialPause = Duration.seconds(600)
+  /// A path without traffic for so long is probed less often, which a metered link notices.
+  static let quietAfter = Duration.seconds(120)
+  /// Less than `MeshPaths.restartGrace`.
+  static let quietInterval = Duration.seconds(12)
 
   private struct Trial {
     var target: HostPort
@@ -110,9 +114,11 @@ struct PeerPath {
     }
     if leads, let proposal = proposal(candidates, now: now) { return [proposal] }
     let isBusy = now < busyUntil || unconfirmedSince != nil
-    let large = wasHeard ? checkSize(every: .seconds(isBusy ? 5 : 60), now: now) : []
+    let isQuiet = !isBusy && now - busyUntil >= Self.quietAfter && !dropsLargePackets
+    let idle = isQuiet ? max(interval.idle, Self.quietInterval) : interval.idle
+    let large = wasHeard ? checkSize(every: .seconds(isBusy ? 5 : isQuiet ? 600 : 60), now: now) : []
     // A little early, since ticks are never exactly on time.
-    let isDue = lastProbe.map { now - $0 >= (isBusy ? interval.busy : interval.idle) - Self.tickInterval / 4 } ?? true
+    let isDue = lastProbe.map { now - $0 >= (isBusy ? interval.busy : idle) - Self.tickInterval / 4 } ?? true
     return large + (isDue || !large.isEmpty ? [probe(now: now)] : [])
   }
 

@@ -155,4 +155,12 @@ private let seeds: ClosedRange<UInt64> = 1...8
     let waited = mesh.run(seconds: 30) { $0.nodes[0].paths!.users(of: task, now: .microseconds($0.now)).isEmpty }
     #expect(waited.map { (Duration.seconds(10)...(.seconds(16))).contains($0) } == true)
   }
+
+  @Test(arguments: seeds) func `A quiet path stays up, and its loss is still noticed`(seed: UInt64) throws {
+    var mesh = try MeshSimulation([.open, .open], relays: 1, seed: seed)
+    mesh.run(seconds: 10)
+    #expect(mesh.run(seconds: 400) { !both($0, 0, 1, .direct) } == nil)
+    mesh.blocked = [[0, 1]]
+    #expect(mesh.run(seconds: 19) { both($0, 0, 1, .unreachable) } != nil)
+  }
 }
