@@ -48,6 +48,7 @@ package struct CallSubject: Sendable {
     case let request as Warren_V1_SignalTaskRequest: command = [request.signal]
     case let request as Warren_V1_SyncFilesRequest: isHarmless = request.sync.dryRun
     case let request as Warren_V1_PruneBackupsRequest: isHarmless = request.dryRun
+    case let request as Warren_V1_PruneImagesRequest: isHarmless = request.dryRun
     case let request as Warren_V1_GetSecretByNameRequest: isHarmless = request.kind != .config
     case let request as Warren_V1_ControlServicesRequest: action = "service \(request.action)"
     case let request as Warren_V1_ChangeRolloutRequest:

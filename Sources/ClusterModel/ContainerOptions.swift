@@ -6,6 +6,9 @@ package struct ContainerOptions: Hashable, Sendable {
     case missing, never
   }
 
+  /// Where output goes besides the task's log files.
+  package enum LogDriver: String, Sendable, CaseIterable, Codable { case local, journald }
+
   /// Stands for the node's own address in `extraHosts`.
   package static let hostGateway = "host-gateway"
 
@@ -34,8 +37,14 @@ package struct ContainerOptions: Hashable, Sendable {
   /// 0 means the default.
   package var logMaxBytes: Int64 = 0
   package var logMaxFiles = 0
+  /// Nil means the node's default.
+  package var logDriver: LogDriver?
+  /// Names its entries in the journal. Empty means the service's name.
+  package var logTag = ""
   /// Where the socket of the read-only Docker API is mounted.
   package var dockerAPIPaths: [String] = []
+  /// That API shows the containers of the task's node, with their logs and statistics.
+  package var readsDockerLogs = false
   /// `80/tcp`, besides the image's. They only tell that API's clients where it listens.
   package var exposedPorts: [String] = []
   /// The container's own files last until its task is replaced. Otherwise each attempt starts from the image.
@@ -56,7 +65,7 @@ package struct ContainerOptions: Hashable, Sendable {
 
   var lists: [[String]] {
     [sysctls, extraHosts, dns, dnsSearch, dnsOptions, groups, securityOptions, deviceCgroupRules, dockerAPIPaths, exposedPorts]
-      + [unsetEnv] + (postStart + preStop).map(\.texts)
+      + [unsetEnv, [logTag]] + (postStart + preStop).map(\.texts)
       + livePaths.map { [$0.nodeID.rawValue, $0.source, $0.target] + $0.copyTargets }
   }
 

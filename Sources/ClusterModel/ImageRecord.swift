@@ -9,6 +9,10 @@ package struct ImageRecord: Hashable, Sendable, Identifiable {
   package var archiveBytes: Int64
   /// The nodes that it was loaded on or copied to.
   package var nodes: Set<NodeID> = []
+  /// The name of a service that has named it; empty if none has since it was loaded.
+  package var lastUser = ""
+  /// When the leader found that nothing names it.
+  package var unusedSince: Timestamp?
   package var unknown = UnknownFields()
 
   package init(reference: String, digests: Set<String>, archiveBytes: Int64) {

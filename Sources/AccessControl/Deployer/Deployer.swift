@@ -110,6 +110,9 @@ package struct Deployer: Sendable {
   }
 
   private func requireConfined(_ task: TaskSpec, of service: String, to verb: String, in view: StoreView) throws {
+    if task.container.options.readsDockerLogs {
+      throw refusal("\(verb) service \(service), because 'x-warren.docker_logs' shows it the logs of other stacks")
+    }
     guard let key = RootSetting.find(in: task, view) else { return }
     throw refusal("\(verb) service \(service), because '\(key)' makes it root on its node")
   }

@@ -89,7 +89,7 @@ struct ServiceLimits {
       option(\.extraHosts), option(\.dns), option(\.dnsSearch), option(\.dnsOptions), option(\.groups),
       option(\.shmBytes), option(\.hasTTY), option(\.keepsStdinOpen), option(\.pullPolicy), option(\.logMaxBytes),
       option(\.logMaxFiles), option(\.exposedPorts), option(\.keepsFiles), option(\.unsetEnv), option(\.cpuShares),
-      option(\.memorySwapBytes),
+      option(\.memorySwapBytes), option(\.logDriver), option(\.logTag),
     ]
   }
 
@@ -137,6 +137,7 @@ struct ServiceLimits {
       .noAdditions(\.task.container.options.sysctls, "sysctls"),
       .noAdditions(\.task.container.options.deviceCgroupRules, "device_cgroup_rules"),
       .noAdditions(\.task.container.options.dockerAPIPaths, "volumes: the Docker socket"),
+      .fixed(\.task.container.options.readsDockerLogs, "x-warren.docker_logs"),
       .noRemovals(\.task.placement.constraints, "deploy.placement.constraints"),
     ]
   }

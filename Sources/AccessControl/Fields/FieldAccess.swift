@@ -61,6 +61,7 @@ enum FieldAccess {
     ContainerOptions: privileged sysctls extra_hosts dns dns_search dns_options groups shm_bytes tty stdin_open host_pid
       host_ipc security_options device_cgroup_rules pull_policy log_max_bytes log_max_files docker_api_paths
       exposed_ports keep_files unset_env cpu_shares memory_swap_bytes oom_score_adjust post_start pre_stop live_paths
+      log_driver log_tag docker_logs
     ContainerSpec: image ~entrypoint entrypoint_set ~args =env user working_directory hostname ~labels mounts read_only
       cap_add cap_drop devices init stop_signal stop_grace ulimits allow_new_privileges secrets secret_env configs
       options
@@ -225,7 +226,7 @@ enum FieldAccess {
     StandbyVerification: verified_at ~differences difference_count
     StartRunRequest: service request_id declared overrides ports service_ports attach tty remove local_node_id
     StartRunResponse: task findings
-    StreamEventsRequest: follow kinds
+    StreamEventsRequest: follow kinds since
     SupersededData: volume_name at data_time
     SyncFilesRequest: volume sync chunk
     SyncFilesResponse: report restarts_users trash_id notes

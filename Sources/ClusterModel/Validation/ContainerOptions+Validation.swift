@@ -27,6 +27,13 @@ extension ContainerOptions {
     for paths in [livePaths.map(\.source), livePaths.map(\.target)] {
       try require(paths, "live path", "use an absolute path") { $0.isCleanAbsolutePath }
     }
+    try require([logTag], "log tag", "use one line of at most 255 bytes") {
+      $0.utf8.count <= 255 && $0.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7f }
+    }
+    if readsDockerLogs, dockerAPIPaths.isEmpty {
+      throw .invalid(
+        "docker-logs is not valid", "the service has no Docker API", "mount /var/run/docker.sock, or add --docker-api")
+    }
     for hook in postStart + preStop { try hook.validate() }
     if cpuShares != 0, !(2...262_144).contains(cpuShares) {
       throw .outOfRange("CPU shares \(cpuShares)", use: "2 to 262144")

@@ -18,6 +18,9 @@ extension ContainerOptions {
     postStart = wire.postStart.map(LifecycleHook.init(wire:))
     preStop = wire.preStop.map(LifecycleHook.init(wire:))
     livePaths = wire.livePaths.map(LivePath.init(wire:))
+    logDriver = LogDriver(rawValue: wire.logDriver)
+    logTag = wire.logTag
+    readsDockerLogs = wire.dockerLogs
     unknown = UnknownFields(of: wire)
   }
 
@@ -37,6 +40,9 @@ extension ContainerOptions {
       $0.postStart = postStart.map(\.wire)
       $0.preStop = preStop.map(\.wire)
       $0.livePaths = livePaths.map(\.wire)
+      $0.logDriver = logDriver?.rawValue ?? ""
+      $0.logTag = logTag
+      $0.dockerLogs = readsDockerLogs
       $0.restore(unknown)
     }
   }

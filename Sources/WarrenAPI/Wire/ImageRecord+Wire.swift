@@ -7,6 +7,8 @@ extension ImageRecord {
     self.init(reference: wire.reference, digests: Set(wire.digests), archiveBytes: wire.archiveBytes)
     meta = Meta(wire: wire.meta)
     nodes = Set(wire.nodeIds.map { NodeID($0) })
+    lastUser = wire.lastUser
+    unusedSince = wire.hasUnusedSince ? Timestamp(wire: wire.unusedSince) : nil
     unknown = UnknownFields(of: wire)
   }
 
@@ -17,6 +19,8 @@ extension ImageRecord {
       $0.digests = digests.sorted()
       $0.archiveBytes = archiveBytes
       $0.nodeIds = nodes.map(\.rawValue).sorted()
+      $0.lastUser = lastUser
+      if let unusedSince { $0.unusedSince = unusedSince.wire }
       $0.restore(unknown)
     }
   }

@@ -148,11 +148,25 @@ package nonisolated struct Warren_V1_ImageRecord: Sendable {
   /// the nodes that have it
   package var nodeIds: [String] = []
 
+  /// These need feature level 11.
+  package var lastUser: String = String()
+
+  /// unset while a service, task or kept deploy names it
+  package var unusedSince: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_unusedSince ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_unusedSince = newValue}
+  }
+  /// Returns true if `unusedSince` has been explicitly set.
+  package var hasUnusedSince: Bool {self._unusedSince != nil}
+  /// Clears the value of `unusedSince`. Subsequent reads from it will return its default value.
+  package mutating func clearUnusedSince() {self._unusedSince = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _meta: Warren_V1_Meta? = nil
+  fileprivate var _unusedSince: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// Of calls about images, the node is the one whose images are meant; empty: the manager that is asked.
@@ -291,6 +305,11 @@ package nonisolated struct Warren_V1_PruneImagesRequest: Sendable {
   /// only these; needs feature level 11 on the node
   package var references: [String] = []
 
+  /// These need feature level 11.
+  package var allNodes: Bool = false
+
+  package var dryRun: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -303,8 +322,14 @@ package nonisolated struct Warren_V1_PruneImagesResponse: Sendable {
 
   package var references: [String] = []
 
-  /// of content, and of what was unpacked from it
+  /// of content, and of what was unpacked from it; 0 in a dry run
   package var freedBytes: Int64 = 0
+
+  /// each copy that was removed, or would be
+  package var images: [Warren_V1_Image] = []
+
+  /// about nodes that were left out
+  package var notes: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -501,7 +526,7 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ImageRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}meta\0\u{1}digests\0\u{3}archive_bytes\0\u{3}node_ids\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}meta\0\u{1}digests\0\u{3}archive_bytes\0\u{3}node_ids\0\u{3}last_user\0\u{3}unused_since\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -514,6 +539,8 @@ nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobu
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.digests) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.archiveBytes) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.nodeIds) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.lastUser) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._unusedSince) }()
       default: break
       }
     }
@@ -539,6 +566,12 @@ nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobu
     if !self.nodeIds.isEmpty {
       try visitor.visitRepeatedStringField(value: self.nodeIds, fieldNumber: 5)
     }
+    if !self.lastUser.isEmpty {
+      try visitor.visitSingularStringField(value: self.lastUser, fieldNumber: 6)
+    }
+    try { if let v = self._unusedSince {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -548,6 +581,8 @@ nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobu
     if lhs.digests != rhs.digests {return false}
     if lhs.archiveBytes != rhs.archiveBytes {return false}
     if lhs.nodeIds != rhs.nodeIds {return false}
+    if lhs.lastUser != rhs.lastUser {return false}
+    if lhs._unusedSince != rhs._unusedSince {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -834,7 +869,7 @@ nonisolated extension Warren_V1_ListImagesResponse: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_PruneImagesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PruneImagesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}references\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}references\0\u{3}all_nodes\0\u{3}dry_run\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -844,6 +879,8 @@ nonisolated extension Warren_V1_PruneImagesRequest: SwiftProtobuf.Message, Swift
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.references) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.allNodes) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
       default: break
       }
     }
@@ -856,12 +893,20 @@ nonisolated extension Warren_V1_PruneImagesRequest: SwiftProtobuf.Message, Swift
     if !self.references.isEmpty {
       try visitor.visitRepeatedStringField(value: self.references, fieldNumber: 2)
     }
+    if self.allNodes != false {
+      try visitor.visitSingularBoolField(value: self.allNodes, fieldNumber: 3)
+    }
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_PruneImagesRequest, rhs: Warren_V1_PruneImagesRequest) -> Bool {
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.references != rhs.references {return false}
+    if lhs.allNodes != rhs.allNodes {return false}
+    if lhs.dryRun != rhs.dryRun {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -869,7 +914,7 @@ nonisolated extension Warren_V1_PruneImagesRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_PruneImagesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PruneImagesResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}references\0\u{3}freed_bytes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}references\0\u{3}freed_bytes\0\u{1}images\0\u{1}notes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -879,6 +924,8 @@ nonisolated extension Warren_V1_PruneImagesResponse: SwiftProtobuf.Message, Swif
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.references) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.freedBytes) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.images) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.notes) }()
       default: break
       }
     }
@@ -891,12 +938,20 @@ nonisolated extension Warren_V1_PruneImagesResponse: SwiftProtobuf.Message, Swif
     if self.freedBytes != 0 {
       try visitor.visitSingularInt64Field(value: self.freedBytes, fieldNumber: 2)
     }
+    if !self.images.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.images, fieldNumber: 3)
+    }
+    if !self.notes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.notes, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_PruneImagesResponse, rhs: Warren_V1_PruneImagesResponse) -> Bool {
     if lhs.references != rhs.references {return false}
     if lhs.freedBytes != rhs.freedBytes {return false}
+    if lhs.images != rhs.images {return false}
+    if lhs.notes != rhs.notes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

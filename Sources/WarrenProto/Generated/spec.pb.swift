@@ -1323,6 +1323,24 @@ package nonisolated struct Warren_V1_ContainerOptions: @unchecked Sendable {
     set {_uniqueStorage()._livePaths = newValue}
   }
 
+  /// "local", or "journald" (needs feature level 11); empty = the node's default
+  package var logDriver: String {
+    get {_storage._logDriver}
+    set {_uniqueStorage()._logDriver = newValue}
+  }
+
+  /// the journal's SYSLOG_IDENTIFIER; empty = the service's name
+  package var logTag: String {
+    get {_storage._logTag}
+    set {_uniqueStorage()._logTag = newValue}
+  }
+
+  /// its Docker API serves the logs and statistics of its node; needs feature level 11
+  package var dockerLogs: Bool {
+    get {_storage._dockerLogs}
+    set {_uniqueStorage()._dockerLogs = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2872,7 +2890,7 @@ nonisolated extension Warren_V1_ContainerSpec: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ContainerOptions"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}privileged\0\u{1}sysctls\0\u{3}extra_hosts\0\u{1}dns\0\u{3}dns_search\0\u{3}dns_options\0\u{1}groups\0\u{3}shm_bytes\0\u{1}tty\0\u{3}stdin_open\0\u{3}host_pid\0\u{3}host_ipc\0\u{3}security_options\0\u{3}device_cgroup_rules\0\u{3}pull_policy\0\u{3}log_max_bytes\0\u{3}log_max_files\0\u{3}docker_api_paths\0\u{3}exposed_ports\0\u{3}keep_files\0\u{3}unset_env\0\u{3}cpu_shares\0\u{3}memory_swap_bytes\0\u{3}oom_score_adjust\0\u{3}post_start\0\u{3}pre_stop\0\u{3}live_paths\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}privileged\0\u{1}sysctls\0\u{3}extra_hosts\0\u{1}dns\0\u{3}dns_search\0\u{3}dns_options\0\u{1}groups\0\u{3}shm_bytes\0\u{1}tty\0\u{3}stdin_open\0\u{3}host_pid\0\u{3}host_ipc\0\u{3}security_options\0\u{3}device_cgroup_rules\0\u{3}pull_policy\0\u{3}log_max_bytes\0\u{3}log_max_files\0\u{3}docker_api_paths\0\u{3}exposed_ports\0\u{3}keep_files\0\u{3}unset_env\0\u{3}cpu_shares\0\u{3}memory_swap_bytes\0\u{3}oom_score_adjust\0\u{3}post_start\0\u{3}pre_stop\0\u{3}live_paths\0\u{3}log_driver\0\u{3}log_tag\0\u{3}docker_logs\0")
 
   fileprivate class _StorageClass {
     var _privileged: Bool = false
@@ -2902,6 +2920,9 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
     var _postStart: [Warren_V1_LifecycleHook] = []
     var _preStop: [Warren_V1_LifecycleHook] = []
     var _livePaths: [Warren_V1_LivePath] = []
+    var _logDriver: String = String()
+    var _logTag: String = String()
+    var _dockerLogs: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2939,6 +2960,9 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
       _postStart = source._postStart
       _preStop = source._preStop
       _livePaths = source._livePaths
+      _logDriver = source._logDriver
+      _logTag = source._logTag
+      _dockerLogs = source._dockerLogs
     }
   }
 
@@ -2984,6 +3008,9 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
         case 25: try { try decoder.decodeRepeatedMessageField(value: &_storage._postStart) }()
         case 26: try { try decoder.decodeRepeatedMessageField(value: &_storage._preStop) }()
         case 27: try { try decoder.decodeRepeatedMessageField(value: &_storage._livePaths) }()
+        case 28: try { try decoder.decodeSingularStringField(value: &_storage._logDriver) }()
+        case 29: try { try decoder.decodeSingularStringField(value: &_storage._logTag) }()
+        case 30: try { try decoder.decodeSingularBoolField(value: &_storage._dockerLogs) }()
         default: break
         }
       }
@@ -3073,6 +3100,15 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
       if !_storage._livePaths.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._livePaths, fieldNumber: 27)
       }
+      if !_storage._logDriver.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._logDriver, fieldNumber: 28)
+      }
+      if !_storage._logTag.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._logTag, fieldNumber: 29)
+      }
+      if _storage._dockerLogs != false {
+        try visitor.visitSingularBoolField(value: _storage._dockerLogs, fieldNumber: 30)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3109,6 +3145,9 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
         if _storage._postStart != rhs_storage._postStart {return false}
         if _storage._preStop != rhs_storage._preStop {return false}
         if _storage._livePaths != rhs_storage._livePaths {return false}
+        if _storage._logDriver != rhs_storage._logDriver {return false}
+        if _storage._logTag != rhs_storage._logTag {return false}
+        if _storage._dockerLogs != rhs_storage._dockerLogs {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -151,6 +151,9 @@ extension RandomModel {
     value.pullPolicy = pick(ContainerOptions.PullPolicy.allCases)
     value.logMaxBytes = Int64(count())
     value.logMaxFiles = count()
+    value.logDriver = [nil, .local, .journald][count() % 3]
+    value.logTag = text()
+    value.readsDockerLogs = count() % 2 == 0
     value.dockerAPIPaths = texts()
     value.livePaths = [LivePath(nodeID: NodeID(text()), source: text(), target: text(), copyTargets: texts())]
     value.livePaths[0].inode = UInt64(count())
