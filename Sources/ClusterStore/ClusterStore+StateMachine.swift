@@ -32,6 +32,7 @@ extension ClusterStore: ReplicatedStateMachine {
       metrics.show(census, since: before)
       state.census = census
     }
+    observer(.applied(event))
     state.watches.removeAll { !($0.watch?.deliver(event) ?? false) }
   }
 
@@ -48,6 +49,7 @@ extension ClusterStore: ReplicatedStateMachine {
         let census = StoreCensus(view)
         state.census = census
         metrics.show(census)
+        observer(.skippedAhead)
       }
       defer { state.watches = [] }
       return state.watches

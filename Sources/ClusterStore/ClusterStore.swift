@@ -16,6 +16,13 @@ package final class ClusterStore: Sendable {
     var proposed: [[UInt8]: StoreCommand] = [:]
   }
 
+  package enum Update: Sendable {
+    /// Also while the log is replayed.
+    case applied(StoreEvent)
+    /// The leader has sent a snapshot in place of entries.
+    case skippedAhead
+  }
+
   /// A reader that drops its watch ends it.
   struct WeakWatch {
     weak var watch: StoreWatch?
@@ -26,11 +33,17 @@ package final class ClusterStore: Sendable {
   package let now: @Sendable () -> Timestamp
   private let watchLimit: Int
   let metrics: StoreMetrics
+  let observer: @Sendable (Update) -> Void
 
   /// - Parameters:
   ///   - now: read once for each transaction; becomes the objects' times.
   ///   - watchLimit: how many changes a watch may leave unread.
-  package init(watchLimit: Int = 65536, metrics: StoreMetrics = StoreMetrics(), now: @escaping @Sendable () -> Timestamp) {
+  ///   - observer: unlike a watch, it outlasts snapshots. It runs under the store's lock.
+  package init(
+    watchLimit: Int = 65536, metrics: StoreMetrics = StoreMetrics(), now: @escaping @Sendable () -> Timestamp,
+    observer: @escaping @Sendable (Update) -> Void = { _ in }
+  ) {
+    self.observer = observer
     self.metrics = metrics
     self.now = now
     self.watchLimit = watchLimit

@@ -27,6 +27,7 @@ package final class LeaderDuties: Service {
   private let nodes = NIOLockedValueBox(VolumeCopier { _ in nil })
   private let backups = NIOLockedValueBox<BackupContext?>(nil)
   private let imageProvider = NIOLockedValueBox<ImageProvider>({ _, _ in })
+  private let workers = NIOLockedValueBox<ImageCollector.Reach>({ _ in nil })
   package let activity = OperationActivity()
   package let conditionReader: ConditionReader
   package let alertSender: AlertSender
@@ -49,6 +50,7 @@ package final class LeaderDuties: Service {
   package func attach(to nodes: VolumeCopier) { self.nodes.withLockedValue { $0 = nodes } }
   package func attach(_ backups: BackupContext) { self.backups.withLockedValue { $0 = backups } }
   package func attach(images: @escaping ImageProvider) { imageProvider.withLockedValue { $0 = images } }
+  package func attach(workers: @escaping ImageCollector.Reach) { self.workers.withLockedValue { $0 = workers } }
 
   /// Nil while this manager does not lead.
   package var activeDispatcher: Dispatcher? { current.withLockedValue { $0 } }
@@ -123,6 +125,7 @@ package final class LeaderDuties: Service {
     let alerts = AlertLoop(
       loops: loops, reader: conditionReader, sender: alertSender,
       confirmQuorum: { [log] in _ = try await log.readBarrier() }, connected: { await dispatcher.connectedNodes })
+    let images = ImageCollector(loops: loops, reach: workers.withLockedValue { $0 })
     current.withLockedValue { $0 = dispatcher }
     await withDiscardingTaskGroup { group in
       group.addTask { try? await dispatcher.run() }
@@ -135,6 +138,7 @@ package final class LeaderDuties: Service {
       group.addTask { await StackAdoption.run(in: loops) }
       group.addTask { await AuthorityRotation.run(in: loops) }
       group.addTask { await credentials.run() }
+      group.addTask { await images.run() }
       if let backups = backups.withLockedValue({ $0 }) {
         group.addTask { await BackupLoops(context: backups, loops: loops).run() }
       }

@@ -1,21 +1,42 @@
+import ClusterModel
 package import GRPCCore
 import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  /// What the state remembers of the past, then, with `follow`, every change from there on.
+  /// The past, then, with `follow`, every change from there on.
   package func streamEvents(
     request: Warren_V1_StreamEventsRequest, response: RPCWriter<Warren_V1_Event>, context: ServerContext
   ) async throws {
-    _ = try await currentView()
     let kinds = Set(request.kinds)
     let isWanted: @Sendable (Warren_V1_Event) -> Bool = { kinds.isEmpty || kinds.contains($0.kind) }
+    if request.hasSince {
+      let query = LogQuery(follow: request.follow, since: Timestamp(wire: request.since))
+      return try await context.whileConnected { try await sendRecordedEvents(query, where: isWanted, to: response) }
+    }
+    _ = try await currentView()
     try await context.whileConnected {
       let (view, changes) = store.watch()
       try await response.write(contentsOf: (consume view).rememberedEvents.filter(isWanted))
       if !request.follow { return }
       for try await event in changes { try await response.write(contentsOf: event.userEvents.filter(isWanted)) }
       throw Self.stopping
+    }
+  }
+
+  private func sendRecordedEvents(
+    _ query: LogQuery, where isWanted: (Warren_V1_Event) -> Bool, to response: RPCWriter<Warren_V1_Event>
+  ) async throws {
+    guard let eventLog else { throw WarrenError(.unimplemented, "this manager records no events; leave --since out") }
+    // For the time before the record begins, the objects that still exist are the only source.
+    let oldest = try await eventLog.oldestTime() ?? store.now()
+    let earlier = try await currentView().rememberedEvents.filter { event in
+      let time = Timestamp(wire: event.at)
+      return time >= query.since ?? .epoch && time < oldest && isWanted(event)
+    }
+    try await response.write(contentsOf: earlier)
+    for try await event in eventLog.events(query) where isWanted(event) || event.action == EventLog.gapAction {
+      try await response.write(event)
     }
   }
 }

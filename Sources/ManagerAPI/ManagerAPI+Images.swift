@@ -14,12 +14,12 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// Images are loaded, pulled, listed and pruned on a node.
+/// Images are loaded, pulled and listed on a node.
 extension ManagerAPI {
   static let largestChunk = 1 << 20
 
   /// - Parameter text: its id; empty for the manager that was asked, which may have passed the call on to this one.
-  private func imageNode(_ text: String) async throws -> (id: NodeID, operations: any NodeOperations) {
+  func imageNode(_ text: String) async throws -> (id: NodeID, operations: any NodeOperations) {
     let view = try await currentView()
     let node = text.isEmpty ? asked : try view.findNode(text).id
     if view.node(node)?.isWorker == false || node == identity.node && localNode == nil {
@@ -163,19 +163,6 @@ extension ManagerAPI {
         }
         return wire
       }
-    }
-  }
-
-  package func pruneImages(request: Warren_V1_PruneImagesRequest, context: ServerContext) async throws -> Warren_V1_PruneImagesResponse {
-    let node = try await imageNode(request.nodeID)
-    if !request.references.isEmpty { try requireCurrentVersion(of: node.id, to: "remove single images") }
-    let (references, freed) = try await context.whileConnected {
-      try await node.operations.pruneImages(only: request.references)
-    }
-    try await store.update { try ImageRecords.forgetImages(Set(references), on: node.id, in: &$0) }
-    return .with {
-      $0.references = references.sorted()
-      $0.freedBytes = freed
     }
   }
 }

@@ -50,6 +50,8 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   /// Nil for a manager that has no network.
   package var portProbing: PortProbing?
   package var alertSender: AlertSender?
+  /// Nil for a manager that has no data directory.
+  package var eventLog: EventLog?
   package var conditionReader: ConditionReader
 
   package init(
@@ -91,7 +93,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   }
 
   /// The node that a task's logs or shell are asked of.
-  func operations(on node: NodeID, for purpose: String) throws(WarrenError) -> any NodeOperations {
+  package func operations(on node: NodeID, for purpose: String) throws(WarrenError) -> any NodeOperations {
     if node == identity.node, let localNode { return localNode }
     if let remote = workers.operations(on: node) { return remote }
     throw WarrenError(.unavailable, "node \(node) cannot be reached from \(identity.node); \(purpose) is there; ask on that node")

@@ -1,6 +1,8 @@
 import ArgumentParser
 import CommandKit
 import GRPCCore
+import Manifests
+import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
@@ -27,10 +29,12 @@ struct EventsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "events", abstract: "Show the cluster's events.",
     discussion: example(
-      "warren events -f", "warren events -f --kind task -o json",
-      note: "Past events are derived from the objects that still exist. With -f every change is shown."))
+      "warren events --since 12h", "warren events -f --kind task -o json",
+      note: "Each manager records the last events. Without --since, the past is derived from what still exists."))
 
   @Flag(name: .shortAndLong, help: "Follow new events.") var follow = false
+  @Option(help: "Recorded events since a time or for an age, for example 12h.", transform: { try TimeText.parse($0) })
+  var since: Google_Protobuf_Timestamp?
   @Option(help: "Only events of this kind of object.") var kind: [Kind] = []
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -38,10 +42,12 @@ struct EventsCommand: AsyncParsableCommand {
   func run() async throws {
     var request = Warren_V1_StreamEventsRequest()
     request.follow = follow
+    if let since { request.since = since }
     request.kinds = kind.map(\.wire)
     if follow { Terminal.endWithReader() }
     let call = follow ? options.streamOptions : options.callOptions
     try await options.withClient { client in
+      if since != nil { try await client.require(.verification, options.callOptions) }
       try await client.stream { [request] stub in
         try await stub.streamEvents(request, options: call) { response in
           for try await event in response.messages {

@@ -2,22 +2,47 @@ import ArgumentParser
 import ClusterModel
 import CommandKit
 import WarrenAPI
+import WarrenProto
 
 struct ImagePrune: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "prune", abstract: "Remove the images of a node that no task there uses.",
-    discussion: example("warren image prune", "warren image prune --node edge-3"))
+    commandName: "prune", abstract: "Remove the images that no service, job or rollback needs.",
+    discussion: example(
+      "warren image prune --dry-run", "warren image prune --node edge-3",
+      note: "With --node it also removes a loaded image that no task there uses, if another node has a copy."))
 
-  @OptionGroup var place: ImageNodeOption
+  @Option(help: ArgumentHelp("Only on this node (default: all nodes).", valueName: "id"), completion: .nodeNames)
+  var node: String?
+  @Flag(help: "Show what would be removed.") var dryRun = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let answer = try await options.call {
-      try await $0.pruneImages(.with { $0.nodeID = place.node ?? "" }, options: $1)
+    var request = Warren_V1_PruneImagesRequest()
+    request.nodeID = node ?? ""
+    request.allNodes = node == nil
+    request.dryRun = dryRun
+    let answer = try await options.withClient { [request] client in
+      // An older manager would remove what a rollback needs, also in a dry run.
+      try await client.require(.verification, options.callOptions)
+      return try await client.call { try await $0.pruneImages(request, options: options.streamOptions) }
     }
-    if format.quiet, format.output == .table { return answer.references.forEach { Terminal.line($0) } }
-    let lines = answer.references.map { "✓ Image removed: \($0)" } + ["Freed: \(ByteCount.text(answer.freedBytes))"]
-    Terminal.write(try Output.render(answer, text: lines.map { $0 + "\n" }.joined(), format: format.output))
+    if format.quiet, format.output == .table {
+      for reference in answer.references { Terminal.line(reference) }
+    } else {
+      Terminal.write(try Output.render(answer, text: text(answer), format: format.output))
+    }
+    if !answer.notes.isEmpty {
+      throw WarrenError(.unavailable, answer.notes.joined(separator: "; ") + "; run the command again later")
+    }
+  }
+
+  private func text(_ answer: Warren_V1_PruneImagesResponse) -> String {
+    let lines = answer.images.map { image in
+      let copy = "\(image.reference) on \(image.nodeID)"
+      return dryRun ? "Would remove: \(copy) (\(ByteCount.text(image.sizeBytes)))" : "✓ Image removed: \(copy)"
+    }
+    let summary = dryRun ? "Nothing was removed." : "Freed: \(ByteCount.text(answer.freedBytes))"
+    return (lines + [summary]).map { TextTable.singleLine($0) + "\n" }.joined()
   }
 }

@@ -247,12 +247,6 @@ package actor ImageStore {
 
   /// Names as containerd has them; a pinned reference also uses the tag it pins.
   static func normalize(_ references: Set<String>) -> Set<String> {
-    var names: Set<String> = []
-    for text in references {
-      guard let reference = try? ImageReference(text) else { continue }
-      names.insert("\(reference)")
-      if reference.digest != nil, let tag = reference.tag { names.insert("\(reference.name):\(tag)") }
-    }
-    return names
+    Set(references.compactMap { try? ImageReference($0) }.flatMap(\.storedNames))
   }
 }

@@ -1,12 +1,12 @@
 import CLinux
-import ClusterModel
+package import ClusterModel
 
-/// Writes the log of a container whose output passes through the daemon, in the log driver's format.
-struct OutputLog {
+/// Writes a log from within the daemon, in the log driver's format.
+package struct OutputLog {
   private var file: LogFile
   private var framings = [LogFraming(stream: .stdout), LogFraming(stream: .stderr)]
 
-  init(directory: String, limits: LogLimits) { file = LogFile(directory: directory, limits: limits) }
+  package init(directory: String, limits: LogLimits) { file = LogFile(directory: directory, limits: limits) }
 
   static var time: [UInt8] { Timestamp(nanosecondsSinceEpoch: clinux_realtime()).logText }
 
@@ -16,7 +16,14 @@ struct OutputLog {
     if !records.isEmpty { file.append(records) }
   }
 
-  mutating func close() {
+  /// Appends whole lines with a time of their own.
+  package mutating func append(_ lines: [[UInt8]], at time: Timestamp) {
+    var records: [UInt8] = []
+    for line in lines { LogRecord.write(line[...], time: time.logText, stream: .stdout, isComplete: true, to: &records) }
+    if !records.isEmpty { file.append(records) }
+  }
+
+  package mutating func close() {
     var records: [UInt8] = []
     for index in framings.indices { framings[index].flush(isComplete: true, time: Self.time, to: &records) }
     if !records.isEmpty { file.append(records) }

@@ -9,6 +9,8 @@ package enum ImageRecords {
     if record.digests != loaded.digests { record.nodes = [] }
     record.digests = loaded.digests
     record.archiveBytes = loaded.archiveBytes
+    record.lastUser = ""
+    record.unusedSince = nil
     record.nodes.insert(node)
     try transaction.put(record)
   }

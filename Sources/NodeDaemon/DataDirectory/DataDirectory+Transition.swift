@@ -65,7 +65,8 @@ extension DataDirectory {
       try remove(Self.isLog)
     } else {
       try remove {
-        ["managers.json", "settings.json", "security", SupersededMark.name].contains($0) || $0.hasPrefix("worker.sqlite") || Self.isLog($0)
+        ["managers.json", "settings.json", "security", "events", SupersededMark.name].contains($0)
+          || $0.hasPrefix("worker.sqlite") || Self.isLog($0)
       }
       departure.remove()
     }
@@ -88,7 +89,7 @@ extension DataDirectory {
     try security.keep(keys)
     try security.keep(credentials, sealedWith: keys)
     try security.keep(keys.withoutOldKeys())
-    try remove { Self.isLog($0) || $0 == "managers.json" }
+    try remove { Self.isLog($0) || $0 == "managers.json" || $0 == "events" }
   }
 
   /// Damaged ones that were kept aside among them; but not its lock, which somebody may hold.

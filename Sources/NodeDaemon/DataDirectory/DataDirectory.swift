@@ -32,7 +32,7 @@ struct DataDirectory: Sendable {
   /// What a start that got no further than making the log may have left here, and what a file system has of its own.
   private static let harmless = [
     "settings.json", "managers.json", "superseded", "drained", "departed", "raft", "security", "worker.sqlite", "worker.lock", "containerd",
-    "network", "logs", "tasks", "volumes", "paths", "backup-cache", "leases", "takeovers", "lost+found",
+    "network", "logs", "tasks", "volumes", "paths", "backup-cache", "leases", "takeovers", "events", "lost+found",
   ]
 
   /// What is in it, sorted.

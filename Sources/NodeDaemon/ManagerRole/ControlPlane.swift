@@ -5,6 +5,7 @@ import Consensus
 import Leader
 import Listeners
 import Logging
+import ManagerAPI
 import ManagerCore
 import NodeMembership
 import Raft
@@ -18,6 +19,7 @@ struct ControlPlane: Sendable {
   let log: RaftMember
   let duties: LeaderDuties
   let book: PeerBook
+  let events: EventLog
   /// To the other managers. Nil when this node has no usable credentials: it can only be alone then.
   let transport: NetworkTransport?
   /// Nil when this node has none, which the log says the reason of.
@@ -30,7 +32,8 @@ struct ControlPlane: Sendable {
   ) async throws -> ControlPlane {
     let configuration = membership.configuration
     let storage = membership.storage
-    let store = ClusterStore(now: { .now })
+    let events = await EventLog(directory: "\(configuration.dataDirectory)/events", now: { .now })
+    let store = ClusterStore(now: { .now }, observer: events.take)
     let book = try PeerBook(dataDirectory: configuration.dataDirectory, logger: logger)
     var credentials: NodeCredentials?
     do {
@@ -76,13 +79,13 @@ struct ControlPlane: Sendable {
       duties: LeaderDuties(
         store: store, log: log, downAfter: configuration.nodeDownAfter, sealer: SecretSealer(keys: membership.sealingKeys),
         alertTransport: HTTPAlertTransport(), logger: logger),
-      book: book, transport: transport, credentials: credentials, announcement: announcement)
+      book: book, events: events, transport: transport, credentials: credentials, announcement: announcement)
   }
 
   /// In the order in which they start; they stop in the opposite one.
   var services: [any Service] {
     let base: [any Service] = [log, duties, PeerBookKeeper(book: book, store: store, log: log), announcement]
-    return (transport.map { [$0] } ?? []) + base
+    return [events] + (transport.map { [$0] } ?? []) + base
   }
 
   private static func makeTransport(

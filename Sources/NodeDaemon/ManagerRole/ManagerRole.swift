@@ -131,7 +131,7 @@ struct ManagerRole: NodeRole {
     let workers = ConnectedWorkers()
     let sessions = WorkerSessionService(
       dispatcher: { try control.duties.dispatcher() }, workers: workers, managers: managers,
-      timing: SessionTiming(downAfter: configuration.nodeDownAfter),
+      timing: SessionTiming(downAfter: configuration.nodeDownAfter, savesTraffic: configuration.raftProfile == "wan"),
       isCallerManager: { AuthorizedCall.current?.caller.identity.map { $0.role == .manager } },
       traffic: { AuthorizedCall.current?.traffic },
       identify: { _ in try AuthorizedCall.callingNode() })
@@ -146,8 +146,10 @@ struct ManagerRole: NodeRole {
     api.portProbing = .init(tls: ManagerTLS(credentials, now: { .now })) { await prober.unreached(of: $0) }
     api.conditionReader = control.duties.conditionReader
     api.alertSender = control.duties.alertSender
+    api.eventLog = control.events
     control.duties.attach(to: api.copier)
     control.duties.attach(images: { [api] in try await api.provideImage(of: $0, on: $1) })
+    control.duties.attach(workers: { [api] in try? api.operations(on: $0, for: "") })
     let backups = BackupContext(
       store: store, nodes: api.copier, sealer: SecretSealer(keys: membership.sealingKeys), node: configuration.nodeID,
       dataDirectory: configuration.dataDirectory, logger: logger,

@@ -43,6 +43,9 @@ package struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     name + (tag.map { ":" + $0 } ?? "") + (digest.map { "@\($0)" } ?? "")
   }
 
+  /// The names under which a node may have it: a pinned reference is also satisfied by its tag.
+  package var storedNames: Set<String> { Set([description] + (tag.map { ["\(name):\($0)"] } ?? [])) }
+
   /// The same image pinned to the bytes a tag meant at some moment.
   package func pinned(to digest: Digest) -> ImageReference {
     ImageReference(registry: registry, repository: repository, tag: tag, digest: digest)

@@ -87,7 +87,11 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
   }
 
   func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64) {
-    (["b:1", "a:1"], 42)
+    state.withLockedValue { state in
+      let removed = state.images.filter { !$0.inUse && (references.isEmpty || references.contains($0.reference)) }
+      state.images.removeAll(where: removed.contains)
+      return (removed.map(\.reference), 42)
+    }
   }
 
   func usage() -> [ResourceUsage] {

@@ -104,7 +104,7 @@ import WarrenProto
       #expect(images.map(\.reference) == ["a", "b"])
       #expect(images.map(\.inUse) == [true, false])
       let pruned = try await client.call { try await $0.pruneImages(.init()) }
-      #expect((pruned.references, pruned.freedBytes) == (["a:1", "b:1"], 42))
+      #expect((pruned.references, pruned.freedBytes) == (["b"], 42))
     }
   }
 

@@ -42,3 +42,19 @@ check "an argument rolls the service" says 'Service updated' build two --build
 check "to the new image" says WORD=two api service exec built_app -- /busybox env
 echo 'COPY missing /' >>"$project/Dockerfile"
 check "a failed build changes nothing" refuses 1 'no service was changed' build two --build
+
+echo "  -- old builds"
+sed -i '$d' "$project/Dockerfile"
+builds() { for node in h2 h3; do api image list --node $node -q; done | grep built | sort -u; }
+first=$(api service history built_app -o json | jq -r '.. | .image? // empty' | sort -u | xargs)
+for word in $(seq 11); do build "$word" --build --detach >/dev/null 2>&1; done
+check "the last build runs" eventually 60 says WORD=11 api service exec built_app -- /busybox env
+# Only the tasks that ran them still name the first two.
+api service scale built_app --replicas 0 >/dev/null 2>&1
+lacks_first() { [ -n "$first" ] && ! builds | grep -F "${first// /$'\n'}"; }
+check "builds that have left the history are removed" eventually 60 lacks_first
+load_image h2 >/dev/null
+kept=$(builds)
+check "a dry run names an unused image" says 'Would remove: docker.io/library/web:demo on h2' api image prune --dry-run
+check "which prune then removes, and no other" equal "$(api image prune -q)" docker.io/library/web:demo
+check "the builds of rollbacks stay" equal "$(builds)" "$kept"

@@ -1,0 +1,79 @@
+package import ClusterModel
+package import ClusterStore
+import Containerd
+import ServiceLifecycle
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+/// A manager's record of the cluster's last events, as lines of JSON in rotating files.
+///
+/// Each manager derives them from the entries that it applies, so they add nothing to the Raft log. The files are not
+/// synced: what a power cut loses is recorded again when that log is replayed.
+package struct EventLog: Service {
+  static let gapAction = "events-missed"
+  private static let files = 8
+  private static let bytesPerFile = 1 << 20
+
+  private let directory: String
+  private let now: @Sendable () -> Timestamp
+  private let updates = AsyncStream<ClusterStore.Update>.makeStream()
+  /// The last event from before this process started.
+  private var last: (index: UInt64, at: Timestamp)?
+
+  package init(directory: String, now: @escaping @Sendable () -> Timestamp) async {
+    self.directory = directory
+    self.now = now
+    var events = self.events(LogQuery(tail: 1)).makeAsyncIterator()
+    while let event = try? await events.next(isolation: nil) { last = (event.index, Timestamp(wire: event.at)) }
+  }
+
+  /// The store's observer.
+  @Sendable package func take(_ update: ClusterStore.Update) {
+    // After a restore the indexes start lower, so the time counts too. It may be another manager's.
+    if case .applied(let event) = update, let last, event.index <= last.index, event.at - last.at < .seconds(5) {
+      return
+    }
+    updates.continuation.yield(update)
+  }
+
+  package func run() async {
+    var limits = LogLimits()
+    limits.files = Self.files
+    limits.bytesPerFile = Self.bytesPerFile
+    var log = OutputLog(directory: directory, limits: limits)
+    defer { log.close() }
+    await withGracefulShutdownHandler {
+      for await update in updates.stream {
+        let events = userEvents(of: update)
+        guard let first = events.first else { continue }
+        log.append(events.compactMap { try? $0.jsonUTF8Bytes() }, at: Timestamp(wire: first.at))
+      }
+    } onGracefulShutdown: {
+      finish()
+    }
+  }
+
+  /// Ends `run` after what was taken.
+  func finish() { updates.continuation.finish() }
+
+  private func userEvents(of update: ClusterStore.Update) -> [Warren_V1_Event] {
+    if case .applied(let event) = update { return event.userEvents }
+    var gap = Warren_V1_Event()
+    gap.at = now().wire
+    gap.kind = .cluster
+    gap.action = Self.gapAction
+    gap.message = "this manager was too far behind to record the events before this time; ask another with --manager"
+    return [gap]
+  }
+
+  /// Oldest first. A damaged line is left out.
+  func events(_ query: LogQuery) -> some AsyncSequence<Warren_V1_Event, any Error> {
+    LogReader(directory: directory).lines(query).compactMap { try? Warren_V1_Event(jsonUTF8Bytes: $0.bytes) }
+  }
+
+  /// Nil while it is empty.
+  func oldestTime() async throws -> Timestamp? {
+    try await LogReader(directory: directory).lines(LogQuery()).first { _ in true }?.at
+  }
+}

@@ -1,0 +1,66 @@
+package import ClusterModel
+import ClusterStore
+import Logging
+
+/// The leader's loop that removes images as `ImageRetention` decides.
+package struct ImageCollector: Sendable {
+  /// Nil for a node that has no session.
+  package typealias Reach = @Sendable (NodeID) -> (any NodeOperations)?
+
+  /// A pass reads all services, so it does not run for each change.
+  private static let interval = Duration.seconds(2)
+  /// While nothing changes, only time can make an image expire.
+  private static let idleInterval = Duration.seconds(60)
+
+  private let loops: LoopContext
+  private let reach: Reach
+
+  package init(loops: LoopContext, reach: @escaping Reach) {
+    self.loops = loops
+    self.reach = reach
+  }
+
+  private var store: ClusterStore { loops.store }
+
+  /// Until cancelled.
+  package func run() async {
+    var seen = store.view.index
+    var sinceLastPass: Stopwatch?
+    await LeaderLoop("collect-images", in: loops).run(wakingOn: [.image]) {
+      if store.view.images.isEmpty { return .done }
+      if seen != store.view.index || sinceLastPass?.elapsed ?? Self.idleInterval >= Self.idleInterval {
+        seen = store.view.index
+        sinceLastPass = Stopwatch(loops.clock)
+        try await collect()
+      }
+      return .again(after: Self.interval)
+    }
+  }
+
+  func collect() async throws {
+    guard store.view.supports(.verification) else { return }
+    let retention = ImageRetention(now: store.now())
+    try await store.update(in: loops.term) { try retention.noteUses(in: &$0) }
+    await withDiscardingTaskGroup { group in
+      // An older node would remove all of its unused images.
+      for (node, names) in retention.expired(in: store.view) where store.view.featureLevel(of: node) >= .verification {
+        group.addTask {
+          do { try await remove(names, from: node) } catch {
+            loops.logger.warning("image.not-collected", metadata: ["node": "\(node)", "error": "\(error)"])
+          }
+        }
+      }
+    }
+  }
+
+  private func remove(_ names: [String], from node: NodeID) async throws {
+    guard let operations = reach(node) else { return }
+    let gone = try await withDeadline(.seconds(300), clock: loops.clock) { () -> Set<String> in
+      let removed = try await operations.pruneImages(only: names).references
+      if removed.count == names.count { return Set(names) }
+      // The others are in use there, or were removed by another program.
+      return Set(names).subtracting(try await operations.listImages().map(\.reference))
+    }
+    try await store.update(in: loops.term) { try ImageRecords.forgetImages(gone, on: node, in: &$0) }
+  }
+}

@@ -1,0 +1,45 @@
+package import ClusterModel
+package import ClusterStore
+import OCI
+
+/// The images that a service, a job, a task or a rollback needs.
+package struct ImageUses {
+  /// By the image's name on a node: one service that needs it.
+  private var users: [String: String] = [:]
+
+  package init(_ view: StoreView) {
+    // Many objects name the same image, and parsing is most of the work.
+    var named: [String: String] = [:]
+    func add(_ image: String, of service: String) { named[image] = min(named[image] ?? service, service) }
+    for service in view.services {
+      let templates = service.revisions.map { ($0.number, $0.task) } + [(service.revision, service.spec.task)]
+      for (revision, template) in templates {
+        add(template.container.image(pinnedTo: service.imageDigests[revision] ?? ""), of: service.spec.name)
+      }
+    }
+    for task in view.tasks { add(task.spec.container.image(pinnedTo: task.imageDigest), of: task.serviceName) }
+    for deploy in view.stackDeploys {
+      let digests = view.stack(deploy.stack)?.prunedImages ?? [:]
+      for (service, image) in deploy.images {
+        add(ContainerSpec(image: image).image(pinnedTo: digests[image] ?? ""), of: service)
+      }
+    }
+    for (image, service) in named {
+      for name in (try? ImageReference(image))?.storedNames ?? [] { users[name] = min(users[name] ?? service, service) }
+    }
+  }
+
+  package func user(of image: String) -> String? { users[image] }
+
+  /// What `image prune` may remove from a node.
+  /// - Parameter otherHolders: the nodes whose copy of a recorded image may stand in for this node's.
+  package func removable(
+    _ images: [NodeImage], relyingOn otherHolders: Set<NodeID>, in view: StoreView
+  ) -> [NodeImage] {
+    images.filter { image in
+      if image.inUse { return false }
+      if users[image.reference] == nil { return true }
+      return view.images[Identifier(image.reference)]?.nodes.isDisjoint(with: otherHolders) == false
+    }
+  }
+}
