@@ -6,14 +6,28 @@ import ProgramSupport
 
 /// The root of the command tree.
 struct WarrenCommand: AsyncParsableCommand {
-  static let configuration = CommandConfiguration(
+  static let version = "warren \(WarrenVersion.current)"
+
+  static var configuration: CommandConfiguration {
+    guard let noun = ParseScope.arguments?.first,
+      let named = whole.subcommands.first(where: { $0._commandName == noun })
+    else { return whole }
+    return CommandConfiguration(commandName: whole.commandName, version: version, subcommands: [named])
+  }
+
+  private static let whole = CommandConfiguration(
     commandName: "warren",
-    abstract: "Runs containers on a cluster of machines at the edge.",
+    abstract: "Runs Compose files on one machine or a cluster.",
     discussion: example("warren cluster init --detach", "warren compose up -d", "warren compose ps"),
-    version: "warren \(WarrenVersion.current)",
+    version: version,
     groupedSubcommands: [
-      CommandGroup(name: "Running Warren", subcommands: [ClusterCommand.self] + NodeCommandSet.topLevel),
-      CommandGroup(name: "Using a cluster", subcommands: ClientCommandSet.topLevel),
-      CommandGroup(name: "About", subcommands: [NodeCommandSet.doctor, ClientCommandSet.version]),
+      CommandGroup(name: "Application", subcommands: ClientCommandSet.applications),
+      CommandGroup(name: "HTTPS and network", subcommands: ClientCommandSet.publishing),
+      CommandGroup(name: "Data", subcommands: ClientCommandSet.data),
+      CommandGroup(name: "Monitoring", subcommands: ClientCommandSet.monitoring),
+      CommandGroup(name: "Cluster", subcommands: [ClusterCommand.self, ClientCommandSet.node]),
+      CommandGroup(name: "Team", subcommands: ClientCommandSet.access),
+      CommandGroup(
+        name: "Local machine", subcommands: NodeCommandSet.topLevel + [NodeCommandSet.doctor, ClientCommandSet.version]),
     ])
 }

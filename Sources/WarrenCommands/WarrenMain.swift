@@ -11,6 +11,10 @@ package enum WarrenMain {
     // It ends with `_exit`: `exit` has libraries wait for their threads (swift-subprocess does), which may last. Nothing is left to be flushed.
     // A reader that went away ends no work: see `Terminal.write`.
     signal(SIGPIPE, SIG_IGN)
+    if arguments == ["--version"] {
+      Terminal.line(WarrenCommand.version)
+      _exit(Terminal.exitCode(after: 0))
+    }
     do {
       var command = try await parse(arguments)
       if var command = command as? any AsyncParsableCommand {
@@ -30,7 +34,18 @@ package enum WarrenMain {
 
   static func parse(_ typed: [String]) async throws -> any ParsableCommand {
     let arguments = try DockerCommandLine.normalized(typed)
+    if let command = await parseNamedCommand(arguments) { return command }
     if let error = UnknownVerb.error(in: arguments, root: WarrenCommand.self) { throw error }
     return try await WarrenCommand.asyncParseAsRoot(arguments)
+  }
+
+  /// Builds only the command and the options that the arguments name.
+  /// - Returns: nil for help and errors, which need the whole tree.
+  private static func parseNamedCommand(_ arguments: [String]) async -> (any AsyncParsableCommand)? {
+    guard arguments.first?.hasPrefix("-") == false, !arguments.contains("--help") else { return nil }
+    let parsed = try? await ParseScope.$arguments.withValue(arguments) {
+      try await WarrenCommand.asyncParseAsRoot(arguments) as? any AsyncParsableCommand
+    }
+    return parsed.flatMap { type(of: $0).configuration.subcommands.isEmpty ? $0 : nil }
   }
 }

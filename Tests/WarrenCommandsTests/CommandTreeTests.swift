@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import GRPCCore
+import Manifests
 import Testing
 
 @testable import ClientCommands
@@ -130,5 +131,56 @@ import Testing
       let exec = try #require(try await WarrenCommand.asyncParseAsRoot(arguments) as? ServiceExec)
       #expect(exec.interactive && !exec.tty && exec.name == "web" && exec.arguments == ["ls", "-l"])
     }
+  }
+
+  /// The words of each `warren` command in an example, without the shell's pipes and redirections.
+  private static func commandLines(in example: Substring) -> [[String]] {
+    var commands: [[String]] = [[]]
+    for match in example.matches(of: /(?:'[^']*'|"[^"]*"|[^\s'"])+/) {
+      let word = String(match.0)
+      if word == "#" { break }
+      if ["|", "&&"].contains(word) || word.hasPrefix("<") || word.hasPrefix(">") {
+        commands.append([])
+      } else {
+        commands[commands.count - 1].append(word.replacing(/'([^']*)'|"([^"]*)"/) { $0.1 ?? $0.2 ?? "" })
+      }
+    }
+    return commands.compactMap { words in words.firstIndex(of: "warren").map { Array(words[($0 + 1)...]) } }
+  }
+
+  @Test func `Every example parses`() async throws {
+    let discussions = Set(Self.commands(under: WarrenCommand.self).map { $0.configuration.discussion })
+    let examples = discussions.flatMap { $0.split(separator: "Example:\n").last?.split(separator: "\n") ?? [] }
+    let commandLines = Set(examples.flatMap(Self.commandLines))
+    #expect(commandLines.count > 200)
+    for words in commandLines {
+      await #expect(throws: Never.self, "warren \(words.joined(separator: " "))") { _ = try await WarrenMain.parse(words) }
+    }
+  }
+
+  @Test func `Help lists every option of a service under a title`() async throws {
+    let help = try #require(await outcome(["service", "create", "--help"]).message)
+    for section in ServiceField.Section.allCases { #expect(help.contains("\n\(section.rawValue.uppercased()):\n")) }
+  }
+
+  @Test func `Building only the named options gives the same service`() async throws {
+    let words = [
+      "service", "update", "web", "--image=a", "-r", "3", "--no-init", "--env-add", "A=1", "--cap-add-rm", "KILL",
+      "--readiness", "tcp://:80", "--readiness-retries=2", "--", "sh", "--user",
+    ]
+    let specs = try await [WarrenMain.parse(words), WarrenCommand.asyncParseAsRoot(words)].map { command in
+      var spec = ServiceSpec(name: "web", task: TaskSpec(container: ContainerSpec(image: "b")))
+      spec.task.container.capAdd = ["KILL"]
+      try #require(command as? ServiceUpdate).applyFields(to: &spec)
+      return spec
+    }
+    #expect(specs[0] == specs[1] && specs[0].task.readiness?.retries == 2)
+  }
+
+  @Test func `A misspelt option gets a suggestion`() async {
+    let error = await #expect(throws: (any Error).self) {
+      _ = try await WarrenMain.parse(["service", "create", "web", "--image", "a", "--hostnme", "b"])
+    }
+    #expect(error.flatMap { ExitCodes.outcome(of: $0, root: WarrenCommand.self).message }?.contains("--hostname") == true)
   }
 }

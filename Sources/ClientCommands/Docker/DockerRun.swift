@@ -38,10 +38,7 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
   @Option(help: ArgumentHelp("Add a name to /etc/hosts.", valueName: "name:address")) var addHost: [String] = []
   @Option(help: "With --detach: no, on-failure[:N], always or unless-stopped.") var restart = "no"
   @Option(help: "When to pull the image.") var pull = ContainerOptions.PullPolicy.missing
-  @OptionGroup var container: FieldOptions<Self, ContainerSection>
-  @OptionGroup var policies: FieldOptions<Self, PolicySection>
-  @OptionGroup var health: FieldOptions<Self, HealthSection>
-  @OptionGroup var rollouts: FieldOptions<Self, RolloutSection>
+  @OptionGroup var fields: FieldOptions<AllFields<Self>>
 
   static func options(for field: ServiceField) -> [FieldOption] {
     sharedFields.contains(field.name) ? FieldOption.create(field) : []

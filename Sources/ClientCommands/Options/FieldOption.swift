@@ -78,7 +78,7 @@ struct FieldOption: Sendable {
     }
   }
 
-  private init<Wrapper: Decodable & Sendable>(
+  init<Wrapper: Decodable & Sendable>(
     _ name: String, changes: @escaping @Sendable (Wrapper) throws -> [ServiceField.Change],
     declare: @escaping @Sendable () -> Wrapper
   ) {

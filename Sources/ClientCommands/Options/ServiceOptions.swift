@@ -1,14 +1,11 @@
 import ArgumentParser
 import ClusterModel
+import CommandKit
 import Manifests
 
-/// A command that takes a service's fields as options. It declares the four groups itself: in a debug build, each level
-/// of nested groups makes ArgumentParser's validation four times slower.
+/// A command that takes a service's fields as options.
 protocol ServiceVerb: Sendable {
-  var container: FieldOptions<Self, ContainerSection> { get }
-  var policies: FieldOptions<Self, PolicySection> { get }
-  var health: FieldOptions<Self, HealthSection> { get }
-  var rollouts: FieldOptions<Self, RolloutSection> { get }
+  var fields: FieldOptions<AllFields<Self>> { get }
 
   static func options(for field: ServiceField) -> [FieldOption]
 }
@@ -18,7 +15,7 @@ extension ServiceVerb {
   /// - Throws: `invalidArgument` when an option contradicts the service or another option.
   func applyFields(to spec: inout ServiceSpec) throws {
     do {
-      for change in try container.changes() + policies.changes() + health.changes() + rollouts.changes() { try change(&spec) }
+      for change in try fields.changes() { try change(&spec) }
       spec.expandLabelTemplates()
     } catch let error as FieldError {
       throw WarrenError(.invalidArgument, error.message { "--\($0)" })
@@ -28,28 +25,55 @@ extension ServiceVerb {
 
 /// Options that come from a table instead of stored properties. ArgumentParser finds a type's options through its
 /// mirror and hands over their values through `Decodable`, so this type provides both.
-struct FieldOptions<Verb: ServiceVerb, Section: FieldSection>: ParsableArguments, CustomReflectable {
+struct FieldOptions<Table: OptionTable>: ParsableArguments, CustomReflectable {
   private var given: [FieldOption.Given] = []
 
-  private static var options: [FieldOption] { Section.fields.flatMap(Verb.options) }
-
   init() {}
-  init(from decoder: any Decoder) throws { given = try Self.options.map { try $0.decode(decoder) } }
+  init(from decoder: any Decoder) throws { given = try Table.options.map { try $0.decode(decoder) } }
 
   func validate() throws {
     do { _ = try changes() } catch { throw ValidationError("\(error)") }
   }
 
-  fileprivate func changes() throws -> [ServiceField.Change] { try given.flatMap { try $0() } }
+  func changes() throws -> [ServiceField.Change] { try given.flatMap { try $0() } }
 
-  var customMirror: Mirror { Mirror(self, children: Self.options.map { (label: $0.name, value: $0.declare()) }) }
+  var customMirror: Mirror { Mirror(self, children: Table.options.map { (label: $0.name, value: $0.declare()) }) }
 }
 
-protocol FieldSection: Sendable {
-  static var fields: [ServiceField] { get }
+protocol OptionTable: Sendable {
+  static var options: [FieldOption] { get }
 }
 
-enum ContainerSection: FieldSection { static let fields = ServiceField.container }
-enum PolicySection: FieldSection { static let fields = ServiceField.policies }
-enum HealthSection: FieldSection { static let fields = ServiceField.health }
-enum RolloutSection: FieldSection { static let fields = ServiceField.rollouts }
+/// The options that the command line may name, or else all of them under their titles.
+enum AllFields<Verb: ServiceVerb>: OptionTable {
+  static var options: [FieldOption] {
+    guard let arguments = ParseScope.arguments else { return sections }
+    let words = arguments.filter { $0.hasPrefix("--") }.map { $0.dropFirst(2).trimmingPrefix("no-") }
+    return ServiceField.all.filter { field in
+      if case .arguments = field.shape { return true }
+      return field.shortName != nil || words.contains { $0.hasPrefix(field.name) }
+    }.flatMap(Verb.options)
+  }
+
+  /// ArgumentParser takes a title only from a group, and a group's options only from its type.
+  private static var sections: [FieldOption] {
+    [
+      SectionFields<Verb, 0>.group, SectionFields<Verb, 1>.group, SectionFields<Verb, 2>.group,
+      SectionFields<Verb, 3>.group, SectionFields<Verb, 4>.group, SectionFields<Verb, 5>.group,
+      SectionFields<Verb, 6>.group, SectionFields<Verb, 7>.group, SectionFields<Verb, 8>.group,
+      SectionFields<Verb, 9>.group, SectionFields<Verb, 10>.group,
+    ]
+  }
+}
+
+private enum SectionFields<Verb: ServiceVerb, let index: Int>: OptionTable {
+  private static var section: ServiceField.Section { ServiceField.Section.allCases[index] }
+
+  static var options: [FieldOption] { section.fields.flatMap(Verb.options) }
+
+  static var group: FieldOption {
+    FieldOption("section\(index)", changes: { try $0.wrappedValue.changes() }) {
+      OptionGroup<FieldOptions<Self>>(title: section.rawValue)
+    }
+  }
+}

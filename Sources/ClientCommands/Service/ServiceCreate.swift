@@ -19,10 +19,7 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
   @Option(
     help: ArgumentHelp("Set the variables of a file of KEY=VALUE lines, read as by Docker (repeatable).", valueName: "file"), completion: .file())
   var envFile: [String] = []
-  @OptionGroup(title: "Container") var container: FieldOptions<Self, ContainerSection>
-  @OptionGroup(title: "Placement and policies") var policies: FieldOptions<Self, PolicySection>
-  @OptionGroup(title: "Health") var health: FieldOptions<Self, HealthSection>
-  @OptionGroup(title: "Updates") var rollouts: FieldOptions<Self, RolloutSection>
+  @OptionGroup var fields: FieldOptions<AllFields<Self>>
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions

@@ -15,10 +15,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
       note: "Only what is given changes. Tasks are replaced when their template changes, or with --force. What follows -- replaces the command."))
 
   @Argument(help: "Name or id of the service.", completion: .serviceNames) var name: String
-  @OptionGroup(title: "Container") var container: FieldOptions<Self, ContainerSection>
-  @OptionGroup(title: "Placement and policies") var policies: FieldOptions<Self, PolicySection>
-  @OptionGroup(title: "Health") var health: FieldOptions<Self, HealthSection>
-  @OptionGroup(title: "Updates") var rollouts: FieldOptions<Self, RolloutSection>
+  @OptionGroup var fields: FieldOptions<AllFields<Self>>
   @Flag(help: "Replace all tasks even if nothing changes, and resolve the image's tag again.") var force = false
   @Flag(help: "Replace all tasks, with new anonymous volumes. The old ones go to the trash.")
   var renewAnonymousVolumes = false

@@ -9,7 +9,7 @@ package struct ClusterSecret: Hashable, Sendable, Identifiable {
     /// Its name is the registry's host, and its value the password.
     case registry
 
-    package var noun: String { self == .registry ? "registry login" : "\(self)" }
+    package var noun: String { self == .registry ? "registry login" : self == .config ? "config" : "secret" }
 
     package var maximumBytes: Int {
       switch self {

@@ -1,10 +1,7 @@
 import ClusterModel
 
 extension ServiceField {
-  /// How a service's containers are made.
-  package static let container: [ServiceField] = process + files + secrets + privileges + options
-
-  private static let process: [ServiceField] = [
+  static let process: [ServiceField] = [
     value(
       "image", "image", "Image to run, for example nginx or registry.local:5000/team/app:1.2.", \.task.container.image, { $0 }
     ).with { ($0.shortName, $0.completion) = ("i", .images) },
@@ -32,7 +29,7 @@ extension ServiceField {
       DurationText.parse),
   ]
 
-  private static let files: [ServiceField] = [
+  static let files: [ServiceField] = [
     list(
       "mount", "mount",
       "Mount a volume or a path of the node: NAME:/b[:ro], /a:/b[:ro], or type=volume|bind,source=…,target=/b[,readonly][,nocopy][,create].",
@@ -43,7 +40,7 @@ extension ServiceField {
     flag("read-only", "Make the container's root file system read-only.") { $0.task.container.readOnly = $1 },
   ]
 
-  private static let secrets: [ServiceField] = [
+  static let secrets: [ServiceField] = [
     list(
       "secret", "secret", "Mount a secret at /run/secrets/NAME: NAME[,target=PATH][,uid=N][,gid=N][,mode=0400].",
       \.task.container.secrets, SecretText.parseSecret, identityName: "name", identity: { $0.target }, alias: { $0.name }),
@@ -56,7 +53,7 @@ extension ServiceField {
       SecretText.parseConfig, identityName: "name", identity: { $0.target }, alias: { $0.name }),
   ]
 
-  private static let privileges: [ServiceField] = [
+  static let privileges: [ServiceField] = [
     list(
       "cap-add", "name", "Add a capability, for example NET_ADMIN.", \.task.container.capAdd, CapabilityName.parse,
       identity: { $0 }, parseIdentity: CapabilityName.parse, opposite: \ServiceSpec.task.container.capDrop),

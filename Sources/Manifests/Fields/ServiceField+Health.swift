@@ -2,7 +2,7 @@ import ClusterModel
 
 extension ServiceField {
   /// How a service's tasks are checked.
-  package static let health: [ServiceField] =
+  static let health: [ServiceField] =
     check(
       "readiness", \.task.readiness,
       "Until it succeeds a task gets no traffic and does not count as up: http://:8080/ready, tcp://:5432, "

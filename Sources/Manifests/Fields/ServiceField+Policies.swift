@@ -1,10 +1,7 @@
 import ClusterModel
 
 extension ServiceField {
-  /// How many tasks run, where, with which resources, and what happens when one ends.
-  package static let policies: [ServiceField] = placement + networking + ingress + resources + restarts + schedule
-
-  private static let placement: [ServiceField] = [
+  static let placement: [ServiceField] = [
     choice("mode", "replicated (the default), or global for one on every node.", ["replicated": false, "global": true]) {
       if $1 { $0.mode = .global }
     }.with { $0.traits = [.immutable] },
@@ -32,7 +29,7 @@ extension ServiceField {
     ).with { $0.completion = .services },
   ]
 
-  private static let resources: [ServiceField] = [
+  static let resources: [ServiceField] = [
     value(
       "cpus", "cores", "Use at most this many cores, for example 0.5 (default: 0, no limit).", \.task.limits.nanoCPUs,
       CoreCount.parse),
@@ -45,7 +42,7 @@ extension ServiceField {
     value("pids-limit", "n", "The most processes in a container (default: 4096; -1 for no limit).", \.task.pidsLimit, NumberText.pidsLimit),
   ]
 
-  private static let restarts: [ServiceField] = [
+  static let restarts: [ServiceField] = [
     choice(
       "restart", "When to restart a container that ended: any (the default), on-failure or none.",
       ["any": RestartPolicy.Condition.any, "on-failure": .onFailure, "none": .none]

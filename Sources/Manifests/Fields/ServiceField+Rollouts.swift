@@ -2,7 +2,7 @@ import ClusterModel
 
 extension ServiceField {
   /// How tasks are replaced by those of another revision.
-  package static let rollouts: [ServiceField] =
+  static let rollouts: [ServiceField] =
     strategy.map { field in field.with { $0.key = "update.\(field.name)" } }
     + policy("update", \.update, actions: "pause, rollback or continue")
     + policy("rollback", \.rollback, actions: "pause or continue")

@@ -65,7 +65,38 @@ package struct ServiceField: Sendable {
   }
 
   /// Values are applied in this order, so a field may depend on an earlier one.
-  package static let all = container + policies + health + rollouts
+  package static let all = Section.allCases.flatMap(\.fields)
+
+  /// The groups of a command's help, by title.
+  package enum Section: String, CaseIterable, Sendable {
+    case process = "Image and process"
+    case storage = "Files and secrets"
+    case network = "Ports and networks"
+    case ingress = "HTTPS"
+    case placement = "Replicas and placement"
+    case resources = "Resources"
+    case restarts = "Restarts and schedule"
+    case health = "Health checks"
+    case updates = "Updates"
+    case logs = "Logs"
+    case privileges = "Privileges"
+
+    package var fields: [ServiceField] {
+      switch self {
+      case .process: ServiceField.process + ServiceField.runtime
+      case .storage: ServiceField.files + ServiceField.secrets
+      case .network: ServiceField.networking + ServiceField.names
+      case .ingress: ServiceField.ingress
+      case .placement: ServiceField.placement
+      case .resources: ServiceField.resources
+      case .restarts: ServiceField.restarts + ServiceField.schedule
+      case .health: ServiceField.health
+      case .updates: ServiceField.rollouts
+      case .logs: ServiceField.logs
+      case .privileges: ServiceField.privileges + ServiceField.nodeAccess
+      }
+    }
+  }
 }
 
 /// A value that contradicts the rest of the service.
