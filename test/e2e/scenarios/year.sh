@@ -1,0 +1,103 @@
+# shellcheck shell=bash disable=SC2016,SC2034,SC2154
+# suite: soak
+# time limit: 21600
+# A year's work on three managers, week by week. Nothing may grow between the second quarter and the last.
+# Only h3 is rebooted, so that a leak of memory on the others adds up. YEAR_WEEKS (52) shortens the year.
+weeks=${YEAR_WEEKS:-52}
+# shellcheck source=/dev/null
+source "$E2E/certificates.sh"
+site_up 90 h1 h2 h3
+
+project=$MACHINE/app
+mkdir -p "$project" "$project.bin"
+cp "$(command -v busybox)" "$project"
+printf '%s\n' 'FROM scratch' 'COPY busybox change /' 'CMD ["/busybox", "sleep", "100000"]' >"$project/Dockerfile"
+printf '#!/bin/sh\nPATH=%s exec buildah --root %s --runroot %s --storage-driver vfs "$@"\n' \
+  "$PATH" "$project.store" "$project.run" >"$project.bin/buildah"
+chmod +x "$project.bin/buildah"
+cat >"$project/compose.yaml" <<'YAML'
+services:
+  app: {build: ., stop_grace_period: 0s, deploy: {update_config: {monitor: 0s}}}
+  db:
+    image: web:demo
+    stop_grace_period: 0s
+    volumes: [rows:/rows]
+    deploy: {placement: {constraints: [node.id==h1]}}
+  job: {image: web:demo, command: [echo, done], x-warren: {schedule: "0 0 29 2 *"}}
+volumes: {rows: {}}
+YAML
+echo 'services: {web: {image: web:demo, stop_grace_period: 0s, ports: ["8099:80"]}}' >"$MACHINE/preview.yaml"
+echo secret >"$MACHINE/password"
+check "backups have a destination" \
+  api backup add nightly "$MACHINE/repository" --password-file "$MACHINE/password" --schedule '0 0 29 2 *'
+
+deploy() {
+  head -c 100000 /dev/urandom >"$project/change"
+  on h1 env "PATH=$project.bin" "$WARREN" stack deploy --build -c "$project/compose.yaml" app
+}
+back_up() { api service exec app_db -- sh -c 'busybox date >/rows/today' </dev/null && api backup run; }
+run_job() { api service run app_job </dev/null; }
+preview() { api stack deploy -c "$MACHINE/preview.yaml" "preview$week" && api stack delete "preview$week"; }
+reboot() { fleet_power_off h3 && fleet_boot h3 && starts h3 start && eventually 60 says h3 is_ready h3; }
+is_ready() { api node list -o json | jq -r '.[] | select(.state == "NODE_STATE_READY") | .id'; }
+# this_week YEARLY COMMAND: runs this week's share.
+this_week() {
+  for _ in $(seq $(($1 * week / 52 - $1 * (week - 1) / 52))); do
+    "$2" >"$log/$2.out" 2>&1 || { cat "$log/$2.out" && return 1; }
+  done
+}
+# A job runs once at a time, so the kinds of work run side by side instead.
+work() {
+  local pid pids=() status=0
+  this_week 1000 deploy &
+  pids+=($!)
+  this_week 365 back_up &
+  pids+=($!)
+  this_week 10000 run_job || status=1
+  for pid in "${pids[@]}"; do wait "$pid" || status=1; done
+  preview && this_week 50 reboot && return $status
+}
+has_renewed() { [ "$(issued)" -gt $((24 * week / 52)) ]; }
+
+# Prints "WHAT AMOUNT" for each host. Memory is the daemon's own, without the pages of its program.
+measure() {
+  local host pid
+  for host in h1 h2 h3; do
+    pid=$(daemons $host)
+    echo "$host.memory $(on $host awk '$1 == "RssAnon:" { print $2 }' "/proc/$pid/status")"
+    echo "$host.descriptors $(on $host ls "/proc/$pid/fd" | wc -l)"
+    echo "$host.disk $(on $host du -sxk /var/lib/warren /run 2>/dev/null | awk '{ n += $1 } END { print n }')"
+    echo "$host.routes $(on $host ip route show table all | wc -l)"
+    echo "$host.rules $(on $host nft -j list ruleset | jq '[.. | (.rule?, .elem?[]?) // empty] | length')"
+  done
+  echo "repository.disk $(du -sk "$MACHINE/repository" | cut -f1)"
+}
+# is_flat WHAT SLACK: the largest amount of the last quarter is at most a tenth and SLACK above that of the second.
+is_flat() {
+  awk -v what=".$1" -v slack="$2" '
+    index($2, what) && $3 > most[$2, $1] { most[$2, $1] = $3; names[$2] }
+    END {
+      for (name in names) {
+        print name, most[name, 1], most[name, 2], most[name, 3], most[name, 4]
+        if (most[name, 4] > most[name, 2] * 1.1 + slack) grows = 1
+      }
+      exit grows || name == ""
+    }' "$log/amounts"
+}
+
+load_image h2 h3 >/dev/null
+check "the application runs" deploy
+for week in $(seq "$weeks"); do
+  check "week $week" work
+  eventually 120 has_renewed || check "certificates are renewed" has_renewed
+  # The build tool's own store is not Warren's to clean.
+  rm -rf "$project.store" "$project.run"
+  check "its backups are pruned" api backup prune nightly
+  measure | sed "s/^/$(((week - 1) * 4 / weeks + 1)) /" >>"$log/amounts"
+done
+check "the name is still served" eventually 120 fetch ca h1 app.example.com
+# The slack covers what depends on the moment, such as a task that is stopping. Sizes are in KiB.
+for limit in memory:1024 descriptors:8 disk:2048 routes:8 rules:16; do
+  check "no growth of ${limit%:*}" is_flat "${limit%:*}" "${limit#*:}"
+  sed 's/^/        /' "$MACHINE/check.out" | sort
+done
