@@ -87,8 +87,10 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
     self = .service(copy)
   }
 
+  package init(_ task: ClusterTask) { self = .task(Self.shown(task)) }
+
   /// Only a task that takes connections is `running`.
-  package init(_ task: ClusterTask) {
+  package static func shown(_ task: ClusterTask) -> ClusterTask {
     var copy = ClusterTask(
       id: task.id, serviceID: task.serviceID, serviceName: task.serviceName, slot: task.slot, revision: task.revision, spec: Self.copy(task.spec))
     (copy.meta.createdAt, copy.nodeID, copy.desiredState) = (task.meta.createdAt, task.nodeID, task.desiredState)
@@ -98,7 +100,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
     if state == .running { state = !task.isMeantToRun ? .stopping : task.status.isServing ? .running : .starting }
     copy.status = TaskStatus(state: state, attempt: task.status.attempt, since: task.status.since)
     copy.status.exposedPorts = task.status.exposedPorts
-    self = .task(copy)
+    return copy
   }
 
   private static func copy(_ spec: TaskSpec) -> TaskSpec {

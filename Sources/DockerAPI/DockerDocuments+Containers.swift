@@ -33,7 +33,7 @@ extension DockerDocuments {
       }
       let state: [String: Any] = ["Status": status(of: task), "Running": isRunning(task), "StartedAt": task.status.since.rfc3339]
       let config: [String: Any] = [
-        "Image": task.spec.container.image, "Labels": labels(of: task),
+        "Image": task.spec.container.image, "Labels": labels(of: task), "Tty": false,
         "Hostname": task.nodeID.map(task.hostname) ?? "",
         "ExposedPorts": Dictionary(ports.map { ("\($0.port)", [String: String]()) }) { $1 },
       ]

@@ -9,6 +9,8 @@ package struct DockerRoutes: Sendable {
     case ping
     case json(Any)
     case events(Filters)
+    case logs(TaskID, LogRequest)
+    case statistics(ClusterTask, StatisticsRequest)
     case failure(status: Int, message: String)
   }
 
@@ -60,15 +62,25 @@ package struct DockerRoutes: Sendable {
       if let node = catalog.node(NodeID(parts[1])) { return .json(documents.document(node).body()) }
       return one("node", among: (catalog.nodes + documents.removedNodes).map(documents.document))
     case ("containers", 2) where parts[1] == "json":
-      let showsAll = !["", "0", "false"].contains(query["all"]?.lowercased() ?? "") || filters.has("status")
+      let showsAll = query.flag("all") == true || filters.has("status")
       return try list(documents.containers(onlyRunning: !showsAll))
     case ("containers", 3) where parts[2] == "json":
-      if let task = task(named: parts[1], in: catalog) { return .json(documents.inspection(of: task).body()) }
-      return one("container", among: catalog.tasks.map(documents.inspection))
+      return container(parts[1], in: catalog) { .json(documents.inspection(of: $0).body()) }
+    case ("containers", 3) where parts[2] == "logs":
+      let request = try LogRequest(query)
+      return container(parts[1], in: catalog) { .logs($0.id, request) }
+    case ("containers", 3) where parts[2] == "stats":
+      return container(parts[1], in: catalog) { .statistics($0, StatisticsRequest(query)) }
     default:
       return .failure(
         status: 403, message: "Warren's Docker API shows only services, tasks, nodes, networks, containers and events; use the warren command")
     }
+  }
+
+  private func container(_ name: String, in catalog: Catalog, _ answer: (ClusterTask) -> Answer) -> Answer {
+    if let task = task(named: name, in: catalog) { return answer(task) }
+    let matches = catalog.tasks.filter { $0.id.rawValue.hasPrefix(name) }
+    return matches.count == 1 ? answer(matches[0]) : .failure(status: 404, message: "no such container: \(name.prefix(200))")
   }
 
   /// By id, name or host name. In Docker a container's host name is its short id, and programs find themselves by it.
@@ -102,4 +114,9 @@ package struct DockerRoutes: Sendable {
       "NCPU": (own?.description.resources.nanoCPUs ?? 0) / 1_000_000_000, "MemTotal": own?.description.resources.memoryBytes ?? 0, "Swarm": swarm,
     ]
   }
+}
+
+extension [String: String] {
+  /// A query parameter that is true or false; nil if it is absent.
+  func flag(_ key: String) -> Bool? { self[key].map { !["", "0", "no", "false"].contains($0.lowercased()) } }
 }

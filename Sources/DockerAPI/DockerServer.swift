@@ -14,6 +14,8 @@ package struct DockerServer: Sendable {
   private let catalog: @Sendable () async -> Catalog?
   /// Told of each request that the API does not serve, such as `POST /images/create`, with the pid of its client.
   package var onRefusal: @Sendable (_ request: String, _ pid: Int32) -> Void = { _, _ in }
+  /// Without one, requests for logs and statistics are refused: logs may hold secrets.
+  package var monitor: ContainerMonitor?
 
   /// How often a stream of events looks for a new catalog. Changes in between are one.
   private static let eventInterval = Duration.milliseconds(100)
@@ -42,12 +44,22 @@ package struct DockerServer: Sendable {
       case .failure(let status, let message): Response(.init(code: status), type: "application/json", text: Self.json(["message": message]))
       case .events(let filters):
         Response(status: .ok, headers: [.contentType: "application/json"], body: events(after: catalog ?? Catalog(), filters))
+      case .logs(let task, let request):
+        monitored(type: "application/vnd.docker.multiplexed-stream") { $0.body(of: request, for: task) }
+      case .statistics(let task, let request):
+        monitored(type: "application/json") { $0.body(of: request, for: task, on: catalog?.node(routes.node)) }
       }
     if response.status == .forbidden, let pid = await HTTPServer.clientProcess() {
       onRefusal(Self.summary(method: request.method.rawValue, path: request.uri.path), pid)
     }
     if let name = HTTPField.Name("Api-Version") { response.headers[name] = DockerRoutes.apiVersion }
     return response
+  }
+
+  private func monitored(type: String, _ body: (ContainerMonitor) -> ResponseBody) -> Response {
+    if let monitor { return Response(status: .ok, headers: [.contentType: type], body: body(monitor)) }
+    let message = "Warren's Docker API serves logs and statistics only to a service with x-warren: {docker_logs: true}"
+    return Response(.forbidden, type: "application/json", text: Self.json(["message": message]))
   }
 
   /// Without the version and the names of objects, so that requests of one kind read the same.

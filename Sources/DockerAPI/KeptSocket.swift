@@ -9,7 +9,7 @@ import Listeners
 /// A mount is of one inode, so a new socket at the same path would not reach them. A sleeping process therefore holds the socket while no
 /// daemon runs, connections wait in its backlog, and the next daemon takes it from that process with pidfd_getfd(2).
 package struct KeptSocket: Sendable {
-  private let directory: String
+  package let directory: String
 
   package var path: String { "\(directory)/docker.sock" }
   private var pidFile: String { "\(directory)/pid" }

@@ -35,7 +35,7 @@ import Testing
     switch DockerRoutes(cluster: "c", node: "n1", version: "1").answer(method: method, path: path, query: query, catalog: catalog) {
     case .json(let body): (200, (try? JSONSerialization.jsonObject(with: Data(DockerServer.json(body).utf8))) ?? "no JSON")
     case .failure(let status, let message): (status, message)
-    case .ping, .events: (200, "")
+    case .ping, .events, .logs, .statistics: (200, "")
     }
   }
 

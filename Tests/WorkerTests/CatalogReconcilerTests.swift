@@ -18,7 +18,7 @@ import Testing
   private func life(journal: Assignment, _ body: (CatalogReconciler) async throws -> Void) async throws {
     let routes = DockerRoutes(cluster: "c", node: "n1", version: "1")
     let catalog = CatalogReconciler(
-      socket: socket, routes: routes, now: { .epoch }, logger: TemporaryContainerd.silence)
+      socket: socket, routes: routes, logDirectory: { _ in "" }, now: { .epoch }, logger: TemporaryContainerd.silence)
     await catalog.take(journal)
     let work = Task { await catalog.run() }
     defer { work.cancel() }

@@ -115,6 +115,7 @@ def hook(stated: Json) -> Json:
 def container_options(service: Json) -> Json:
     sysctls = service.get("sysctls", {}) | {"kernel.domainname": service.get("domainname")}
     logging = service.get("logging", {}).get("options", {})
+    log_driver = service.get("logging", {}).get("driver")
     pull = service.get("pull_policy", "always")
     exposed = [re.sub(r"-\d+", "", port) for port in service.get("expose", [])]
     return {
@@ -139,6 +140,8 @@ def container_options(service: Json) -> Json:
         "pullPolicy": {"missing": "missing", "build": "missing", "never": "never"}.get(pull),
         "logMaxBytes": size(logging.get("max-size", "0")),
         "logMaxFiles": int(logging.get("max-file", 0)),
+        "logDriver": {"journald": "journald", "json-file": "local", "local": "local", "none": "local"}.get(log_driver),
+        "logTag": logging.get("tag") if log_driver == "journald" else None,
         "dockerApiPaths": [mount["target"] for mount in service.get("volumes", []) if is_docker_socket(mount)],
         "exposedPorts": [port if "/" in port else f"{port}/tcp" for port in exposed],
         "keepFiles": follows_compose(service),

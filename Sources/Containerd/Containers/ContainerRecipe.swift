@@ -36,6 +36,8 @@ package struct ContainerRecipe: Sendable {
   package var memo: [UInt8] = []
   /// Where the container's output is kept: see `LogReader`. Made when missing.
   package var logDirectory: String
+  /// `NAME=VALUE` for its entries in the journal. With none, its output is not sent there.
+  package var journalFields: [String] = []
 
   package init(
     id: String, image: PreparedImage, spec: ContainerSpec, hostname: String, network: Network, logDirectory: String

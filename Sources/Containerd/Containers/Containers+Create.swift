@@ -66,7 +66,9 @@ extension Containers {
     }
     try await record(recipe, spec: spec, stopSignal: stopSignal)
     let limits = logLimits(of: recipe)
-    let output = LogDriver.uri(program: configuration.logDriver, directory: recipe.logDirectory, limits: limits)
+    let output = LogDriver.uri(
+      program: configuration.logDriver, directory: recipe.logDirectory, limits: limits,
+      journalFields: recipe.journalFields)
     return Prepared(id: recipe.id, rootfs: mounts, output: output, hasTerminal: options.needsTerminal)
   }
 

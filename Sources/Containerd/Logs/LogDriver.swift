@@ -2,7 +2,7 @@ import CLinux
 import ClusterModel
 import Glibc
 
-/// The process that writes a container's output to its log files.
+/// The process that writes a container's output to its log files, and to the journal if it is given fields for that.
 ///
 /// containerd's shim starts it, one per container, as `warren warren-log-driver <limits and folder>`, with the container's stdout as
 /// descriptor 3, its stderr as 4, and 5 to be closed when it is ready. It belongs to the shim, so a restart or upgrade of Warren or
@@ -21,8 +21,8 @@ package enum LogDriver {
   private static let pauseMilliseconds: Int32 = 1000
 
   /// What containerd is given as a task's stdout. Exactly one query key: the shim passes keys in no fixed order.
-  static func uri(program: String, directory: String, limits: LogLimits) -> String {
-    let value = "\(limits.bytesPerFile),\(limits.files),\(directory)"
+  static func uri(program: String, directory: String, limits: LogLimits, journalFields: [String] = []) -> String {
+    let value = (["\(limits.bytesPerFile),\(limits.files),\(directory)"] + journalFields).joined(separator: "\n")
     return "binary://\(program.percentEncoded(keeping: "/,"))?\(argument)=\(value.percentEncoded(keeping: "/,"))"
   }
 
@@ -32,15 +32,18 @@ package enum LogDriver {
   /// - Returns: the exit code, or nil when this process is not a log driver.
   package static func run(_ arguments: [String]) -> Int32? {
     guard arguments.count >= 2, arguments[1] == argument else { return nil }
-    guard arguments.count == 3, let (limits, directory) = parse(arguments[2]) else { return 2 }
+    let parts = arguments.count == 3 ? arguments[2].fields(separator: "\n", maxSplits: 1) : []
+    guard let first = parts.first, let (limits, directory) = parse(String(first)) else { return 2 }
+    var journal = parts.count == 2 ? JournalSender(fields: String(parts[1])) : nil
     for number in [SIGTERM, SIGINT, SIGHUP, SIGPIPE] { signal(number, SIG_IGN) }
     chdir("/")
     var file = LogFile(directory: directory, limits: limits)
     // The container writes to these same pipes. A process that drops its privileges opens them anew as /dev/stdout.
     for pipe: Int32 in [3, 4] { fchmod(pipe, 0o666) }
     close(5)
-    copy(to: &file)
+    copy(to: &file, &journal)
     file.close()
+    journal?.close()
     return 0
   }
 
@@ -53,7 +56,7 @@ package enum LogDriver {
     return (limits, String(parts[2]))
   }
 
-  private static func copy(to file: inout LogFile) {
+  private static func copy(to file: inout LogFile, _ journal: inout JournalSender?) {
     var sources = [pollfd(fd: 3, events: Int16(POLLIN), revents: 0), pollfd(fd: 4, events: Int16(POLLIN), revents: 0)]
     var framings = [LogFraming(stream: .stdout), LogFraming(stream: .stderr)]
     for source in sources { _ = fcntl(source.fd, setPipeSize, pipeSize) }
@@ -61,12 +64,13 @@ package enum LogDriver {
     var output: [UInt8] = []
     while sources.contains(where: { $0.fd >= 0 }) {
       let hasPartial = framings.contains { !$0.partial.isEmpty }
-      let ready = poll(&sources, 2, hasPartial ? pauseMilliseconds : -1)
+      var waits = sources + (journal.map { [$0.readiness] } ?? [])
+      let ready = poll(&waits, nfds_t(waits.count), hasPartial || journal?.isIdle == false ? pauseMilliseconds : -1)
       if ready < 0, errno != EINTR { return }
       let time = OutputLog.time
       for index in sources.indices {
         if ready == 0 { framings[index].flush(isComplete: false, time: time, to: &output) }
-        guard ready > 0, sources[index].fd >= 0, sources[index].revents != 0 else { continue }
+        guard ready > 0, sources[index].fd >= 0, waits[index].revents != 0 else { continue }
         let count = read(sources[index].fd, &input, readSize)
         if count > 0 {
           framings[index].append(input[..<count], time: time, to: &output)
@@ -78,8 +82,10 @@ package enum LogDriver {
       }
       if !output.isEmpty {
         file.append(output)
+        journal?.append(output)
         output.removeAll(keepingCapacity: output.capacity <= readSize * 2)
       }
+      journal?.send()
     }
   }
 }

@@ -4,6 +4,7 @@ extension ComposeService {
   /// The settings that Compose has no key for.
   private static let extensionFields =
     ServiceField.schedule + ServiceField.ingress + ServiceField.health.filter { $0.name != "image-healthcheck" }
+    + [ServiceField.dockerLogs]
 
   /// Reads `x-warren`, which Docker ignores. Its keys are written with underscores, as those of Compose are.
   mutating func readExtension(of service: DocumentValue) throws {
@@ -18,6 +19,7 @@ extension ComposeService {
       guard let entry = entries.first(where: { key($0.key) == key(field.name) }) else { continue }
       do {
         if case .value(let parse) = field.shape { try entry.value.text(parse)(&spec) }
+        if case .flag(let change) = field.shape { try change(entry.value.flag())(&spec) }
         if case .list(let list) = field.shape { for change in try entry.value.texts(list.put) { try change(&spec) } }
       } catch let error as FieldError {
         throw DocumentError(entry.keyPlace, error.message(key))

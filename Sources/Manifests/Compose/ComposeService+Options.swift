@@ -125,17 +125,20 @@ extension ComposeService {
   private mutating func setLogging(_ value: DocumentValue) throws {
     for field in try value.fields() {
       switch field.key {
-      case "driver" where try field.value.text() == "none":
-        reading.warn(field.value, "has no effect: logs are kept, up to max-size")
       case "driver":
-        if ["json-file", "local", ""].contains(try field.value.text()) { break }
-        return try reading.leaveOut(field.value, "logs stay on the node; read or forward them with 'warren service logs -f'")
+        let driver = try field.value.text()
+        guard ["journald", "json-file", "local", "none", ""].contains(driver) else {
+          return try reading.leaveOut(field.value, "use the driver journald, or a log shipper with x-warren.docker_logs")
+        }
+        if driver == "none" { reading.warn(field.value, "has no effect: logs are kept, up to max-size") }
+        if !driver.isEmpty { options.logDriver = driver == "journald" ? .journald : .local }
       case "options":
         for option in try field.value.fields() {
           switch option.key {
           case "max-size": options.logMaxBytes = try option.value.text() == "-1" ? 0 : option.value.text(ByteSize.parse)
           case "max-file": options.logMaxFiles = try option.value.integer(1...1000)
-          default: reading.note(option.value, "has no effect: only max-size and max-file have")
+          case "tag" where try value.field("driver")?.text() == "journald": options.logTag = try option.value.text()
+          default: reading.note(option.value, "has no effect: only max-size, max-file and journald's tag have")
           }
         }
       default: throw DocumentError.unknown(field, ["driver", "options"])

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterModel
 import CommandKit
 import Logging
 import Manifests
@@ -9,6 +10,7 @@ import ProgramSupport
 /// needs none of it.
 struct NodeOptions: ParsableArguments {
   enum LogFormat: String, Choice { case text, json }
+  enum LogDriver: String, Choice { case local, journald }
 
   @Flag(help: "Hand the node to systemd, and return when it serves.") var detach = false
   @Option(help: ArgumentHelp("Name of this node in the cluster (default: the host name).", valueName: "id")) var nodeID: String?
@@ -47,6 +49,7 @@ struct NodeOptions: ParsableArguments {
     completion: .list(Logger.Level.allCases.map(\.rawValue)), transform: Self.level)
   var logLevel: Logger.Level?
   @Option(help: "How to log: text (key=value) or json.") var logFormat = LogFormat.text
+  @Option(help: "Where the output of services that name no log driver goes (default: local).") var logDriver: LogDriver?
 
   var invocation: DaemonInvocation {
     var settings = DaemonSettings.empty
@@ -56,6 +59,7 @@ struct NodeOptions: ParsableArguments {
     (settings.cniPaths, settings.subnet, settings.bridge) = (cniPath.isEmpty ? nil : cniPath, cniSubnet, bridge)
     (settings.nameServers, settings.metricsAddress, settings.drainsOnStop) = (dns.isEmpty ? nil : dns, metricsAddr, drain)
     settings.meshPort = meshPort
+    settings.logDriver = logDriver.map { $0 == .journald ? .journald : .local }
     var invocation = DaemonInvocation(dataDir: dataDir, console: Terminal.console)
     (invocation.nodeID, invocation.nodeSettings, invocation.detaches) = (nodeID, settings, detach)
     invocation.logArguments = ["--log-format", logFormat.rawValue] + (logLevel.map { ["--log-level", $0.rawValue] } ?? [])

@@ -42,6 +42,7 @@ struct DaemonConfiguration: Sendable {
   let nodeDownAfter: Duration
   /// Before the daemon ends, what the node runs is moved to others.
   let drainsOnStop: Bool
+  let logDriver: ContainerOptions.LogDriver
 
   var directory: DataDirectory { DataDirectory(dataDirectory) }
   var security: SecurityDirectory { directory.security }
@@ -72,6 +73,7 @@ struct DaemonConfiguration: Sendable {
       throw WarrenError(.invalidArgument, "--node-down must be at least 2s: a worker says that it is there four times in that time")
     }
     drainsOnStop = settings.drainsOnStop ?? false
+    logDriver = settings.logDriver ?? .local
     socket = settings.socket ?? DaemonSocket.defaultPath
     guard socket.hasPrefix("/") else { throw WarrenError(.invalidArgument, "--socket \(socket) must be an absolute path") }
     guard socket.utf8.count <= 100 else {

@@ -1,3 +1,5 @@
+package import ClusterModel
+
 /// What was said on the command line about a node, kept in its data directory. Nil: not said, so the default holds.
 package struct DaemonSettings: Codable, Sendable, Equatable {
   package var managerOnly: Bool?
@@ -20,6 +22,7 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
   package var raftProfile: String?
   package var nodeDownSeconds: Double?
   package var drainsOnStop: Bool?
+  package var logDriver: ContainerOptions.LogDriver?
   /// Of a worker: the managers it was told of, `host:port`.
   var managers: [String]?
   /// The node was promoted or demoted: the command that it was made with runs what it is now.
@@ -38,7 +41,7 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
       meshPort: meshPort ?? earlier.meshPort, subnet: subnet ?? earlier.subnet,
       bridge: bridge ?? earlier.bridge, nameServers: nameServers ?? earlier.nameServers, metricsAddress: metricsAddress ?? earlier.metricsAddress,
       raftProfile: raftProfile ?? earlier.raftProfile, nodeDownSeconds: nodeDownSeconds ?? earlier.nodeDownSeconds,
-      drainsOnStop: drainsOnStop ?? earlier.drainsOnStop,
+      drainsOnStop: drainsOnStop ?? earlier.drainsOnStop, logDriver: logDriver ?? earlier.logDriver,
       managers: managers ?? earlier.managers, changedRole: changedRole ?? earlier.changedRole, joined: joined ?? earlier.joined)
   }
 }

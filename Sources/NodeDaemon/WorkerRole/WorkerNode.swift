@@ -83,17 +83,17 @@ struct WorkerNode: Service {
       guard member != 0 else { return try await remote.loadFromPeer(image, on: nodeID) }
       return try await WarrenClient.connected(to: socket) { try await $0.stub.loadFromPeer(image, on: nodeID) }
     }
-    let warnings = TaskWarnings()
+    place.logDriver = configuration.logDriver
+    let warnings = place.warnings
     let dockerRoutes = DockerRoutes(cluster: cluster, node: nodeID, version: WarrenVersion.current)
     ingress = IngressReconciler(
       directory: network.configuration.runPath("ingress"), routes: dockerRoutes, now: { .now }, logger: logger)
-    let catalog = CatalogReconciler(
-      socket: KeptSocket(directory: network.configuration.runPath("docker")),
-      routes: dockerRoutes, warnings: warnings,
-      now: { .now }, logger: logger)
     let runtime = ContainerdRuntime(
       configuration: place, client: client, containers: containers,
       images: images, network: network, logger: logger)
+    let catalog = CatalogReconciler(
+      socket: KeptSocket(directory: network.configuration.runPath("docker")), routes: dockerRoutes, warnings: warnings,
+      logDirectory: { runtime.logDirectory($0) }, now: { .now }, logger: logger)
     let volumes = VolumeReconciler(
       directory: "\(data)/volumes", notesDirectory: "\(data)/paths",
       runDirectory: "/run/warren/volumes/\(cluster)-\(nodeID)", logger: logger,
@@ -134,6 +134,7 @@ struct WorkerNode: Service {
       agent: agent, runtime: runtime, volumes: volumes, copies: copies, backups: backups, replicas: replication,
       grantor: grantor, cluster: routing,
       prober: PortProber(node: nodeID, mesh: mesh, seeds: managers), address: address, now: { .now })
+    await catalog.measure { [operations] in await operations.usage(ofTask: $0) }
   }
 
   /// What the worker remembers, opened before the node is made: its session looks into it, too.

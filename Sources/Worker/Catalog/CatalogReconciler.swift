@@ -4,91 +4,115 @@ package import DockerAPI
 package import Logging
 
 /// Serves the Docker API from the journaled catalog while a task of this node uses it.
+///
+/// Tasks that may read logs get a second socket, which shows this node's containers in place of the cluster's.
 package actor CatalogReconciler: NodeReconciler {
-  private let socket: KeptSocket
+  private let discovery: DockerEndpoint
+  private let monitoring: DockerEndpoint
   private let routes: DockerRoutes
   private let warnings: TaskWarnings
+  private let logDirectory: @Sendable (TaskID) -> String
   private let now: @Sendable () -> Timestamp
   private let logger: Logger
+  private var measured: ContainerMonitor.Usage = { _ in nil }
   private var catalog = Catalog()
-  private var hasLookedForSocket = false
-  private var opening: Task<Void, any Error>?
-  private var serving: Task<Void, Never>?
+  private var containers = LocalContainers()
+  private var hasLookedForSockets = false
 
   package init(
     socket: KeptSocket, routes: DockerRoutes, warnings: TaskWarnings = TaskWarnings(),
-    now: @escaping @Sendable () -> Timestamp, logger: Logger
+    logDirectory: @escaping @Sendable (TaskID) -> String, now: @escaping @Sendable () -> Timestamp, logger: Logger
   ) {
-    self.socket = socket
+    discovery = DockerEndpoint(socket, logger: logger)
+    monitoring = DockerEndpoint(KeptSocket(directory: "\(socket.directory)-logs"), logger: logger)
     self.routes = routes
     self.warnings = warnings
+    self.logDirectory = logDirectory
     self.now = now
     self.logger = logger
   }
 
+  /// Apart from the initializer, because it needs the agent, which needs this.
+  package func measure(with usage: @escaping ContainerMonitor.Usage) { measured = usage }
+
   package func take(_ state: Assignment) async {
     _ = catalog.apply(state.catalog, isComplete: state.isComplete)
+    containers.apply(state)
     // After the catalog: requests may be waiting in the socket's backlog.
-    if !exchange(&hasLookedForSocket, with: true), let descriptor = socket.adopt() { serve(descriptor) }
-    if state.isComplete, catalog.records.isEmpty { closeSocket() }
+    if !exchange(&hasLookedForSockets, with: true) { await discovery.adopt(with: server(readsLogs: false)) }
+    if state.isComplete, catalog.records.isEmpty { await leave() }
   }
 
-  /// Stops serving when it is cancelled. The socket stays for the next daemon.
+  /// Stops serving when it is cancelled.
   package func run() async {
     // Only waits for the cancellation; the duration does not matter.
     while (try? await Task.sleep(for: .seconds(3600))) != nil {}
-    serving?.cancel()
+    for endpoint in [discovery, monitoring] { await endpoint.stop() }
   }
 
   package func restore(_ running: [AdoptedContainer]) async throws -> Set<String> {
-    guard serving == nil else { return [] }
-    // The process that held their socket has ended, and only a new container can have the next one.
-    let users = running.map(\.container).filter { $0.task.spec.usesDockerAPI && $0.task.status.state != .stopping }
-    for container in users { logger.warning("docker-api.socket-lost", metadata: ["container": "\(container.id)"]) }
-    return Set(users.map(\.id))
+    for container in running.map(\.container) { containers.started(container, at: container.task.status.since) }
+    // After the containers, so that a log shipper does not take them for ended.
+    if await !monitoring.isServing { await monitoring.adopt(with: server(readsLogs: true)) }
+    var broken: Set<String> = []
+    for container in running.map(\.container) where container.task.spec.usesDockerAPI {
+      // The process that held its socket has ended, and only a new container can have the next one.
+      guard container.task.status.state != .stopping, await !endpoint(of: container.task).isServing else { continue }
+      logger.warning("docker-api.socket-lost", metadata: ["container": "\(container.id)"])
+      broken.insert(container.id)
+    }
+    return broken
   }
 
   package nonisolated func prepare(
     _ request: ContainerRequest, create: CreateContainer
   ) async throws -> CreatedContainer {
     var inputs = request.inputs
-    for target in request.container.task.spec.container.options.dockerAPIPaths {
-      inputs.mounts.append(Mount(kind: .bind, source: try await socketPath(), target: target, readOnly: true))
+    let task = request.container.task
+    for target in task.spec.container.options.dockerAPIPaths {
+      let path = try await endpoint(of: task).open(with: server(readsLogs: task.spec.container.options.readsDockerLogs))
+      inputs.mounts.append(Mount(kind: .bind, source: path, target: target, readOnly: true))
     }
+    // Before it exists, so that no stream of events can miss a container that ends at once.
+    await started(request.container)
     return try await create(inputs)
   }
 
-  package func leave() async { closeSocket() }
+  package func release(_ containerID: String) async { containers.ended(containerID) }
 
-  /// The socket to mount into a container.
-  private func socketPath() async throws -> String {
-    if serving == nil {
-      let task = opening ?? Task { serve(try await socket.create()) }
-      opening = task
-      defer { opening = nil }
-      try await task.value
-    }
-    return socket.path
+  package func leave() async {
+    for endpoint in [discovery, monitoring] { await endpoint.close() }
   }
 
-  private func closeSocket() {
-    guard let task = serving.take() else { return }
-    task.cancel()
-    socket.remove()
+  private func started(_ container: TaskContainer) { containers.started(container, at: now()) }
+
+  private nonisolated func endpoint(of task: ClusterTask) -> DockerEndpoint {
+    task.spec.container.options.readsDockerLogs ? monitoring : discovery
   }
 
-  private func serve(_ descriptor: CInt) {
-    var server = DockerServer(routes, logger: logger, now: now) { await self.current }
+  private nonisolated func server(readsLogs: Bool) -> DockerServer {
+    var server = DockerServer(routes, logger: logger, now: now) { await self.current(isLocal: readsLogs) }
     server.onRefusal = { [warnings] request, pid in
       for task in Containers.cgroupNames(ofProcess: pid).compactMap(TaskContainer.task(ofContainer:)) {
         warnings.add("the read-only Docker API refused \(request)", to: task)
       }
     }
-    serving = Task { [server, logger] in
-      do { try await server.run(on: descriptor) } catch { logger.error("docker-api.failed", metadata: ["error": "\(error)"]) }
-    }
+    guard readsLogs else { return server }
+    server.monitor = ContainerMonitor(
+      logs: { task, query in
+        LogReader(directory: self.logDirectory(task)).lines(query) { await !self.containers.isRunning(task) }
+      }, usage: { await self.usage(of: $0) })
+    return server
   }
 
-  /// A catalog that a manager has sent has a node at least.
-  private var current: Catalog? { catalog.records.isEmpty ? nil : catalog }
+  private func usage(of task: TaskID) async -> ResourceUsage? {
+    // One that is still being made has no figures yet.
+    await measured(task) ?? (containers.isRunning(task) ? ResourceUsage() : nil)
+  }
+
+  private func current(isLocal: Bool) -> Catalog? {
+    // A catalog that a manager has sent has a node at least.
+    if catalog.records.isEmpty { return nil }
+    return isLocal ? containers.catalog(in: catalog) : catalog
+  }
 }

@@ -112,19 +112,24 @@ package struct WorkerOperations: NodeOperations {
   }
 
   package func usage() async -> [ResourceUsage] {
-    let reader = UsageReader(namespace: runtime.client.namespace)
-    let tasks = await agent.runningTasks
-    var machine = reader.machine()
+    var machine = UsageReader(namespace: runtime.client.namespace).machine()
     machine.at = now()
-    return [machine]
-      + tasks.compactMap { task in
-        var usage = reader.container(task.status.containerID, networkOf: task.spec.network == .bridge ? Int(task.status.pid) : nil)
-        usage?.at = now()
-        usage?.owner = ResourceUsage.Owner(
-          task: task.id, container: task.status.containerID, service: task.serviceName,
-          stack: task.spec.container.labels[ServiceSpec.stackLabel] ?? "", slot: task.slot)
-        return usage
-      }
+    return await [machine] + agent.runningTasks.compactMap(usage(of:))
+  }
+
+  /// Nil for a task that does not run.
+  package func usage(ofTask id: TaskID) async -> ResourceUsage? {
+    await agent.runningTasks.first { $0.id == id }.flatMap(usage(of:))
+  }
+
+  private func usage(of task: ClusterTask) -> ResourceUsage? {
+    let pid = task.spec.network == .bridge ? Int(task.status.pid) : nil
+    var usage = UsageReader(namespace: runtime.client.namespace).container(task.status.containerID, networkOf: pid)
+    usage?.at = now()
+    usage?.owner = ResourceUsage.Owner(
+      task: task.id, container: task.status.containerID, service: task.serviceName,
+      stack: task.spec.container.labels[ServiceSpec.stackLabel] ?? "", slot: task.slot)
+    return usage
   }
 
   package func listVolumes(_ data: String?, withSizes: Bool) async -> [VolumeCopy] {

@@ -18,6 +18,9 @@ package struct ContainerdRuntime: ContainerRuntime {
     package var machine = NodeDescription(hostname: "")
     /// Has an image loaded here from another node; false when none has it.
     package var shareImage: @Sendable (String) async throws -> Bool = { _ in false }
+    /// For tasks that name none.
+    package var logDriver = ContainerOptions.LogDriver.local
+    package var warnings = TaskWarnings()
 
     package init(cluster: ClusterID, node: NodeID, dataDirectory: String) {
       self.cluster = cluster
@@ -150,6 +153,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     for path in inputs.livePaths { recipe.spec.mounts = path.replacingCopy(in: recipe.spec.mounts) }
     recipe.spec.env += inputs.env
     recipe.filesOfUser = inputs.filesOfUser
+    recipe.journalFields = journalFields(of: task)
     recipe.keptFiles = Self.keptFiles(of: task.id)
     recipe.limits = task.spec.limits
     recipe.reservations = task.spec.reservations

@@ -100,7 +100,8 @@ struct WorkerNode: Sendable {
     }
     let catalog = CatalogReconciler(
       socket: KeptSocket(directory: "\(box.directory)/docker"),
-      routes: DockerRoutes(cluster: "c1", node: "n1", version: "test"), now: { Self.now() }, logger: logger)
+      routes: DockerRoutes(cluster: "c1", node: "n1", version: "test"), logDirectory: { _ in "" },
+      now: { Self.now() }, logger: logger)
     return ReconcilerList(
       secrets: SecretReconciler(directory: "\(box.directory)/secrets", logger: logger),
       images: ImageReconciler(runtime: try runtime()), volumes: volumes ?? self.volumes(), copies: copies,

@@ -43,6 +43,8 @@ import Testing
       ["--schedule", "@daily", "--time-zone", "Europe/Berlin", "--job-timeout", "1h"]
     ),
     ("docker-api: true", ["--docker-api"]),
+    ("docker-api: true\ndocker-logs: true", ["--docker-api", "--docker-logs"]),
+    ("log-driver: journald\nlog-tag: app", ["--log-driver", "journald", "--log-tag", "app"]),
     ("https: [a.test, b.test:81]", ["--https", "a.test", "--https", "b.test:81"]),
     ("http: [a.lan]\ngrpc: true", ["--http", "a.lan", "--grpc", "true"]),
     ("network: service:vpn", ["--network", "service:vpn"]),

@@ -1,0 +1,106 @@
+import ClusterModel
+import Glibc
+
+/// Sends a container's lines to journald, and never waits for it: https://systemd.io/JOURNAL_NATIVE_PROTOCOL/
+///
+/// What journald does not take at once is queued. When the queue is full, lines are left out and counted.
+package struct JournalSender {
+  package static let socketPath = "/run/systemd/journal/socket"
+  /// A burst that the pipe and journald's own queue cannot hold.
+  static let mostQueuedBytes = 8 << 20
+
+  private let path: String
+  /// `NAME=VALUE` lines, which every entry ends with.
+  private let fields: [UInt8]
+  private var descriptor: Int32 = -1
+  private var queue: ArraySlice<[UInt8]> = []
+  private var queuedBytes = 0
+  private var dropped = 0
+
+  init(fields: String, path: String = socketPath) {
+    self.fields = Array("\(fields)\n".utf8)
+    self.path = path
+  }
+
+  /// What to poll before the next `send`. Its descriptor is negative while nothing waits.
+  var readiness: pollfd { pollfd(fd: queue.isEmpty ? -1 : descriptor, events: Int16(POLLOUT), revents: 0) }
+  var isIdle: Bool { queue.isEmpty }
+
+  /// - Parameter records: whole records of a log file.
+  mutating func append(_ records: [UInt8]) {
+    var start = 0
+    while let end = records[start...].firstIndex(of: UInt8(ascii: "\n")) {
+      defer { start = end + 1 }
+      // After an overflow the queue first drains, so that one entry reports one gap.
+      guard dropped == 0, queuedBytes < Self.mostQueuedBytes, let record = LogRecord(records[start..<end]) else {
+        dropped += 1
+        continue
+      }
+      let partial = record.isComplete ? "" : "CONTAINER_PARTIAL_MESSAGE=true\n"
+      enqueue(record.bytes, priority: record.stream == .stdout ? LOG_INFO : LOG_ERR, extra: partial)
+    }
+  }
+
+  /// Sends as much as journald takes now.
+  mutating func send() {
+    while let entry = queue.first, transmit(entry) {
+      queue[queue.startIndex] = []
+      queue.removeFirst()
+      queuedBytes -= entry.count
+      guard dropped > 0, queuedBytes < Self.mostQueuedBytes / 2 else { continue }
+      let text = "warren: \(dropped) lines are missing here because the journal did not keep up; see 'warren task logs'"
+      dropped = 0
+      enqueue(Array(text.utf8), priority: LOG_WARNING)
+    }
+    if queue.isEmpty { queue = [] }
+  }
+
+  /// Sends the rest for as long as journald keeps taking it.
+  mutating func close() {
+    let end = ContinuousClock.now + .seconds(5)
+    repeat {
+      send()
+      var socket = readiness
+      if socket.fd < 0 || poll(&socket, 1, 1000) <= 0 { break }
+    } while .now < end
+    disconnect()
+  }
+
+  private mutating func enqueue(_ message: [UInt8], priority: Int32, extra: String = "") {
+    // A record holds no line feed, so no line can add a field.
+    let entry = Array("PRIORITY=\(priority)\n\(extra)MESSAGE=".utf8) + message + [UInt8(ascii: "\n")]
+    queue.append(entry)
+    queuedBytes += entry.count
+  }
+
+  private mutating func transmit(_ entry: [UInt8]) -> Bool {
+    let datagram = entry + fields
+    // A second time, because a journald that was restarted may have a new socket.
+    for _ in 0..<2 where descriptor >= 0 || connect() {
+      if Glibc.send(descriptor, datagram, datagram.count, 0) >= 0 || errno == EMSGSIZE { return true }
+      if errno == EAGAIN { return false }
+      disconnect()
+    }
+    return false
+  }
+
+  private mutating func connect() -> Bool {
+    let type = SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue
+    descriptor = socket(AF_UNIX, Int32(type), 0)
+    var address = sockaddr_un()
+    address.sun_family = sa_family_t(AF_UNIX)
+    withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path.utf8.prefix($0.count - 1)) }
+    let status = withUnsafePointer(to: &address) { address in
+      address.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+        Glibc.connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
+      }
+    }
+    if status != 0 { disconnect() }
+    return status == 0
+  }
+
+  private mutating func disconnect() {
+    if descriptor >= 0 { Glibc.close(descriptor) }
+    descriptor = -1
+  }
+}

@@ -1,0 +1,47 @@
+package import ClusterModel
+import HummingbirdCore
+import NIOCore
+
+/// The logs and statistics of a node's containers.
+package struct ContainerMonitor: Sendable {
+  package typealias Logs = @Sendable (TaskID, LogQuery) -> AsyncThrowingStream<LogLine, any Error>
+  /// Nil for a container that has ended.
+  package typealias Usage = @Sendable (TaskID) async -> ResourceUsage?
+
+  private let logs: Logs
+  private let usage: Usage
+
+  package init(logs: @escaping Logs, usage: @escaping Usage) {
+    self.logs = logs
+    self.usage = usage
+  }
+
+  func body(of request: LogRequest, for task: TaskID) -> ResponseBody {
+    ResponseBody { writer in
+      for try await line in logs(task, request.query) {
+        if let until = request.until, line.at > until { break }
+        let frame = request.frame(line)
+        if !frame.isEmpty { try await writer.write(ByteBuffer(bytes: frame)) }
+      }
+      try await writer.finish(nil)
+    }
+  }
+
+  /// A stream ends with the container.
+  func body(of request: StatisticsRequest, for task: ClusterTask, on node: ClusterNode?) -> ResponseBody {
+    ResponseBody { writer in
+      var earlier: ResourceUsage?
+      while true {
+        let current = await usage(task.id)
+        let isLast = current == nil || !request.isStream && (request.isOneShot || earlier != nil)
+        if request.isStream || isLast {
+          let document = StatisticsRequest.document(of: task, current, after: earlier, on: node)
+          try await writer.write(ByteBuffer(string: DockerServer.json(document)))
+        }
+        if isLast { return try await writer.finish(nil) }
+        earlier = current
+        try await Task.sleep(for: StatisticsRequest.interval)
+      }
+    }
+  }
+}

@@ -1,0 +1,51 @@
+import ClusterModel
+import DockerAPI
+import Logging
+
+/// One socket of the Docker API, which is served from when a container first needs it.
+actor DockerEndpoint {
+  private let socket: KeptSocket
+  private let logger: Logger
+  private var opening: Task<Void, any Error>?
+  private var serving: Task<Void, Never>?
+
+  init(_ socket: KeptSocket, logger: Logger) {
+    self.socket = socket
+    self.logger = logger
+  }
+
+  var isServing: Bool { serving != nil }
+
+  /// Serves the socket of an earlier daemon, if there is one.
+  func adopt(with server: DockerServer) {
+    if let descriptor = socket.adopt() { serve(descriptor, with: server) }
+  }
+
+  /// - Returns: the path to mount into a container.
+  func open(with server: DockerServer) async throws -> String {
+    if serving == nil {
+      let task = opening ?? Task { serve(try await socket.create(), with: server) }
+      opening = task
+      defer { opening = nil }
+      try await task.value
+    }
+    return socket.path
+  }
+
+  /// The socket stays for the next daemon.
+  func stop() { serving?.cancel() }
+
+  func close() {
+    guard let task = serving.take() else { return }
+    task.cancel()
+    socket.remove()
+  }
+
+  private func serve(_ descriptor: CInt, with server: DockerServer) {
+    serving = Task { [logger] in
+      do { try await server.run(on: descriptor) } catch {
+        logger.error("docker-api.failed", metadata: ["error": "\(error)"])
+      }
+    }
+  }
+}

@@ -1,0 +1,50 @@
+import ClusterModel
+
+/// This node's tasks, as a Docker daemon would show its containers. Unlike in the cluster's catalog, a container counts
+/// as running before it is ready, and jobs are included: their logs are wanted most.
+struct LocalContainers {
+  private var assigned: [TaskID: ClusterTask] = [:]
+  /// By container id.
+  private var running: [String: ClusterTask] = [:]
+  private var changes: UInt64 = 0
+  private var cached: Catalog?
+
+  func isRunning(_ task: TaskID) -> Bool { running.values.contains { $0.id == task } }
+
+  mutating func apply(_ state: Assignment) {
+    state.apply(\.tasks, to: &assigned) { Self.shown($0, as: $0.status.state < .running ? .assigned : .shutdown) }
+    changes += 1
+  }
+
+  mutating func started(_ container: TaskContainer, at time: Timestamp) {
+    var task = Self.shown(container.task, as: .running)
+    task.status.attempt = container.attempt
+    task.status.since = time
+    running[container.id] = task
+    changes += 1
+  }
+
+  mutating func ended(_ containerID: String) {
+    guard let task = running.removeValue(forKey: containerID) else { return }
+    assigned[task.id]?.status.state = .shutdown
+    changes += 1
+  }
+
+  /// The cluster's catalog with these tasks in place of its own.
+  mutating func catalog(in cluster: Catalog) -> Catalog {
+    let version = cluster.version + changes
+    if let cached, cached.version == version { return cached }
+    let others = cluster.records.values.filter { if case .task = $0 { false } else { true } }
+    var catalog = Catalog(others + (Array(assigned.values) + running.values).map(CatalogRecord.task))
+    catalog.version = version
+    cached = catalog
+    return catalog
+  }
+
+  /// Only what the catalog may show of it.
+  private static func shown(_ task: ClusterTask, as state: TaskState) -> ClusterTask {
+    var copy = CatalogRecord.shown(task)
+    copy.status.state = state
+    return copy
+  }
+}

@@ -1,0 +1,33 @@
+import ClusterModel
+import Containerd
+import Glibc
+
+extension ContainerdRuntime {
+  /// Empty for a task whose output stays in its log files.
+  func journalFields(of task: ClusterTask) -> [String] {
+    guard task.spec.container.options.logDriver ?? configuration.logDriver == .journald else { return [] }
+    if access(JournalSender.socketPath, F_OK) != 0 {
+      configuration.warnings.add("journald does not run on its node; until it does, only its log files are kept", to: task.id)
+    }
+    return task.journalFields
+  }
+}
+
+extension ClusterTask {
+  /// Those that begin with `CONTAINER_`, and the placeholders of a tag, are Docker's:
+  /// https://docs.docker.com/engine/logging/drivers/journald/
+  var journalFields: [String] {
+    let container = spec.container
+    let shortID = String(id.rawValue.prefix(12))
+    let placeholders = ["Name": displayName, "ID": shortID, "FullID": id.rawValue, "ImageName": container.image]
+    let tag = container.options.logTag.replacing(/\{\{ *\.([A-Za-z]+) *\}\}/) { placeholders[String($0.1)] ?? String($0.0) }
+    let fields: KeyValuePairs = [
+      "SYSLOG_IDENTIFIER": tag.isEmpty ? serviceName : tag, "CONTAINER_TAG": tag, "CONTAINER_NAME": displayName,
+      "CONTAINER_ID": shortID, "CONTAINER_ID_FULL": id.rawValue, "IMAGE_NAME": container.image,
+      "WARREN_STACK": container.labels[ServiceSpec.stackLabel] ?? "", "WARREN_SERVICE": serviceName,
+      "WARREN_SLOT": "\(slot)",
+    ]
+    // A line feed in a label would begin another field.
+    return fields.filter { !$0.value.isEmpty && $0.value.utf8.allSatisfy { $0 >= 0x20 } }.map { "\($0.key)=\($0.value)" }
+  }
+}
