@@ -91,7 +91,7 @@ struct ComposeFile {
     if let models = try root.field("models") { try reading.leaveOut(models, "run the model's server as a service") }
     if let stack = reading.set.stack, stack.isEmpty || (try? ClusterNetwork.validate(name: stack + "_default")) == nil {
       throw WarrenError(
-        .invalidArgument, "'\(stack)' is no name for a stack; give one of letters, digits, dots, hyphens and underscores: warren stack deploy NAME")
+        .invalidArgument, "'\(stack)' is not a stack name; give one of letters, digits, dots, hyphens and underscores: warren stack deploy NAME")
     }
     let services = try root.field("services")?.entries() ?? []
     if services.isEmpty { throw root.error("'services' names no service; there is nothing to apply") }

@@ -51,7 +51,7 @@ enum ComposeHealth {
     case "NONE": return nil
     case "CMD" where words.count > 1: return Array(words.dropFirst())
     case "CMD-SHELL" where words.count > 1: return ["/bin/sh", "-c", words.dropFirst().joined(separator: " ")]
-    default: throw value.error("'\(value.name)' is no test; use [CMD, program, argument…], [CMD-SHELL, line], [NONE], or a line for the shell")
+    default: throw value.error("'\(value.name)' is invalid; use [CMD, program, argument…], [CMD-SHELL, line], [NONE], or a line for the shell")
     }
   }
 }

@@ -24,7 +24,7 @@ final class ComposeLoader {
     var parts: [DocumentValue] = []
     for var document in documents {
       document.scope = scope
-      guard document.isMapping else { throw document.error("this is no Compose file; it must be a mapping with the key services") }
+      guard document.isMapping else { throw document.error("not a Compose file; it must be a mapping with the key services") }
       let included = try document.field("include")?.list().compactMap { try include($0, in: scope) } ?? []
       let entries = try document.entries(keepingResets: true).filter { $0.key != "include" }.map { entry in
         guard entry.key == "services", entry.value.isMapping else { return entry }

@@ -77,9 +77,9 @@ extension ComposeService {
     case ("on-failure", _):
       spec.task.restart.condition = .onFailure
       guard parts.count == 2 else { return }
-      guard let count = Int(parts[1]), count >= 0 else { throw value.error("'\(parts[1])' is no number of restarts; use for example on-failure:3") }
+      guard let count = Int(parts[1]), count >= 0 else { throw value.error("'\(parts[1])' is not a restart count; use for example on-failure:3") }
       spec.task.restart.maxAttempts = count
-    default: throw value.error("'\(text)' is no value of '\(value.name)'; use \"no\", always, on-failure[:N] or unless-stopped")
+    default: throw value.error("'\(text)' is invalid for '\(value.name)'; use \"no\", always, on-failure[:N] or unless-stopped")
     }
   }
 

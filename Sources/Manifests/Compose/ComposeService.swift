@@ -134,7 +134,7 @@ struct ComposeService {
     spec.task.container.mounts = volumes.map(\.mount)
     if let networkOwner {
       guard let owner = siblings.namesByKey[networkOwner.name] ?? siblings.namesByContainerName[networkOwner.name]
-      else { throw DocumentError(networkOwner.place, "'\(networkOwner.name)' is no service of this file; use network_mode: service:NAME") }
+      else { throw DocumentError(networkOwner.place, "'\(networkOwner.name)' is not a service here; use network_mode: service:NAME") }
       spec.task.networkOf = owner
     }
     if followsCompose, spec.task.container.hostname.isEmpty {

@@ -48,7 +48,7 @@ struct ComposeVariables {
 
   /// What stands between `${` and its `}`, which is taken off as well.
   private func braced(_ rest: inout ArraySlice<Unicode.Scalar>, _ depth: Int, _ missing: (String) -> Void) throws(ValueError) -> String {
-    guard let first = rest.first, Self.beginsName(first) else { throw ValueError("'${' is followed by no variable's name; write $$ for a dollar") }
+    guard let first = rest.first, Self.beginsName(first) else { throw ValueError("'${' is not followed by a variable; write $$ for a dollar") }
     let name = Self.name(&rest)
     if rest.first == "}" {
       rest.removeFirst()
@@ -85,7 +85,7 @@ struct ComposeVariables {
       depth += scalar == "{" ? 1 : scalar == "}" ? -1 : 0
       return depth < 0
     }
-    guard let end = balanced ?? rest.lastIndex(of: "}") else { throw ValueError("'${\(name)' has no end; write } behind it") }
+    guard let end = balanced ?? rest.lastIndex(of: "}") else { throw ValueError("'${\(name)' is not closed; add }") }
     defer { rest = rest[(end + 1)...] }
     return rest[..<end]
   }

@@ -54,12 +54,12 @@ struct ComposeVolume {
     if parts.count == 1 || parts.count == 2 && ["ro", "rw"].contains(parts[1]) {
       parts.insert("", at: 0)
     } else if parts.count > 3 || parts[0].isEmpty || parts[1].isEmpty {
-      throw value.error("'\(text)' is no mount; use SOURCE:/TARGET[:ro], and set the variables in it")
+      throw value.error("'\(text)' is not a mount; use SOURCE:/TARGET[:ro], and set the variables in it")
     }
     (mount.source, mount.target) = (parts[0], parts[1])
     if let first = mount.source.first, "/.~".contains(first) { (mount.kind, mount.createsSource) = (.bind, true) }
     for option in parts.count == 3 ? parts[2].split(separator: ",").map(String.init) : [] where !Self.mootOptions.contains(option) {
-      guard MountText.apply(option, to: &mount) else { throw value.error("'\(option)' is no option of a mount; use ro, rw, nocopy or a propagation") }
+      guard MountText.apply(option, to: &mount) else { throw value.error("'\(option)' is not a mount option; use ro, rw, nocopy or a propagation") }
     }
     if mount.kind == .bind { mount.noCopy = false }
   }
@@ -111,6 +111,6 @@ extension DocumentValue {
     let octal = UInt32(text, radix: 8)
     let decimal = UInt32(text).flatMap { text.hasPrefix("0") || $0 > 0o1777 ? nil : $0 }
     for case let mode? in isLiteral ? [decimal, octal] : [octal, decimal] where mode <= limit { return mode }
-    throw error("'\(text)' is no value of '\(name)'; use an octal mode such as 0440")
+    throw error("'\(text)' is invalid for '\(name)'; use an octal mode such as 0440")
   }
 }

@@ -73,7 +73,7 @@ package enum EnvironmentFile {
     var key = trimmed(text)
     if key.starts(with: "export".unicodeScalars), key.dropFirst(6).first.map(isBlank) == true { key = trimmed(key.dropFirst(6)) }
     if key.isEmpty || key.contains(where: { $0.properties.isWhitespace || $0 == "\0" }) {
-      throw DocumentError(place, "this is no variable; write KEY=VALUE")
+      throw DocumentError(place, "this is not a variable; write KEY=VALUE")
     }
     return String(key)
   }
@@ -100,7 +100,7 @@ package enum EnvironmentFile {
       default: for part in [scalar, next] { value.append(part) }
       }
     }
-    throw DocumentError(place, "the value's quote has no end; write \(quote) behind it")
+    throw DocumentError(place, "the value's quote is not closed; add \(quote)")
   }
 
   /// A comment is what follows a # with a blank before it.

@@ -125,7 +125,7 @@ package struct LocalPaths {
   /// Lets this machine's node mount the path itself, and says where a copy is used.
   /// - Parameter covering: the targets of the other mounts inside it.
   private mutating func addOriginal(of use: RelativePath, top: LocalTree.Item, copies: [String], covering: [String]) {
-    let asCopy = "travels as a copy, so later edits need another deploy"
+    let asCopy = "is sent as a copy, so later edits need another deploy"
     if home == nil, top.isDirectory, use.origin.path.hasPrefix("..") {
       return set.warnings.append(use.remark("\(asCopy); it does not show what another stack writes there"))
     }

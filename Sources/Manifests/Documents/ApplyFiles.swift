@@ -17,7 +17,7 @@ package enum ApplyFiles {
       for file in try files(at: path) { sources.append(try source(file)) }
       if sources.reduce(0, { $0 + $1.text.utf8.count }) > mostBytes {
         throw WarrenError(
-          .invalidArgument, "\(path) is too much; all files together may have \(ByteCount.text(Int64(mostBytes))); apply fewer at once")
+          .invalidArgument, "\(path) exceeds the total size limit of \(ByteCount.text(Int64(mostBytes))); apply fewer at once")
       }
     }
     return sources
@@ -30,7 +30,7 @@ package enum ApplyFiles {
     do { bytes = try InputFile.read(path == "-" ? nil : path, upTo: mostBytes + 1) } catch {
       if error.code == ENOENT { return nil }
       if error.code == EISDIR { throw WarrenError(.invalidArgument, "\(name) is a directory; name a file") }
-      throw WarrenError(.invalidArgument, "\(name) cannot be read; \(error.reason); look at its permissions")
+      throw WarrenError(.invalidArgument, "\(name) cannot be read; \(error.reason); check its permissions")
     }
     if bytes.count <= mostBytes { return bytes }
     throw WarrenError(.invalidArgument, "\(name) is too large; at most \(ByteCount.text(Int64(mostBytes))) are read; divide it")
@@ -40,7 +40,7 @@ package enum ApplyFiles {
   static func text(_ bytes: [UInt8], of name: String) throws(WarrenError) -> String {
     let isUTF16 = bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF])
     guard var text = isUTF16 ? String(bytes: bytes, encoding: .utf16) : String(validating: bytes, as: UTF8.self) else {
-      throw WarrenError(.invalidArgument, "\(name) is no text; it is not in UTF-8; save it as UTF-8")
+      throw WarrenError(.invalidArgument, "\(name) is not UTF-8 text; save it as UTF-8")
     }
     if text.unicodeScalars.first == "\u{FEFF}" { text.unicodeScalars.removeFirst() }
     return text
@@ -70,7 +70,7 @@ package enum ApplyFiles {
     guard path != "-", isDirectory(path) else { return [path] }
     let names: [String]
     do { names = try FileManager.default.contentsOfDirectory(atPath: path) } catch {
-      throw WarrenError(.invalidArgument, "the directory \(path) cannot be read; \(error.localizedDescription); look at its permissions")
+      throw WarrenError(.invalidArgument, "the directory \(path) cannot be read; \(error.localizedDescription); check its permissions")
     }
     let chosen = names.filter { name in !name.hasPrefix(".") && endings.contains { name.lowercased().hasSuffix($0) } }.sorted()
     if chosen.isEmpty {

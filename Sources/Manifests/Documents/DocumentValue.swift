@@ -60,20 +60,20 @@ struct DocumentValue {
   func choice<Value>(_ values: [(String, Value)]) throws -> Value {
     let text = try text()
     if let value = values.first(where: { $0.0 == text }) { return value.1 }
-    throw error("'\(text)' is no value of '\(name)'; use \(values.map(\.0).joined(separator: ", "))")
+    throw error("'\(text)' is invalid for '\(name)'; use \(values.map(\.0).joined(separator: ", "))")
   }
 
   func integer(_ range: ClosedRange<Int> = 0...Int(Int32.max)) throws -> Int {
     let text = try text()
     guard let number = Int(text), range.contains(number) else {
-      throw error("'\(text)' is no value of '\(name)'; use a whole number from \(range.lowerBound) to \(range.upperBound)")
+      throw error("'\(text)' is invalid for '\(name)'; use a whole number from \(range.lowerBound) to \(range.upperBound)")
     }
     return number
   }
 
   func ratio() throws -> Double {
     let text = try text()
-    guard let number = Double(text), (0...1).contains(number) else { throw error("'\(text)' is no value of '\(name)'; use a number from 0 to 1") }
+    guard let number = Double(text), (0...1).contains(number) else { throw error("'\(text)' is invalid for '\(name)'; use a number from 0 to 1") }
     return number
   }
 
@@ -82,7 +82,7 @@ struct DocumentValue {
     let text = try text()
     if ["true", "yes", "on", "y"].contains(text.lowercased()) { return true }
     if ["false", "no", "off", "n"].contains(text.lowercased()) { return false }
-    throw error("'\(text)' is no value of '\(name)'; use true, false")
+    throw error("'\(text)' is invalid for '\(name)'; use true, false")
   }
 
   func list() throws -> [DocumentValue] {
@@ -139,7 +139,7 @@ struct DocumentValue {
       budget -= 1
       if budget < 0 { throw error("'\(name)' has too many keys; at most \(Self.mostKeys) are allowed") }
       let keyPlace = Place(file: file, key.mark)
-      guard let text = key.scalar?.string else { throw DocumentError(keyPlace, "a key is no text; use for example image: nginx") }
+      guard let text = key.scalar?.string else { throw DocumentError(keyPlace, "a key must be a string, as in image: nginx") }
       guard text == "<<" else {
         own.append(Entry(key: text, keyPlace: keyPlace, value: with(value, name.isEmpty ? text : "\(name).\(text)")))
         continue

@@ -81,7 +81,7 @@ struct YAMLLimits {
     total.nodes += size.nodes
     total.bytes += size.bytes
     if size.depth > 0, let parent = open.last, parent.isMapping, parent.children.isMultiple(of: 2) {
-      return "a key is no text; use for example image: nginx"
+      return "a key must be a string; use for example image: nginx"
     }
     if open.count + size.depth > Self.maximumDepth {
       return "values are nested too deeply, counting aliases; at most \(Self.maximumDepth) levels are allowed"

@@ -18,12 +18,12 @@ enum HealthCheckText {
       return .http(port: port, path: path.isEmpty ? "/" : path)
     case "tcp":
       let (port, path) = try place(rest, of: text)
-      guard path.isEmpty else { throw ValueError("'\(text)' has a path, which a TCP connection has not; \(usage)") }
+      guard path.isEmpty else { throw ValueError("'\(text)' has a path, which a TCP check cannot have; \(usage)") }
       return .tcp(port: port)
     case "grpc":
       let (port, path) = try place(rest, of: text)
       return .grpc(port: port, service: String(path.drop { $0 == "/" }))
-    case let other: throw ValueError("'\(other)' in '\(text)' is no kind of health check; \(usage)")
+    case let other: throw ValueError("'\(other)' in '\(text)' is not a health check type; \(usage)")
     }
   }
 
@@ -33,7 +33,7 @@ enum HealthCheckText {
     let place = rest.dropFirst(2)
     let path = place.firstIndex(of: "/").map { String(place[$0...]) } ?? ""
     let authority = place.prefix { $0 != "/" }
-    guard authority.hasPrefix(":") else { throw ValueError("'\(text)' names a host, but it is the container that is asked; \(usage)") }
+    guard authority.hasPrefix(":") else { throw ValueError("'\(text)' names a host, but checks always go to the container; \(usage)") }
     guard let port = UInt16(authority.dropFirst()), port > 0 else {
       throw ValueError("'\(authority.dropFirst())' in '\(text)' is not a port; ports are 1 to 65535")
     }

@@ -90,7 +90,7 @@ enum MountText {
     case "recursive", "bind-recursive": return "recursive"
     case "bind-create-src": return "create"
     // The text may hold a password.
-    case "volume-opt", "volume-driver", "volume-label": throw ValueError("'\(key)' is no field of a mount; give it to 'warren volume create'")
+    case "volume-opt", "volume-driver", "volume-label": throw ValueError("'\(key)' is not a mount field; give it to 'warren volume create'")
     default: throw ValueError("unknown field '\(key)' in mount '\(text)'; \(usage)")
     }
   }

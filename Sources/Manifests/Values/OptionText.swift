@@ -13,7 +13,7 @@ enum PlatformText {
   static func constraints(_ text: String) throws -> [String] {
     let parts = text.lowercased().split(separator: "/")
     guard parts.count <= 3, parts.count < 2 || parts[0] == "linux" else {
-      throw ValueError("'\(text)' is no platform of Warren; use for example linux/amd64")
+      throw ValueError("'\(text)' is not a known platform; use for example linux/amd64")
     }
     return parts.filter { $0 != "linux" }.prefix(1).map { "node.platform.arch==\($0)" }
   }

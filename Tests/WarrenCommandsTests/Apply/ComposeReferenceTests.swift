@@ -21,7 +21,7 @@ struct ComposeReferenceTests {
 
   @Test func emptyNetworkOwnerIsRefused() throws {
     let text = "services: {a: {image: x}, b: {image: x, network_mode: 'container:${UNSET}'}}"
-    #expect(try Documents().refusal(text).contains("'' is no service of this file"))
+    #expect(try Documents().refusal(text).contains("'' is not a service here"))
   }
 
   @Test func extendedFileIsReadOnce() throws {

@@ -93,7 +93,7 @@ import Testing
       let task = try spec(lines).task
       #expect(task.ignoresImageHealth && task.readiness == nil && task.liveness == nil)
     }
-    #expect(try Documents().refusal(compose("healthcheck: {test: [echo]}")).contains("f.yaml:4:25: 'services.web.healthcheck.test' is no test"))
+    #expect(try Documents().refusal(compose("healthcheck: {test: [echo]}")).contains("f.yaml:4:25: 'services.web.healthcheck.test' is invalid"))
   }
 
   @Test(arguments: [
@@ -139,7 +139,7 @@ import Testing
     #expect(set.services[1].spec.task.container.env == ["A=b"] && set.services.map(\.place.line) == [5, 6, 11])
     #expect(try Documents().refusal(compose("depends_on: [db]")).contains("f.yaml:4:18: service web depends on 'db', which is not in this file"))
     #expect(try Documents().refusal(compose("depends_on: [web]")).contains("cannot wait for itself"))
-    #expect(try Documents().refusal(compose("depends_on: {web: {condition: x}}")).contains("'x' is no value"))
+    #expect(try Documents().refusal(compose("depends_on: {web: {condition: x}}")).contains("'x' is invalid for"))
   }
 
   @Test func `Environments come from files, and what the service says wins`() throws {
@@ -156,7 +156,7 @@ import Testing
     #expect(spec.task.container.user == "5")
     #expect(try documents.refusal(compose("env_file: none.env")).contains("f.yaml:4:15: the file none.env does not exist"))
     documents.files["dir/a.env"] = "A=1\nB C=2\n"
-    #expect(try documents.refusal(compose("env_file: a.env")).contains("dir/a.env:2:1: this is no variable"))
+    #expect(try documents.refusal(compose("env_file: a.env")).contains("dir/a.env:2:1: this is not a variable"))
   }
 
   @Test func `What is not set is told once, and what is required stops it`() throws {
@@ -224,17 +224,18 @@ import Testing
   @Test(arguments: [
     ("imag: x", "f.yaml:4:5: unknown key 'imag'; did you mean image?"),
     ("deploy: {replica: 2}", "f.yaml:4:14: unknown key 'replica'; did you mean replicas?"),
-    ("deploy: {update_config: {order: sideways}}", "'sideways' is no value of 'services.web.deploy.update_config.order'"),
+    ("deploy: {update_config: {order: sideways}}", "'sideways' is invalid for 'services.web.deploy.update_config.order'"),
     ("deploy: {placement: {constraints: [node.color==red]}}", "f.yaml:4:40: constraint \"node.color==red\" is not valid"),
     ("ports: ['1-3:5-6']", "are not two ranges"), ("ports: ['99999:80']", "port 99999"), ("ports: 80", "must be a list"),
     ("ports: [{published: 80}]", "has no target"),
-    ("restart: often", "'often' is no value"), ("restart: on-failure:x", "'x' is no number"), ("image: ''", "service web has no image"),
+    ("restart: often", "'often' is invalid for"), ("restart: on-failure:x", "'x' is not a restart count"),
+    ("image: ''", "service web has no image"),
     ("command: run 'x", "has no second '"),
     ("ulimits: {nofile: {soft: 5}}", "needs both"), ("environment: {A: {b: c}}", "is a mapping"), ("env_file: {required: true}", "has no path"),
     ("healthcheck: {tset: x}", "did you mean test?"),
     ("volumes: ['data:/d']", "the volume 'data' is not declared"), ("volumes: ['C:\\a:/a']", "a path of Windows"),
     ("volumes_from: [a]", "named volume"),
-    ("volumes: [{type: nfs}]", "'nfs' is no value"), ("tmpfs: relative", "must be an absolute path"),
+    ("volumes: [{type: nfs}]", "'nfs' is invalid for"), ("tmpfs: relative", "must be an absolute path"),
     ("privileged: true\nimage: nginx", "given twice"),
   ]) func `What is wrong is named with where it is`(_ lines: String, _ words: String) throws {
     let text = lines.contains("image") ? compose(lines).replacing("    image: nginx\n    image", with: "    image") : compose(lines)

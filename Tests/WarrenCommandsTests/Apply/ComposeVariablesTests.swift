@@ -68,7 +68,7 @@ import Testing
   }
 
   @Test(arguments: [
-    ("A=1\nB C=2", "e:2:1"), ("=x", "e:1:1"), ("A='x\ny\n", "e:1:1: the value's quote has no end"),
+    ("A=1\nB C=2", "e:2:1"), ("=x", "e:1:1"), ("A='x\ny\n", "e:1:1: the value's quote is not closed"),
   ])
   func whatIsWrongIsNamedWithItsLine(_ text: String, _ words: String) throws {
     let error = #expect(throws: DocumentError.self) { try parse(text) }

@@ -16,7 +16,7 @@ import Testing
     #expect(try Documents().refusal(chain(100_000) { "[\($0)]" }).hasPrefix("f.yaml:64:13: values are nested too deeply"))
     let large = "x-s: &s \(String(repeating: "a", count: 1 << 20))\ncommand: [\(String(repeating: "*s, ", count: 5000))]\n"
     #expect(try Documents().refusal(large).hasPrefix("f.yaml:2:67: the file is too large"))
-    #expect(try Documents().refusal("x: &l [a]\n*l : 1\n").hasPrefix("f.yaml:2:1: a key is no text"))
+    #expect(try Documents().refusal("x: &l [a]\n*l : 1\n").hasPrefix("f.yaml:2:1: a key must be a string"))
     #expect(
       try Documents().refusal(String(repeating: "[", count: 100) + String(repeating: "]", count: 100)).hasPrefix(
         "f.yaml:1:65: values are nested too deeply"))

@@ -31,7 +31,7 @@ struct LivePathTests {
 
   @Test func copyIsAnnounced() async throws {
     for home in [nil, LocalPaths.Home(node: "n1", isOnlyWorker: false)] {
-      #expect(try await resolve(home: home).notes.map { $0.message.contains("travels as a copy") } == [true])
+      #expect(try await resolve(home: home).notes.map { $0.message.contains("is sent as a copy") } == [true])
     }
   }
 

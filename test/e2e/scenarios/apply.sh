@@ -49,7 +49,7 @@ refused "two that would wait for one another" 'each would wait for the next' 'na
 refused "a second document that cannot be" '20-bad.yaml:4:1: service db: .*4MiB' 'name: ok\nimage: x\n---\nname: db\nimage: x\nmemory: 1\n'
 refused "a Compose file with what does not map" 'nothing was changed' 'services: {db: {image: x, platform: windows/amd64}}\n'
 printf '\377\377' >"$files/services/20-bad.yaml"
-check "no text" fails 2 'it is not in UTF-8' apply -f "$files/services"
+check "no text" fails 2 'is not UTF-8 text' apply -f "$files/services"
 rm "$files/services/20-bad.yaml"
 check "a file that is not there" fails 2 'nothing.yaml does not exist' apply -f "$files/services" -f "$files/nothing.yaml"
 check "a file without end" fails 2 'is too large' apply -f /dev/zero

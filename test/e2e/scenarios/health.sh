@@ -20,9 +20,9 @@ inside() { warren service exec "$1" -- sh -c "$2"; }
 
 echo "  -- bad input"
 create=(service create web --image web:demo --detach)
-check "an unknown kind" refused "no kind of health check" "${create[@]}" --readiness udp://:53
+check "an unknown kind" refused "not a health check type" "${create[@]}" --readiness udp://:53
 check "a port that is none" refused "not a port" "${create[@]}" --liveness tcp://:70000
-check "a host" refused "it is the container that is asked" "${create[@]}" --liveness http://example.org:80/
+check "a host" refused "checks always go to the container" "${create[@]}" --liveness http://example.org:80/
 check "an interval without a check" refused "no liveness check" "${create[@]}" --liveness-interval 1s
 check "an interval that is too short" refused "interval" "${create[@]}" --readiness tcp://:80 --readiness-interval 1ms
 

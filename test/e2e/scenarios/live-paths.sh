@@ -33,7 +33,7 @@ run() { api service exec "site_$1" -- sh -c "$2" </dev/null; }
 sees() { equal "$(run "$1" 'cat /certs/cert /conf' | xargs)" "$2"; }
 renew() { echo "$1" >"$project/certs/new" && mv "$project/certs/new" "$project/certs/cert"; }
 
-check "the deploy says where a path is a copy" says 'is mounted on node h1; to others it travels as a copy' deploy
+check "the deploy says where a path is a copy" says 'is mounted on node h1; to others it is sent as a copy' deploy
 task=$(running site_h1 '.[0].id')
 check "it deploys again" deploy
 check "and keeps the task" equal "$(running site_h1 '.[0].id')" "$task"
