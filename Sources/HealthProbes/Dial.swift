@@ -67,6 +67,6 @@ final class Dial: Sendable {
   private static func error(_ number: CInt, _ call: UnsafePointer<CChar>?, _ namespace: String?) -> DialFailure {
     let name = call.map { String(cString: $0) } ?? ""
     guard let namespace, ["open", "setns"].contains(name) else { return DialFailure(number, "no socket (\(name))") }
-    return DialFailure(number, "no way into the network namespace \(namespace) (\(name))")
+    return DialFailure(number, "cannot enter the network namespace \(namespace) (\(name))")
   }
 }

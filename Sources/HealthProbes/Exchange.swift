@@ -40,7 +40,7 @@ struct Exchange: Sendable {
         answer.fail(error)
       }
       do { return try await answer.futureResult.get() } catch let error as IOError {
-        throw ProbeError("\(server) broke the connection off: \(String(cString: strerror(error.errnoCode)))")
+        throw ProbeError("\(server) aborted the connection: \(String(cString: strerror(error.errnoCode)))")
       }
     } onCancel: {
       answer.fail(CancellationError())

@@ -41,10 +41,10 @@ final class GRPCQuestion: ChannelInboundHandler {
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let frame = unwrapInboundIn(data)
     switch frame.payload {
-    case .goAway(let last, let code, _) where last < Self.stream: fail("the server takes no call (\(code))")
+    case .goAway(let last, let code, _) where last < Self.stream: fail("the server refused the call (\(code))")
     case .headers(let part) where frame.streamID == Self.stream: read(part.headers, isEnd: part.endStream)
     case .data(let part) where frame.streamID == Self.stream: read(part)
-    case .rstStream(let code) where frame.streamID == Self.stream: fail("the server broke the call off (\(code))")
+    case .rstStream(let code) where frame.streamID == Self.stream: fail("the server aborted the call (\(code))")
     default: break
     }
   }

@@ -66,8 +66,10 @@ import Testing
 
   @Test func aNamespaceThatIsGoneIsAFailure() async throws {
     let outcome = try await ask(1, in: "/run/netns/no-such")
-    #expect(outcome.output == "no way into the network namespace /run/netns/no-such (open): No such file or directory")
-    #expect(try await ask(1, in: "/proc/version").output == "no way into the network namespace /proc/version (setns): Invalid argument")
+    #expect(outcome.output == "cannot enter the network namespace /run/netns/no-such (open): No such file or directory")
+    #expect(
+      try await ask(1, in: "/proc/version").output
+        == "cannot enter the network namespace /proc/version (setns): Invalid argument")
   }
 
   @Test func aServerInANamespaceIsFoundThereOnly() async throws {

@@ -80,8 +80,8 @@ import Testing
   }
 
   @Test(arguments: [
-    ("\0\0\u{4}\u{3}\0\0\0\0\u{1}\0\0\0\u{7}", "the server broke the call off"),
-    ("\0\0\u{8}\u{7}\0\0\0\0\0\0\0\0\0\0\0\0\u{1}", "the server takes no call"),
+    ("\0\0\u{4}\u{3}\0\0\0\0\u{1}\0\0\0\u{7}", "the server aborted the call"),
+    ("\0\0\u{8}\u{7}\0\0\0\0\0\0\0\0\0\0\0\0\u{1}", "the server refused the call"),
   ])
   func aServerThatRefusesIsUnwell(_ frame: String, _ output: String) async throws {
     let outcome = try await TestServer.with(answer: "\0\0\0\u{4}\0\0\0\0\0" + frame, then: .stay) { try await ask($0) }
@@ -93,7 +93,7 @@ import Testing
     try await TestServer.with(answer: "") { server in
       let outcome = try await ask(server)
       // Where it had not read the question yet the kernel resets the connection.
-      let ends = ["closed the connection without an answer", "broke the connection off: Connection reset by peer"]
+      let ends = ["closed the connection without an answer", "aborted the connection: Connection reset by peer"]
       #expect(ends.map { "127.0.0.1:\(server.port) \($0)" }.contains(outcome.output), "\(outcome.output)")
     }
   }

@@ -91,7 +91,7 @@ import Testing
   @Test func aServerThatResetsIsUnwell() async throws {
     try await TestServer.with(answer: "", then: .reset) { server in
       let outcome = try await ask(server)
-      #expect(outcome.output == "127.0.0.1:\(server.port) broke the connection off: Connection reset by peer")
+      #expect(outcome.output == "127.0.0.1:\(server.port) aborted the connection: Connection reset by peer")
     }
   }
 
