@@ -83,7 +83,7 @@ CASES: dict[str, tuple[int, Callable[[int], Files]]] = {
     "env-value": (1_000_000, lambda count: one() | {".env": 'A="' + "a\\n\\$\\x" * (count // 7) + '"\n'}),
 }
 # The larger cases exceed the limits of a service, which are checked after it is read.
-EXPECTED_ERRORS = ("no counterpart", "too many for", "are too many", "too long")
+EXPECTED_ERRORS = ("no counterpart", "exceed the limit", "too many", "too long")
 
 
 def seconds(warren: str, verb: str, files: Files) -> float:

@@ -64,7 +64,7 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
     case "node.platform.arch": return .architecture
     default:
       throw invalid(
-        constraint, "\(text.quoted) is not something a node can be chosen by",
+        constraint, "\(text.quoted) is not a node attribute",
         "use node.id, node.hostname, node.role, node.platform.os, node.platform.arch or node.labels.NAME")
     }
   }

@@ -43,7 +43,7 @@ package struct RestartDecider: Hashable, Sendable, Codable {
     }
     if outcome == .lostWithItsMachine { return .restart(after: .zero) }
     if policy.maxAttempts > 0, restartsCounted(policy.window, now: now) >= policy.maxAttempts {
-      return .giveUp(state: finalState, reason: "gave up after \(counted(policy.maxAttempts, "restart"))")
+      return .giveUp(state: finalState, reason: "stopped retrying after \(counted(policy.maxAttempts, "restart"))")
     }
     if ranFor >= Self.healthyAfter { step = 0 }
     let delay = Self.delay(first: policy.delay, step: step)

@@ -10,7 +10,7 @@ package struct RolloutOutcome {
     isUndone = awaited.kind == .update && current.kind == .rollback && current.from == awaited.to
     // The leader moves a start time back that is ahead of its own clock.
     let isSame = current.to == awaited.to && current.startedAt <= awaited.startedAt
-    let paused = "\(name) is paused; \(current.message); go on with 'warren service resume \(name)'"
+    let paused = "\(name) is paused; \(current.message); resume with 'warren service resume \(name)'"
     if !isUndone, !isSame {
       failure = "another change of \(name) took over, to revision \(current.to); see 'warren service history \(name)'"
     } else if isUndone, current.isOver {
@@ -20,7 +20,7 @@ package struct RolloutOutcome {
     } else if current.state == .paused {
       let back = wayBack ?? "warren service rollback \(name)"
       failure =
-        current.isRebalance ? "rebalancing \(paused)" : "the \(current.kind) of \(paused) or back with '\(back)'"
+        current.isRebalance ? "rebalancing \(paused)" : "the \(current.kind) of \(paused) or undo with '\(back)'"
     }
   }
 }

@@ -30,7 +30,7 @@ package enum StartOrder {
     var seen: Set<String> = []
     for name in names {
       let what = "starts-after \(name.quoted) is not valid"
-      if let why = name.whyNotServiceName { throw .invalid(what, "it is no name of a service: \(why)", "name a service") }
+      if let why = name.whyNotServiceName { throw .invalid(what, "it is not a service name: \(why)", "name a service") }
       if name.lowercased() == service.lowercased() { throw .invalid(what, "a service cannot wait for itself", "leave it out") }
       if !seen.insert(name.lowercased()).inserted { throw .invalid(what, "it is given twice", "give it once") }
     }

@@ -67,7 +67,7 @@ package final class CurrentCredentials: Sendable {
   }
 
   private static let missing = WarrenError(
-    .failedPrecondition, "this node has no certificate to connect with; its log says why; put back a copy of its data directory, or join again")
+    .failedPrecondition, "this node has no certificate to connect with; its log says why; restore a copy of its data directory, or join again")
 }
 
 extension TLSConfiguration {

@@ -5,7 +5,7 @@ import NIOSSL
 
 /// What a failed connection is called.
 enum DialFailure {
-  static let notWarren = WarrenError(.unavailable, "what answers there is no manager of warren; check the address and the port")
+  static let notWarren = WarrenError(.unavailable, "the server is not a Warren manager; check the address and the port")
 
   static func error(_ error: any Error) -> WarrenError {
     switch error {
@@ -20,9 +20,9 @@ enum DialFailure {
   private static func reason(_ code: CInt) -> String {
     switch code {
     case ECONNREFUSED: "connection refused; nothing listens there; start the manager, or check the port"
-    case EHOSTUNREACH, ENETUNREACH: "there is no way to that address; check it, and this machine's network"
+    case EHOSTUNREACH, ENETUNREACH: "there is no route to the host; check it, and this machine's network"
     case ETIMEDOUT: "no answer in time; the machine is off, or a firewall drops what is sent there"
-    case ECONNRESET, EPIPE: "the connection was closed; what answers there is no manager, or it has too many connections"
+    case ECONNRESET, EPIPE: "the connection was closed; the server is not a manager, or it has too many connections"
     default: String(cString: strerror(code))
     }
   }

@@ -70,7 +70,7 @@ package final class ManagerReach: Sendable {
       switch found.withLockedValue({ $0[address] }) {
       case .failure(let error): "\(address): \(error.message)"
       case .success(let targets):
-        "\(address): \(targets.lazy.compactMap(failure).first?.message ?? "it did not answer; look at its log, then try again")"
+        "\(address): \(targets.lazy.compactMap(failure).first?.message ?? "it did not answer; check its log, then try again")"
       case nil: "\(address): it was not tried"
       }
     }

@@ -46,7 +46,7 @@ package struct ManagerTLS: Sendable {
           try await check(try presented.map { try $0.toDERBytes() })
           return .certificateVerified(VerificationMetadata(nil))
         } catch {
-          refusal.withLockedValue { $0 = (error as? WarrenError) ?? WarrenError(.unauthenticated, "what the other side shows cannot be read") }
+          refusal.withLockedValue { $0 = (error as? WarrenError) ?? WarrenError(.unauthenticated, "the peer's certificate cannot be read") }
           return .failed
         }
       }
@@ -76,7 +76,7 @@ package struct ManagerTLS: Sendable {
       let peer: VerifiedCertificate
       do { peer = try await verifier.verify(presented, as: .server, now: now()) } catch { throw error.error }
       if peer.identity.role == .manager { return }
-      throw WarrenError(.unauthenticated, "\(peer.identity) answered where a manager was looked for; check the address")
+      throw WarrenError(.unauthenticated, "\(peer.identity) answered instead of a manager; check the address")
     }
   }
 }

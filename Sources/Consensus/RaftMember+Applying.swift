@@ -110,7 +110,7 @@ extension RaftMember {
       if let proposal = change.proposal, proposal.session == state.session { settle(proposal.sequence, .success(change.index), &state) }
     } catch {
       guard let proposal = change.proposal, proposal.session == state.session else { return }
-      settle(proposal.sequence, .failure(WarrenError(.failedPrecondition, "The managers cannot be changed so: \(error).")), &state)
+      settle(proposal.sequence, .failure(WarrenError(.failedPrecondition, "The managers cannot be changed: \(error).")), &state)
     }
   }
 

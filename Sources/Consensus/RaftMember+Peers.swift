@@ -148,7 +148,7 @@ extension RaftMember: RaftTransportUser {
     snapshotThread.async { self.removeStaleChunks() }
   }
 
-  private static let notAwaited = WarrenError(.failedPrecondition, "This part of a snapshot is not the one awaited.")
+  private static let notAwaited = WarrenError(.failedPrecondition, "This part of a snapshot is out of sequence.")
 }
 
 extension DispatchQueue {

@@ -19,7 +19,7 @@ extension RaftMember {
   package func change(members change: ConfigurationChange) async throws -> LogIndex {
     try await propose(bytes: change.context.count) { state, sequence throws(WarrenError) in
       guard state.leadership.isLeader else {
-        throw WarrenError(.unavailable, "This manager does not lead now: ask the one that does to change the managers.")
+        throw WarrenError(.unavailable, "This manager is not the leader: ask the leader to change the managers.")
       }
       if state.node.isChangingMembers {
         throw WarrenError(.failedPrecondition, "Another change of managers is not finished. Try again when it is.")
@@ -75,11 +75,11 @@ extension RaftMember {
     if state.proposals.count >= limits.waitingProposals || state.waitingBytes + bytes > limits.waitingBytes {
       throw WarrenError(
         .resourceExhausted,
-        "More changes wait for the disk than it keeps up with (\(state.proposals.count)). Nothing was stored; try again later.")
+        "Too many changes are waiting to be written to disk (\(state.proposals.count)). Nothing was stored; try again later.")
     }
   }
 
-  private static let isOutdated = WarrenError(.unavailable, "This manager does not lead any more; what it had decided is left to the one that does.")
+  private static let isOutdated = WarrenError(.unavailable, "This manager is no longer the leader; the new leader handles its pending changes.")
 
   static let isLeaving = WarrenError(.unavailable, "This manager is shutting down. Try again, or ask another manager.")
 
@@ -211,16 +211,16 @@ extension RaftMember {
       return WarrenError(
         .unavailable,
         "The managers have no leader: too few of \(voters.members.count) reach one another; "
-          + (missing.isEmpty ? "an election is under way" : "not heard of: \(names)")
+          + (missing.isEmpty ? "an election is under way" : "unreachable: \(names)")
           + ". If this was a change, it may still happen. Bring them back; containers run on meanwhile. See: warren cluster info --stale")
     }
     return WarrenError(
-      .deadlineExceeded, "The managers did not answer in time. If this was a change, it may still happen: look before you try again.")
+      .deadlineExceeded, "The managers did not answer in time. If this was a change, it may still happen: check before you retry.")
   }
 
   static let outcomeIsInSnapshot = WarrenError(
     .unavailable,
-    "This manager was behind and took the state over from another one. The change was made or refused meanwhile: look before you try again.")
+    "This manager was behind and took the state over from another one. The change was made or refused meanwhile: check before you retry.")
 }
 
 extension RaftMember.State {

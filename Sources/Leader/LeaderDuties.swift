@@ -65,7 +65,7 @@ package final class LeaderDuties: Service {
   /// - Throws: `unavailable` while this manager does not lead.
   package func dispatcher() throws(WarrenError) -> Dispatcher {
     if let dispatcher = activeDispatcher { return dispatcher }
-    throw WarrenError(.unavailable, "this manager does not lead now; workers' sessions are with the one that does; try again")
+    throw WarrenError(.unavailable, "this manager is not the leader, which holds the workers' sessions; try again")
   }
 
   /// Until cancelled or shut down.

@@ -91,7 +91,7 @@ package struct LeaderForwarding: ServerInterceptor {
     return (entry, overview.term)
   }
 
-  static let moved = WarrenError(.unavailable, "another manager leads since a moment; nothing was done; try again")
+  static let moved = WarrenError(.unavailable, "the leader has just changed; nothing was done; try again")
 
   private static func pass<Input: Sendable, Output: Sendable>(
     _ request: StreamingServerRequest<Input>, _ method: MethodDescriptor, _ writer: RPCWriter<Output>, _ dial: ManagerDial
@@ -161,5 +161,5 @@ private struct AnyMessage<Value: Sendable>: MessageSerializer, MessageDeserializ
     return value
   }
 
-  private static var foreign: WarrenError { WarrenError(.internalError, "\(Value.self) is no message; this is a fault of warren; report it") }
+  private static var foreign: WarrenError { WarrenError(.internalError, "\(Value.self) is not a message; this is a bug; report it") }
 }

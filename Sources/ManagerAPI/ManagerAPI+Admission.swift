@@ -18,7 +18,7 @@ extension ManagerAPI {
     request: Warren_V1_GenerateJoinTokenRequest, context: ServerContext
   ) async throws -> Warren_V1_GenerateJoinTokenResponse {
     guard let role = UInt8(exactly: request.role.rawValue).flatMap(ClusterNode.Role.init(rawValue:)) else {
-      throw WarrenError(.invalidArgument, "it is not clear what the token is for; its role is neither worker nor manager; give one of the two")
+      throw WarrenError(.invalidArgument, "the token request is not valid; its role is neither worker nor manager; give one of the two")
     }
     let life = request.hasTtl ? Duration(wire: request.ttl) : JoinTokens.defaultLife
     let issue = try await admission().token(for: role, life: life, rotate: request.rotate)
@@ -56,7 +56,7 @@ extension ManagerAPI {
     request: Warren_V1_RequestCertificateRequest, context: ServerContext
   ) async throws -> Warren_V1_RequestCertificateResponse {
     guard let certificate = AuthorizedCall.current?.certificate else {
-      throw WarrenError(.unauthenticated, "a certificate is renewed by who shows it; none was shown; connect with the node's certificate")
+      throw WarrenError(.unauthenticated, "renewal requires the current certificate; none was sent; connect with the node's certificate")
     }
     _ = try await currentView()
     let issued = try await admission().renew(
@@ -98,7 +98,7 @@ extension ManagerAPI {
 
   func admission() throws(WarrenError) -> NodeAdmission {
     guard let nodes else {
-      throw WarrenError(.failedPrecondition, "this manager takes in no nodes; it was started without keys; see its log")
+      throw WarrenError(.failedPrecondition, "this manager cannot admit nodes; it started without keys; see its log")
     }
     return nodes
   }

@@ -43,14 +43,14 @@ extension ManagerAPI {
       throw WarrenError(.invalidArgument, "environment variable \(bad.quoted) is not valid; it is not of the form KEY=VALUE; write it so")
     }
     if ([start.workingDirectory, start.user] + start.command + start.env).contains(where: { $0.utf8.contains(0) }) {
-      throw WarrenError(.invalidArgument, "the command is not valid; a text in it contains a NUL byte; remove it")
+      throw WarrenError(.invalidArgument, "the command is not valid; an argument contains a NUL byte; remove it")
     }
     return ExecCommand(wire: start)
   }
 
   private func target(of start: Warren_V1_ExecStart, in view: StoreView) throws(WarrenError) -> ClusterTask {
     if start.task.isEmpty == start.service.isEmpty {
-      throw WarrenError(.invalidArgument, "it is not clear where to run the command; exactly one of task and service is needed; give one of the two")
+      throw WarrenError(.invalidArgument, "the command's target is not valid; exactly one of task and service is needed; give one of the two")
     }
     if start.service.isEmpty {
       let task = try view.findTask(start.task)

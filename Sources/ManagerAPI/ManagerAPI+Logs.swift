@@ -13,7 +13,7 @@ extension ManagerAPI {
     request: Warren_V1_ServiceLogsRequest, response: RPCWriter<Warren_V1_LogEntry>, context: ServerContext
   ) async throws {
     if request.task.isEmpty == request.service.isEmpty {
-      throw WarrenError(.invalidArgument, "it is not clear whose logs are meant; exactly one of task and service is needed; give one of the two")
+      throw WarrenError(.invalidArgument, "the log request is not valid; exactly one of task and service is needed; give one of the two")
     }
     let query = LogQuery(
       follow: request.follow, tail: request.hasTail ? Int(request.tail) : nil, since: request.hasSince ? Timestamp(wire: request.since) : nil)

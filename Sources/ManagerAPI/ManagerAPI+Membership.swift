@@ -64,7 +64,7 @@ extension ManagerAPI {
     request: Warren_V1_ChangeNodeRoleRequest, context: ServerContext
   ) async throws -> Warren_V1_ChangeNodeRoleResponse {
     guard [.manager, .worker].contains(request.role) else {
-      throw WarrenError(.invalidArgument, "it is not clear what node \(request.id.quoted) is to be; its role is neither manager nor worker")
+      throw WarrenError(.invalidArgument, "the update of node \(request.id.quoted) is not valid; its role is neither manager nor worker")
     }
     let overview = try await attendance(for: request.id)
     let (node, notes) = try await store.update { transaction -> (ClusterNode, [String]) in

@@ -87,7 +87,7 @@ extension ManagerAPI {
     WarrenError(.permissionDenied, "\(what.prefix(200)) is not of node \(own); a node may see its own tasks only; ask as an administrator")
   }
 
-  static let stopping = WarrenError(.unavailable, "the manager is stopping; the stream cannot go on; connect again")
+  static let stopping = WarrenError(.unavailable, "the manager is stopping; the stream has ended; connect again")
 }
 
 extension Warren_V1_WatchTasksResponse {

@@ -23,7 +23,7 @@ struct Pager {
     } else if let bytes = Data(base64Encoded: page.token), let key = String(validating: bytes, as: UTF8.self) {
       after = key
     } else {
-      throw WarrenError(.invalidArgument, "page token \(page.token.quoted) is not valid; no list gave it out; list again without a token")
+      throw WarrenError(.invalidArgument, "page token \(page.token.quoted) is not valid; no list returned it; list again without a token")
     }
   }
 

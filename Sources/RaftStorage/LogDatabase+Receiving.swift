@@ -11,7 +11,7 @@ extension LogDatabase {
   /// - Throws: `.failedPrecondition` when the current snapshot is as new.
   package func receiveSnapshot(_ info: LogSnapshotInfo) throws(WarrenError) -> Int {
     guard info.index > snapshot.index else {
-      throw WarrenError(.failedPrecondition, "There is a snapshot of entry \(snapshot.index) already; one of entry \(info.index) brings nothing.")
+      throw WarrenError(.failedPrecondition, "There is a snapshot of entry \(snapshot.index) already; one of entry \(info.index) is not newer.")
     }
     return try write { database in
       let earlier = try LogSnapshotInfo.readIncoming(database, location)

@@ -51,12 +51,12 @@ package struct LogLocation: Sendable {
     let advice =
       isAmongOthers
       ? adviceAmongOthers
-      : "To lose nothing, put back a copy of \(directory). To go on with the intact part, see what would be lost with: \(recoverCommand)"
+      : "To lose nothing, restore a copy of \(directory). To keep the intact part, see what would be lost with: \(recoverCommand)"
     return WarrenError(.dataLoss, "The cluster's log in \(directory) is damaged: \(what) Nothing was changed. \(advice)", cause: cause)
   }
 
   var adviceAmongOthers: String {
-    "This manager is one of several, which count on everything it ever acknowledged: it must not go on by this log, a part or a copy of it, "
-      + "but has to join anew as a new member: warren manager rejoin --data-dir \(dataDirectory)"
+    "This manager is one of several, which rely on all that it acknowledged: it must not run with this log, a part or a copy of it, "
+      + "but must rejoin as a new member: warren manager rejoin --data-dir \(dataDirectory)"
   }
 }

@@ -27,7 +27,7 @@ extension LogRecovery {
       if configuration == old.alone {
         throw WarrenError(
           .failedPrecondition,
-          "The log in \(location.directory) is that of the only manager: nobody else has what is in it. See: \(location.recoverCommand)")
+          "The log in \(location.directory) is that of the only manager: there is no other copy of it. See: \(location.recoverCommand)")
       }
     }
     let beginning = LogSnapshotInfo(index: 0, term: 0, configuration: ConfigurationState(), size: 0)
@@ -42,7 +42,7 @@ extension LogRecovery {
         "The log in \(location.directory) is that of node \(old.nodeID) in cluster \(old.clusterID), not of \(new.nodeID) in \(new.clusterID)")
     }
     guard new.memberID > old.memberID else {
-      throw WarrenError(.failedPrecondition, "Member \(old.memberID) cannot begin anew as \(new.memberID): numbers of members are never used again")
+      throw WarrenError(.failedPrecondition, "Member \(old.memberID) cannot rejoin as \(new.memberID): member numbers are never reused")
     }
   }
 }

@@ -105,7 +105,7 @@ package struct LogRecovery: Sendable {
       snapshot = (info, try (0..<info.chunks).map { try info.readChunk($0, database, location) })
     } catch { throw hopeless("the snapshot, on which all later entries build, is damaged", error) }
     let hardState: HardState
-    do { hardState = try HardState.read(database, location) } catch { throw hopeless("whom this member voted for is not known", error) }
+    do { hardState = try HardState.read(database, location) } catch { throw hopeless("this member's last vote is unknown", error) }
     var entries: [Entry] = []
     var last = snapshot.info.index
     var damage: String?
@@ -137,7 +137,7 @@ package struct LogRecovery: Sendable {
   private func hopeless(_ what: String, _ cause: (any Error)?) -> WarrenError {
     WarrenError(
       .dataLoss,
-      "The cluster's log in \(location.directory) cannot be recovered: \(what). Put back a copy of \(location.directory), or move \(location.dataDirectory) "
+      "The cluster's log in \(location.directory) cannot be recovered: \(what). Restore a copy of \(location.directory), or move \(location.dataDirectory) "
         + "away and restore a backup there: warren cluster restore FILE --data-dir \(location.dataDirectory)",
       cause: cause)
   }

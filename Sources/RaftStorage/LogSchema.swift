@@ -97,7 +97,7 @@ enum LogSchema {
       if let old {
         guard let index = (old[0] as Int64?).flatMap(UInt64.init(exactly:)), let size = old[1] as Int64?, size >= 0,
           old[2] as Int64? == Int64(LogSnapshotInfo.firstFormatChecksum(index: index, size: Int(size)))
-        else { throw location.damage("the line about the snapshot fails its checksum.") }
+        else { throw location.damage("the snapshot record fails its checksum.") }
         snapshot = LogSnapshotInfo(index: index, term: 1, configuration: snapshot.configuration, size: Int(size))
       }
       try database.execute(sql: "ALTER TABLE snapshot ADD COLUMN configuration BLOB NOT NULL DEFAULT x''; \(hardStateTable)")
@@ -112,14 +112,14 @@ enum LogSchema {
 
   static func readIdentity(_ database: Database, _ location: LogLocation, format wanted: UInt64 = format) throws -> LogIdentity {
     guard try database.tableExists("metadata"), let row = try Row.fetchOne(database, sql: "SELECT * FROM metadata") else {
-      throw location.damage("\(location.database) does not say whose log it is.")
+      throw location.damage("\(location.database) has no identity record.")
     }
     guard let stored = row["format"] as Int64?, let format = UInt64(exactly: stored), let clusterID = row["cluster_id"] as String?,
       let nodeID = row["node_id"] as String?, let memberID = row["member_id"] as Int64?
-    else { throw location.damage("the line that says whose log it is cannot be read.") }
+    else { throw location.damage("the log's identity record cannot be read.") }
     let identity = LogIdentity(clusterID: ClusterID(clusterID), nodeID: NodeID(nodeID), memberID: UInt64(bitPattern: memberID))
     guard row["checksum"] as Int64? == Int64(identity.checksum(format: format)) else {
-      throw location.damage("the line that says whose log it is fails its checksum.")
+      throw location.damage("the log's identity record fails its checksum.")
     }
     guard format == wanted else {
       throw WarrenError(

@@ -16,11 +16,11 @@ extension LogSnapshotInfo {
     let row = try Row.fetchOne(database, sql: #"SELECT "index", term, size, chunks, checksum, configuration FROM \#(table)"#)
     guard let row, let index = row[0] as Int64?, let term = row[1] as Int64?, let size = row[2] as Int64?, size >= 0,
       let configuration = (row[5] as Data?).flatMap({ ConfigurationState(bytes: [UInt8]($0)) })
-    else { throw location.damage("the line about the snapshot cannot be read.") }
+    else { throw location.damage("the snapshot record cannot be read.") }
     let info = LogSnapshotInfo(
       index: UInt64(bitPattern: index), term: UInt64(bitPattern: term), configuration: configuration, size: Int(size))
     guard row[3] as Int64? == Int64(info.chunks), row[4] as Int64? == Int64(info.checksum) else {
-      throw location.damage("the line about the snapshot fails its checksum.")
+      throw location.damage("the snapshot record fails its checksum.")
     }
     return info
   }

@@ -21,7 +21,7 @@ extension Warren_V1_TaskStatus {
     guard state == .running else { return state.word }
     if hasHealth, !health.ready { return "running (not ready)" }
     if hasHealth, health.state == .unhealthy { return "running (unhealthy)" }
-    return standby ? "running (standby)" : state.word
+    return standby ? "running (staged)" : state.word
   }
 
   /// Whether it runs, and is ready if that is checked.

@@ -29,9 +29,9 @@ import Testing
   @Test(arguments: [
     ("", "it has no operator"), ("node.labels.zone", "it has no operator"), ("node.labels.zone=a", "it has no operator"),
     ("node.labels.zone<=a", "it has no operator"), ("node.labels.zone=~a", "it has no operator"),
-    ("node.labels.zone==", "there is nothing after =="), ("node.labels.==a", "\"node.labels.\" is not something"),
-    ("zone==a", "\"zone\" is not something a node can be chosen by"), ("node.rank==worker", "\"node.rank\" is not something"),
-    ("node.role==master", "\"master\" is not a role"), ("==a", "\"\" is not something"),
+    ("node.labels.zone==", "there is nothing after =="), ("node.labels.==a", "\"node.labels.\" is not a node"),
+    ("zone==a", "\"zone\" is not a node attribute"), ("node.rank==worker", "\"node.rank\" is not a node attribute"),
+    ("node.role==master", "\"master\" is not a role"), ("==a", "\"\" is not a node attribute"),
   ])
   func refuses(_ text: String, _ why: String) {
     let error = #expect(throws: WarrenError.self) { try Constraint(parsing: text) }

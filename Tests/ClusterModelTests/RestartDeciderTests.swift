@@ -73,8 +73,10 @@ import Testing
   @Test func attemptsAreLimited() {
     let decisions = Self.decisions(4, .exited(code: 1), policy: Self.policy(max: 3))
     #expect(Self.delays(decisions) == [1, 2, 4, -1])
-    #expect(decisions.last == .giveUp(state: .failed, reason: "gave up after 3 restarts"))
-    #expect(Self.decisions(2, .exited(code: 0), policy: Self.policy(max: 1)).last == .giveUp(state: .complete, reason: "gave up after 1 restart"))
+    #expect(decisions.last == .giveUp(state: .failed, reason: "stopped retrying after 3 restarts"))
+    #expect(
+      Self.decisions(2, .exited(code: 0), policy: Self.policy(max: 1)).last
+        == .giveUp(state: .complete, reason: "stopped retrying after 1 restart"))
   }
 
   @Test func onlyRestartsWithinTheWindowCount() {

@@ -44,7 +44,7 @@ import Testing
     },
     Case("the image is missing") { $0.task.container.image = "" },
     Case("replicas -1 is not valid; it is negative; use 0 to 10000") { $0.mode = .replicated(replicas: -1) },
-    Case("replicas 10001 is not valid; it is too many") { $0.mode = .replicated(replicas: 10_001) },
+    Case("replicas 10001 is not valid; it is too high") { $0.mode = .replicated(replicas: 10_001) },
     Case("label \"a b\" of the service is not valid; its key is empty, too long, or contains a blank") { $0.labels = ["a b": ""] },
     Case("its key is empty") { $0.labels = ["": "x"] },
     Case("Warren's own") { $0.labels = ["warren.task": "x"] },
@@ -60,8 +60,8 @@ import Testing
       $0.task.limits.memoryBytes = 64 << 20
       $0.task.reservations.memoryBytes = 128 << 20
     },
-    Case("memory limit 2PiB is not valid; no machine has so much; use at most 1PiB") { $0.task.limits.memoryBytes = 1 << 51 },
-    Case("memory reservation 7.9EiB is not valid; no machine has so much") { $0.task.reservations.memoryBytes = .max },
+    Case("memory limit 2PiB is not valid; it exceeds the limit; use at most 1PiB") { $0.task.limits.memoryBytes = 1 << 51 },
+    Case("memory reservation 7.9EiB is not valid; it exceeds the limit") { $0.task.reservations.memoryBytes = .max },
     Case("CPU limit -1 is not valid; it is negative") { $0.task.limits.nanoCPUs = -1_000_000_000 },
     Case("CPU limit 0.001 is not valid") { $0.task.limits.nanoCPUs = 1_000_000 },
     Case("CPU reservation 2 is not valid; it is more than the limit of 1.5") {
@@ -103,7 +103,7 @@ import Testing
     Case("capability \"FLY\" is not valid") { $0.task.container.capAdd = ["FLY"] },
     Case("device \"sda\" is not valid") { $0.task.container.devices = ["sda"] },
     Case("\"rx\" is not made of r, w and m") { $0.task.container.devices = ["/dev/null:/dev/null:rx"] },
-    Case("ulimit \"files\" is not valid; Linux has none") { $0.task.container.ulimits = [Ulimit(name: "files", soft: 1, hard: 1)] },
+    Case("ulimit \"files\" is not valid; Linux has no") { $0.task.container.ulimits = [Ulimit(name: "files", soft: 1, hard: 1)] },
     Case("its soft limit 2 is above the hard limit 1") { $0.task.container.ulimits = [Ulimit(name: "nofile", soft: 2, hard: 1)] },
     Case("stop timeout") { $0.task.container.stopGrace = .seconds(-1) },
     Case("stop signal \"SIGSTOPPED\"") { $0.task.container.stopSignal = "SIGSTOPPED" },

@@ -51,7 +51,7 @@ import Testing
 
   @Test func runsOut() async throws {
     let error = try await #require(refusal(context.file(), now: Fixture.now + Fixture.day * 91))
-    #expect(error.code == .unauthenticated && error.message.contains("has run out"))
+    #expect(error.code == .unauthenticated && error.message.contains("has expired"))
   }
 
   @Test func whatWasChangedIsRefused() async throws {

@@ -56,7 +56,7 @@ import Testing
   @Test func runsOut() throws {
     let issue = try issue(.worker, life: .seconds(60))
     let error = try #require(refusal(issue.secret, for: .worker, issue.puts, at: Fixture.now + .seconds(61)))
-    #expect(error.code == .unauthenticated && error.message.contains("ran out at"))
+    #expect(error.code == .unauthenticated && error.message.contains("expired at"))
   }
 
   @Test func unknownSecretIsRefused() throws {

@@ -163,12 +163,12 @@ struct LogDamageTests {
       ("DELETE FROM entries WHERE \"index\" = 33", "entries are missing"),
       ("DELETE FROM entries WHERE \"index\" = 21", "entries are missing"),
       ("DELETE FROM entries WHERE \"index\" > 45", "entry 50 was acknowledged"),
-      ("DELETE FROM snapshot", "the line about the snapshot"),
+      ("DELETE FROM snapshot", "the snapshot record"),
       ("UPDATE snapshot SET size = 12", "fails its checksum"),
       ("UPDATE snapshot_chunks SET data = x'00'", "part 0 of the snapshot"),
       ("DELETE FROM snapshot_chunks", "part 0 of the snapshot"),
       ("UPDATE metadata SET cluster_id = 'other'", "fails its checksum"),
-      ("DELETE FROM metadata", "whose log it is"),
+      ("DELETE FROM metadata", "identity record"),
       ("DROP TABLE entries", "SQLite cannot read it"),
     ] {
       let (scratch, log) = try original()

@@ -46,8 +46,8 @@ struct LogRejoinTests {
     }
     expectRefusal(identity(9), "in use")
     try log.close()
-    expectRefusal(identity(7), "never used again")
-    expectRefusal(identity(6), "never used again")
+    expectRefusal(identity(7), "never reused")
+    expectRefusal(identity(6), "never reused")
     expectRefusal(LogIdentity(clusterID: "cluster-2", nodeID: "node-1", memberID: 9), "cluster-1")
     expectRefusal(LogIdentity(clusterID: "cluster-1", nodeID: "node-2", memberID: 9), "node-1")
     #expect(try scratch.open().everything().count == 10)
@@ -82,7 +82,7 @@ struct LogRejoinTests {
     #expect(#expect(throws: WarrenError.self) { try recovery.recover() }?.code == .failedPrecondition)
     let error = #expect(throws: WarrenError.self) { try scratch.open().everything() }
     #expect(error?.code == .dataLoss)
-    #expect(error?.message.contains("join anew as a new member") == true && error?.message.contains("put back a copy") == false)
+    #expect(error?.message.contains("rejoin as a new member") == true && error?.message.contains("restore a copy") == false)
   }
 
   /// Nobody can tell how old a copy is. Power failures are no copies: the mark is of the very file, and on the disk since that was made.

@@ -65,7 +65,7 @@ import Testing
     #expect(try await manager.run("service", "inspect", "a").code == 0, "one wrong name, and nothing is deleted")
 
     let stuck = try await manager.run("service", "scale", "a", "--replicas", "2", "--timeout", "700ms")
-    #expect(stuck.code == 6 && stuck.errors.contains("error: a did not get there within"), "\(stuck)")
+    #expect(stuck.code == 6 && stuck.errors.contains("error: a did not converge in"), "\(stuck)")
   }
 
   @Test func `An update that is paused fails again when it is asked for again`() async throws {

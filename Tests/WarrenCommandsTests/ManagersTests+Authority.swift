@@ -26,7 +26,7 @@ extension ManagersTests {
     try await away.restart(["start"])
     #expect(try await create("back", at: away) == 0)
     let end = try await whole
-    #expect(end.code == 0 && end.output.contains("the old one counts no more"), "\(end.output) \(end.errors)")
+    #expect(end.code == 0 && end.output.contains("the old one is invalid"), "\(end.output) \(end.errors)")
 
     for (number, manager) in managers.enumerated() { #expect(try await create("after\(number)", at: manager) == 0) }
     for manager in managers { #expect(try await services(at: manager).count == 6) }

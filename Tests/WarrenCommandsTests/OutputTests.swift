@@ -211,9 +211,9 @@ import WarrenProto
       ]
     }
     let text = ClusterInfo.text(info)
-    #expect(text.contains("    Status: not heard of for 12s\n") && text.contains("    Status: never heard of\n    Behind: 2000 entries\n"))
+    #expect(text.contains("    Status: no contact for 12s\n") && text.contains("    Status: no contact yet\n    Behind: 2000 entries\n"))
     #expect(text.contains("    Last Contact: 43 ms ago, 2 entries behind\n"))
-    #expect(text.contains("Note: 2 voters survive the loss of no more managers than 1 do"))
+    #expect(text.contains("Note: 2 voters tolerate no more failures than 1 do"))
   }
 
   @Test func `Creating a service keeps the original's words`() {

@@ -66,7 +66,7 @@ import Testing
 
     let directory = try temporaryDirectory()
     let restored = try await restore(file, into: directory)
-    #expect(restored.code == 0 && restored.output.contains("Managers given up: m1, m2, m3"), "\(restored.errors)")
+    #expect(restored.code == 0 && restored.output.contains("Managers removed: m1, m2, m3"), "\(restored.errors)")
     let new = try await ManagerProcess(["start"], directory: directory)
     #expect(new.greeting.contains("Node resumed: m9"))
     #expect(try await services(at: new) == ["one"])
@@ -148,8 +148,8 @@ import Testing
     var flipped = bytes
     flipped[bytes.count / 2] ^= 1
     for (number, (content, words)) in [
-      (Data("nonsense".utf8), "is no backup"), (Data(), "is no backup"), (bytes.dropLast(), "cut short"), (bytes.prefix(10), "cut short"),
-      (flipped, "damaged"), (bytes + [0], "behind its end"),
+      (Data("nonsense".utf8), "not a Warren"), (Data(), "not a Warren"), (bytes.dropLast(), "cut short"), (bytes.prefix(10), "cut short"),
+      (flipped, "damaged"), (bytes + [0], "trailing data"),
     ].enumerated() {
       let file = directory + "/\(number)"
       try content.write(to: URL(fileURLWithPath: file))

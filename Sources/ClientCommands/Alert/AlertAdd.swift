@@ -6,7 +6,7 @@ import WarrenProto
 
 struct AlertAdd: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "add", abstract: "Add a URL that is told when a condition begins and when it ends.",
+    commandName: "add", abstract: "Add a URL that is notified when a condition begins or ends.",
     discussion: example(
       "warren alert add phone https://ntfy.example.com/warren --format ntfy",
       "warren alert add shop - --format slack --stack shop --after 5m",

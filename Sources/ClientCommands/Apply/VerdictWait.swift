@@ -49,7 +49,7 @@ struct VerdictWait {
   }
 
   private func finalVerdict() async throws -> Verdict {
-    let stopped = "stopped waiting; all services stay as declared and go on converging; see 'warren service list'"
+    let stopped = "stopped waiting; all services stay as declared and keep converging; see 'warren service list'"
     let latest = NIOLockedValueBox(Verdict())
     do {
       return try await untilInterrupted(with: WarrenError(.cancelled, stopped), reportsSignal: false) {
@@ -61,11 +61,11 @@ struct VerdictWait {
       let verdict = latest.withLockedValue { $0 }
       if !verdict.failures.isEmpty { return verdict }
       verdict.waiting.flatMap(\.logLines).forEach(Terminal.note)
-      let reasons = verdict.waiting.isEmpty ? ["the managers gave no verdict"] : verdict.waiting.prefix(3).map(\.text)
+      let reasons = verdict.waiting.isEmpty ? ["the managers sent no result"] : verdict.waiting.prefix(3).map(\.text)
       throw WarrenError(
         .deadlineExceeded,
         "the deploy did not finish within \(DurationText.format(options.convergenceTimeout)); "
-          + "\(reasons.joined(separator: ", ")); it goes on, see 'warren service list'")
+          + "\(reasons.joined(separator: ", ")); it continues; see 'warren service list'")
     }
   }
 

@@ -15,7 +15,7 @@ struct OrderWait {
     do {
       last = try await withDeadline(options.timeout ?? .seconds(600)) { try await poll(from: first) }
     } catch is DeadlineExceeded {
-      throw WarrenError(.deadlineExceeded, "\(name) is not issued yet; the order goes on; see: warren certificate list")
+      throw WarrenError(.deadlineExceeded, "\(name) is not issued yet; still ordering; see: warren certificate list")
     }
     guard let last, last.state != "unused", last.source != .imported else {
       throw WarrenError(.conflict, "\(name) was deleted or replaced, or is unused now; see: warren certificate list")

@@ -26,7 +26,7 @@ struct ClusterCreate: AsyncParsableCommand {
     for destination in destinations { found.append(try await Machine.inspect(destination)) }
     if let cluster = earlier?.cluster, found[0].identity?.cluster.rawValue != cluster {
       throw SetupPlan.refusal(
-        "context \(name) is of cluster \(cluster), which \(destinations[0]) is no node of",
+        "context \(name) is of cluster \(cluster), which \(destinations[0]) is not in",
         "choose another name, or run: warren context remove \(name)")
     }
     let isOwn = earlier?.cluster != nil || earlier?.setupID == found[0].setupID
@@ -79,7 +79,7 @@ struct ClusterCreate: AsyncParsableCommand {
     if let context = try directory.sshContext(name), context.managers.contains(first) { return context }
     throw WarrenError(
       .alreadyExists,
-      "context \(name) exists, and \(first) is none of its managers; nothing was changed; choose another name, "
+      "context \(name) exists, and \(first) is not a manager in it; nothing was changed; choose another name, "
         + "or add a machine with 'warren node add'")
   }
 }

@@ -28,7 +28,7 @@ struct ClusterInfo: AsyncParsableCommand {
         lines.append("    Last Contact: \(Int(Duration(wire: server.lastContact) / .milliseconds(1))) ms ago, \(server.lag) entries behind")
       }
       if !server.healthy {
-        let since = server.hasLastContact ? "not heard of for \(DurationText.format(Duration(wire: server.lastContact)))" : "never heard of"
+        let since = server.hasLastContact ? "no contact for \(DurationText.format(Duration(wire: server.lastContact)))" : "no contact yet"
         lines.append("    Status: \(since)")
       }
       if server.lag > 1000 { lines.append("    Behind: \(server.lag) entries") }
@@ -42,7 +42,7 @@ struct ClusterInfo: AsyncParsableCommand {
     }
     let voters = info.servers.count { $0.suffrage == .voter }
     if voters > 1, voters.isMultiple(of: 2) {
-      lines += ["", "Note: \(voters) voters survive the loss of no more managers than \(voters - 1) do; add one, or remove one."]
+      lines += ["", "Note: \(voters) voters tolerate no more failures than \(voters - 1) do; add one, or remove one."]
     }
     return lines.map { $0 + "\n" }.joined()
   }

@@ -15,7 +15,7 @@ struct ClusterRotateCA: AsyncParsableCommand {
         + "again to wait for a rotation that is under way."
     ))
 
-  @Flag(help: "Return at once; the rotation goes on by itself.") var detach = false
+  @Flag(help: "Return at once; the rotation continues.") var detach = false
   @OptionGroup var options: GlobalOptions
 
   func run() async throws {
@@ -36,18 +36,18 @@ struct ClusterRotateCA: AsyncParsableCommand {
         guard ContinuousClock.now < deadline else {
           throw WarrenError(
             .deadlineExceeded,
-            "nodes have no certificate of the new authority yet: \(state.waitingFor.joined(separator: ", ")); start them, or remove them; the rotation goes on"
+            "nodes have no certificate of the new authority yet: \(state.waitingFor.joined(separator: ", ")); start them, or remove them; rotation continues"
           )
         }
         // Nothing tells when nodes renew but asking again.
         try await Task.sleep(for: .seconds(1))
         do { state = try await ask(client, begin: false) } catch let error as WarrenError where error.code == .unauthenticated {
           // It was signed by the old one.
-          Terminal.line("✓ The old authority counts no more, nor does the context that this was done with; export another on a manager")
+          Terminal.line("✓ The old authority is no longer trusted, nor is the context used for this; export another on a manager")
           return
         }
       }
-      Terminal.line("✓ Every node has a certificate of the new authority; the old one counts no more")
+      Terminal.line("✓ Every node has a certificate of the new authority; the old one is invalid")
     }
   }
 

@@ -39,7 +39,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
         throw SetupPlan.refusal("node \(newer.id) runs a newer version than \(packages.version)", "check --package")
       }
       if let obstacle = start.obstacle, start.onlyCasualty == nil {
-        throw SetupPlan.refusal(obstacle, "mend that first; see: warren status")
+        throw SetupPlan.refusal(obstacle, "fix that first; see: warren status")
       }
       if outdated.isEmpty {
         return Terminal.line("✓ Every node runs Warren \(packages.version); --reinstall installs it again")
@@ -142,7 +142,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
   }
 
   private func ways(_ node: ClusterNode, _ backup: String) -> String {
-    "see 'journalctl -u warren' there; to go on, run this command again, if need be with a corrected package; "
+    "see 'journalctl -u warren' there; to resume, run this command again, if need be with a corrected package; "
       + "to go back, install \(node.description.warrenVersion) on the upgraded nodes, and if all managers were "
       + "upgraded, restore the oldest of \(backup) (see \"Going back\" in the upgrade guide)"
   }

@@ -89,7 +89,7 @@ struct ContextExport: AsyncParsableCommand {
       Certificate: \(context.serial)
       Expires: \(context.expiresAt.wire.rfc3339)
 
-    Whoever has this file \(holder). On the other machine:
+    Anyone with this file \(holder). On the other machine:
         warren context import NAME \(file)
     To make it invalid before it expires:
         warren context revoke --serial \(context.serial)

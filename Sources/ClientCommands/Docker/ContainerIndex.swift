@@ -88,6 +88,6 @@ struct ContainerIndex {
 
   func requireNoRun(among named: [ProjectContainer]) throws(WarrenError) {
     guard let run = named.first(where: { $0.task.run != nil }) else { return }
-    throw WarrenError(.failedPrecondition, "\(run.name) is a one-off command, which starts only once; run it anew")
+    throw WarrenError(.failedPrecondition, "\(run.name) is a one-off command, which starts only once; run a new one")
   }
 }

@@ -82,7 +82,7 @@ struct DockerNetworkRm: AsyncParsableCommand {
     discussion: example("warren docker network rm proxy"), aliases: ["remove"])
 
   @Argument(help: "Names or ids.") var names: [String]
-  @Flag(name: .shortAndLong, help: "A network that does not exist is no error.") var force = false
+  @Flag(name: .shortAndLong, help: "A network that does not exist is ignored.") var force = false
 
   func run() async throws {
     let options = try GlobalOptions.parse([])

@@ -9,7 +9,7 @@ struct DockerRm: AsyncParsableCommand {
     discussion: example("warren docker rm -f web", note: "Named volumes are kept."))
 
   @Argument(help: "Names or ids.") var containers: [String]
-  @Flag(name: .shortAndLong, help: "Also those that run. One that does not exist is no error.") var force = false
+  @Flag(name: .shortAndLong, help: "Also those that run. One that does not exist is ignored.") var force = false
   @Flag(name: .shortAndLong, help: "Move their anonymous volumes to the trash.") var volumes = false
 
   func run() async throws {

@@ -10,7 +10,7 @@ struct DockerRmi: AsyncParsableCommand {
     discussion: example("warren docker rmi nginx:1.25"))
 
   @Argument(help: "Names or ids.") var images: [String]
-  @Flag(name: .shortAndLong, help: "An image that does not exist is no error. One in use still stays.") var force =
+  @Flag(name: .shortAndLong, help: "An image that does not exist is ignored. One in use still stays.") var force =
     false
 
   func run() async throws {

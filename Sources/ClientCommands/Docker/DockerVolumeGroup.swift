@@ -85,7 +85,7 @@ struct DockerVolumeRm: AsyncParsableCommand {
     discussion: example("warren docker volume rm pgdata"), aliases: ["remove"])
 
   @Argument(help: "Names.") var names: [String]
-  @Flag(name: .shortAndLong, help: "A volume that does not exist is no error.") var force = false
+  @Flag(name: .shortAndLong, help: "A volume that does not exist is ignored.") var force = false
 
   func run() async throws {
     let options = try GlobalOptions.parse([])

@@ -52,7 +52,7 @@ struct ListOptions: ParsableArguments {
     switch key {
     case "name":
       guard let pattern = try? Regex(wanted) else {
-        throw WarrenError(.invalidArgument, "the filter name=\(wanted.quoted) is no regular expression; correct it")
+        throw WarrenError(.invalidArgument, "the filter name=\(wanted.quoted) is not a valid regex; correct it")
       }
       return { $0.contains(pattern) }
     case "id": return { $0.hasPrefix(wanted) }

@@ -94,7 +94,7 @@ enum NodeSetup {
   /// Says that nothing is lost when a step fails.
   static func resumable(_ steps: () async throws -> Void) async throws {
     do { try await steps() } catch let error as WarrenError where !error.message.contains("this command again") {
-      throw WarrenError(error.code, "\(error.message); mend that, and run this command again")
+      throw WarrenError(error.code, "\(error.message); fix that, and run this command again")
     }
   }
 }

@@ -79,7 +79,7 @@ struct NodeDrain: AsyncParsableCommand {
     if !moved.isEmpty { try await client.awaitUsers(of: moved.map(\.object.name), options) }
     let tasks = try await client.allTasks(service: "", node: node, currentOnly: false, options.callOptions)
     let timeout = options.timeout ?? Self.patience(grace, tasks)
-    let stopped = WarrenError(.cancelled, "stopped waiting; the drain of \(node) goes on; see: warren task list")
+    let stopped = WarrenError(.cancelled, "stopped waiting; \(node) is still draining; see: warren task list")
     try await untilInterrupted(with: stopped) { try await client.showDrain(of: node, timeout: timeout) }
   }
 

@@ -26,7 +26,7 @@ struct NodePromote: AsyncParsableCommand {
       if !waiting.detach, try await !MembershipWait(client: client, patience: options.timeout ?? .seconds(60)).votes(id) {
         throw WarrenError(
           .deadlineExceeded,
-          "node \(id) is to be a manager, and does not vote yet; it goes on by itself; look at its log there and at 'warren cluster info', or take it "
+          "node \(id) is to be a manager, and does not vote yet; promotion continues; check its log and 'warren cluster info', or take it "
             + "back: warren node demote \(id)")
       }
       let text = waiting.detach ? "✓ Node becomes a manager: \(id)\n" : "✓ Node is a manager: \(id)\n"

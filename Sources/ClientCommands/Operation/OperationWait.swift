@@ -101,7 +101,7 @@ struct OperationWait {
   private static func stoppedWaiting(
     for operation: ClusterOperation, _ code: WarrenError.Code, _ reason: String
   ) -> WarrenError {
-    WarrenError(code, "\(reason); the \(operation.title) goes on; see: warren operation list")
+    WarrenError(code, "\(reason); the \(operation.title) continues; see: warren operation list")
   }
 }
 

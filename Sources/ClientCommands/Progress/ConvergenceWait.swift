@@ -148,7 +148,7 @@ struct ConvergenceWait {
   }
 
   private func interruption(_ progress: ServiceProgress) -> WarrenError {
-    let rest = progress.goal == .gone ? "the service goes on being deleted" : "the service stays as declared and goes on converging"
+    let rest = progress.goal == .gone ? "the service's deletion continues" : "the service stays as declared and keeps converging"
     return WarrenError(.cancelled, "stopped waiting for \(progress.name); \(rest); see 'warren service ps \(progress.name)'")
   }
 
@@ -158,7 +158,7 @@ struct ConvergenceWait {
     let state = progress.goal == .gone ? "\(progress.tasks.count) tasks left" : "\(progress.running(now: TimeText.now()))/\(progress.desired) running"
     return WarrenError(
       .deadlineExceeded,
-      "\(progress.name) did not get there within \(DurationText.format(timeout)) (\(state)); \(why); it goes on, see 'warren service ps \(progress.name)'"
+      "\(progress.name) did not converge in \(DurationText.format(timeout)) (\(state)); \(why); it continues; see 'warren service ps \(progress.name)'"
     )
   }
 

@@ -16,7 +16,7 @@ struct RolloutWait {
   @discardableResult
   func wait(for service: Warren_V1_Service) async throws -> Warren_V1_Service {
     let name = service.spec.name
-    let stopped = "stopped waiting for \(name); the rollout goes on; see 'warren service history \(name)'"
+    let stopped = "stopped waiting for \(name); rollout continues; see 'warren service history \(name)'"
     return try await untilInterrupted(with: WarrenError(.cancelled, stopped), reportsSignal: false) {
       do {
         return try await withDeadline(options.convergenceTimeout) { try await follow(service) }
@@ -32,8 +32,8 @@ struct RolloutWait {
     let why = reasons.isEmpty ? "new tasks run, but not for long enough yet" : reasons.prefix(3).joined(separator: ", ")
     return WarrenError(
       .deadlineExceeded,
-      "\(name) did not get there within \(DurationText.format(options.convergenceTimeout)); \(why); "
-        + "the rollout goes on; see 'warren service ps \(name)'")
+      "\(name) did not converge within \(DurationText.format(options.convergenceTimeout)); \(why); "
+        + "rollout continues; see 'warren service ps \(name)'")
   }
 
   private func follow(_ asked: Warren_V1_Service) async throws -> Warren_V1_Service {

@@ -58,6 +58,6 @@ extension WarrenClient {
       { return }
       try await Task.sleep(for: .milliseconds(30))
     }
-    throw WarrenError(.deadlineExceeded, "\(service.spec.name) was not gone in time; it goes on being deleted, see 'warren service list'")
+    throw WarrenError(.deadlineExceeded, "\(service.spec.name) was not deleted in time; deletion continues, see 'warren service list'")
   }
 }

@@ -40,7 +40,7 @@ struct ServiceExec: AsyncParsableCommand {
 
   func run() async throws {
     let automatic = !plain && !interactive && !tty && Terminal.isInteractive
-    if tty, !Terminal.Stream.input.isTerminal { throw WarrenError(.invalidArgument, "standard input is no terminal; leave -t out") }
+    if tty, !Terminal.Stream.input.isTerminal { throw WarrenError(.invalidArgument, "standard input is not a terminal; omit -t") }
     var session = ExecSession(service: name, command: arguments)
     session.choice = task.map(TaskChoice.task) ?? .any
     session.env = env

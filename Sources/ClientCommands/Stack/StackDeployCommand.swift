@@ -15,7 +15,7 @@ struct StackDeployCommand: AsyncParsableCommand {
   @OptionGroup var deploying: DeployOptions
   @Flag(help: "Delete the stack's services, networks, secrets and configs that the files no longer have. Volumes are kept.") var prune = false
   @Flag(help: "Take the project over from Docker on this machine, with its images and volumes.") var fromDocker = false
-  @Flag(help: "Go on although Docker has the project on this machine.") var ignoreDocker = false
+  @Flag(help: "Continue although Docker has the project on this machine.") var ignoreDocker = false
   // Logins are the cluster's, so Swarm's flag has nothing to do.
   @Flag(help: .hidden) var withRegistryAuth = false
   @OptionGroup var waiting: WaitOptions

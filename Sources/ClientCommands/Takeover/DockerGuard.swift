@@ -17,7 +17,7 @@ enum DockerGuard {
       throw WarrenError(
         .failedPrecondition,
         "the takeover of \(name) from Docker has not finished, and its volumes may be incomplete; nothing was changed; "
-          + "run 'warren compose up -d --from-docker' again, which goes on, and returns to Docker on Ctrl-C")
+          + "run 'warren compose up -d --from-docker' again, which resumes, and returns to Docker on Ctrl-C")
     }
     guard !request.ignoresDocker, let docker = DockerInstallation.find(),
       try await !client.allServices(options.callOptions).contains(where: { $0.stack == name })
@@ -32,7 +32,7 @@ enum DockerGuard {
     throw WarrenError(
       .failedPrecondition,
       "Docker has project \(name), or its data, on this machine: \(conflicts.joined(separator: "; ")); "
-        + "nothing was changed; take it over with 'warren compose up -d --from-docker', or go on with --ignore-docker")
+        + "nothing was changed; take it over with 'warren compose up -d --from-docker', or use --ignore-docker")
   }
 
   /// For `docker run`, which would make an empty volume under the name of Docker's.
@@ -46,7 +46,7 @@ enum DockerGuard {
     throw WarrenError(
       .failedPrecondition,
       "volume \(name) is Docker's, and would be empty here; nothing was run; take its project over with "
-        + "'warren compose up -d --from-docker', or start anew with 'warren volume create \(name)'")
+        + "'warren compose up -d --from-docker', or start empty with 'warren volume create \(name)'")
   }
 
   /// Without those whose directory on this machine is empty.

@@ -45,7 +45,7 @@ struct Takeover {
     guard let earlier = try site.file.read() else { return nil }
     let restarted = earlier.stage == .deploying ? try await site.restartedContainers(since: earlier) : []
     if request.isDryRun || earlier.stage != .undoing && restarted.isEmpty {
-      Terminal.notes(["an earlier takeover of \(site.project) was interrupted; this one goes on from there"])
+      Terminal.notes(["an earlier takeover of \(site.project) was interrupted; this one resumes it"])
       return earlier
     }
     Terminal.notes(["an earlier takeover of \(site.project) has been undone: \(try await site.undo(earlier))"])

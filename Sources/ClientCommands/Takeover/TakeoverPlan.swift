@@ -66,9 +66,9 @@ struct TakeoverPlan {
       compare(container, with: service.spec.task)
     } else if container.isActive {
       obstacles.append(
-        "\(container.name) is no service of these files; add its -f or --profile, or remove it with 'docker rm -f'")
+        "\(container.name) is not a service in the files; add its -f or --profile, or remove it with 'docker rm -f'")
     } else if container.mounts.contains(where: { $0.volume != nil }) {
-      warnings.append("\(container.name) is no service of these files and profiles, so its data stays with Docker")
+      warnings.append("\(container.name) is not a service in the files and profiles, so its data stays with Docker")
     }
   }
 
@@ -205,7 +205,7 @@ struct TakeoverPlan {
     for other in others {
       guard let mount = other.mounts.first(where: { $0.volume == volume.dockerName }) else { continue }
       if volume.source == nil {
-        warnings.append("\(other.name) stays on Docker, and goes on using \(volume.title)")
+        warnings.append("\(other.name) stays on Docker, and keeps using \(volume.title)")
       } else if mount.isWritable {
         obstacles.append("\(other.name) writes to \(volume.title) too; remove it with 'docker rm -f' first")
       } else {
@@ -223,7 +223,7 @@ struct TakeoverPlan {
           "\(other.name) stays on Docker, and loses its connections to the project over network \(shared)")
       }
       for path in other.mounts.compactMap(\.writtenPath) where paths.contains(where: { $0.realPath == path.realPath }) {
-        warnings.append("\(other.name) stays on Docker, and goes on writing to \(path)")
+        warnings.append("\(other.name) stays on Docker, and keeps writing to \(path)")
       }
     }
     for volume in project.allVolumes where volume.labels?[ServiceSpec.projectLabel] == project.name {

@@ -16,7 +16,9 @@ package enum HostName {
       if let why = label.whyNotDNSLabel { throw .invalid(what, "of its part \(label.quoted), \(why)", remedy) }
     }
     if labels.last?.allSatisfy(\.isNumber) == true { throw .invalid(what, "it is an IP address or a number", remedy) }
-    if ["true", "false", "yes", "no", "on", "off"].contains(name) { throw .invalid(what, "it is no name", remedy) }
+    if ["true", "false", "yes", "no", "on", "off"].contains(name) {
+      throw .invalid(what, "it is a boolean, not a name", remedy)
+    }
     if labels.count < 2, isWildcard(name) { throw .invalid(what, "it has no domain", remedy) }
     return name
   }

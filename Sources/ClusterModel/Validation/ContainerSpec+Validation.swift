@@ -57,7 +57,7 @@ extension ContainerSpec {
       for part in parts {
         if part.isEmpty { throw .invalid(what, "a name is missing", remedy) }
         if part.allSatisfy(\.isNumber), UInt32(part).map({ $0 < UInt32.max }) != true {
-          throw .invalid(what, "\(part) is no user or group id", remedy)
+          throw .invalid(what, "\(part) is not a valid uid or gid", remedy)
         }
         if part.utf8.count > 255 || String(part).firstForbidden(allowing: "._-$@") != nil {
           throw .invalid(what, "\(String(part).quoted) is neither a name nor a number", remedy)
@@ -79,7 +79,7 @@ extension ContainerSpec {
   private func validatePrivileges() throws(WarrenError) {
     for name in capAdd + capDrop where !LinuxNames.isCapability(name) {
       throw .invalid(
-        "capability \(name.quoted) is not valid", "Linux has none of that name", "use a name of capabilities(7), such as NET_ADMIN, or ALL")
+        "capability \(name.quoted) is not valid", "Linux does not have it", "use a name of capabilities(7), such as NET_ADMIN, or ALL")
     }
     for device in devices {
       let parts = device.fields(separator: ":").map(String.init)
@@ -137,7 +137,7 @@ extension Ulimit {
     for ulimit in ulimits {
       let what = "ulimit \(ulimit.name.quoted) is not valid"
       if !LinuxNames.ulimits.contains(ulimit.name) {
-        throw .invalid(what, "Linux has none of that name", "use one of \(LinuxNames.ulimits.sorted().joined(separator: ", "))")
+        throw .invalid(what, "Linux has no such ulimit", "use one of \(LinuxNames.ulimits.sorted().joined(separator: ", "))")
       }
       if !names.insert(ulimit.name).inserted { throw .invalid(what, "it is given twice", "give it once") }
       if ulimit.soft > ulimit.hard {

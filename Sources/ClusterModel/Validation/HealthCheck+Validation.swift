@@ -27,7 +27,7 @@ extension HealthCheck {
     case .http(let port, let path):
       try validate(port, role)
       if !path.hasPrefix("/") || path.utf8.count > 2048 || path.utf8.contains(where: { $0 <= 0x20 || $0 == 0x7f }) {
-        throw .invalid("the \(role) check's path \(path.quoted) is not valid", "it is no path of a URL", "use for example /healthz")
+        throw .invalid("the \(role) check's path \(path.quoted) is not valid", "it is not a URL path", "use for example /healthz")
       }
     case .tcp(let port): try validate(port, role)
     case .grpc(let port, let service):

@@ -10,7 +10,7 @@ package enum LabelRules {
   /// - Parameter owner: what carries the labels, for the message: `service`, `container`, `node`.
   package static func validate(_ labels: [String: String], of owner: String) throws(WarrenError) {
     if labels.count > mostLabels {
-      throw .invalid("\(labels.count) labels are too many for a \(owner)", "at most \(mostLabels) are allowed", "use fewer")
+      throw .invalid("\(owner) has too many labels: \(labels.count)", "at most \(mostLabels) are allowed", "use fewer")
     }
     for (key, value) in labels.sorted(on: \.key) {
       let what = "label \(key.quoted) of the \(owner) is not valid"

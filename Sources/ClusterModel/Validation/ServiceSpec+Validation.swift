@@ -49,7 +49,7 @@ extension ServiceSpec {
   package static func validate(mode: Mode) throws(WarrenError) {
     guard case .replicated(let replicas) = mode else { return }
     if replicas < 0 { throw .invalid("replicas \(replicas) is not valid", "it is negative", "use 0 to \(mostReplicas)") }
-    if replicas > mostReplicas { throw .invalid("replicas \(replicas) is not valid", "it is too many", "use 0 to \(mostReplicas)") }
+    if replicas > mostReplicas { throw .invalid("replicas \(replicas) is not valid", "it is too high", "use 0 to \(mostReplicas)") }
   }
 
   /// Things that are allowed but will surprise; for people, one sentence each.
@@ -69,7 +69,7 @@ extension ServiceSpec {
     }
     if size > Self.mostBytes {
       throw .invalid(
-        "the service is too large", "its texts are \(size) bytes together, \(Self.mostBytes) are allowed",
+        "the service is too large", "its strings are \(size) bytes together, \(Self.mostBytes) are allowed",
         "move large values into files that the containers mount")
     }
   }

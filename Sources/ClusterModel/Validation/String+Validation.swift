@@ -72,6 +72,6 @@ extension WarrenError {
 
 extension Collection {
   func validateCount(atMost limit: Int, of plural: String, remedy: String = "use fewer") throws(WarrenError) {
-    if count > limit { throw .invalid("\(count) \(plural) are too many", "at most \(limit) are allowed", remedy) }
+    if count > limit { throw .invalid("\(count) \(plural) exceed the limit", "at most \(limit) are allowed", remedy) }
   }
 }

@@ -30,11 +30,11 @@ extension TaskSpec {
     if limit < 0 { throw .invalid("memory limit \(limit) is not valid", "it is negative", "use 4MiB or more, or 0 for no limit") }
     if limit > 0, limit < Self.leastMemoryBytes {
       throw .invalid(
-        "memory limit \(ByteCount.text(limit)) is not valid", "no container can run with so little", "use 4MiB or more, or 0 for no limit")
+        "memory limit \(ByteCount.text(limit)) is not valid", "it is too low to run a container", "use 4MiB or more, or 0 for no limit")
     }
     for (kind, value) in [("limit", limit), ("reservation", reservation)] where value > Self.mostMemoryBytes {
       throw .invalid(
-        "memory \(kind) \(ByteCount.text(value)) is not valid", "no machine has so much", "use at most \(ByteCount.text(Self.mostMemoryBytes))")
+        "memory \(kind) \(ByteCount.text(value)) is not valid", "it exceeds the limit", "use at most \(ByteCount.text(Self.mostMemoryBytes))")
     }
     if reservation < 0 { throw .invalid("memory reservation \(reservation) is not valid", "it is negative", "use 0 or more") }
     if limit > 0, reservation > limit {
@@ -49,7 +49,7 @@ extension TaskSpec {
       let what = "CPU \(kind) \(CPUCount.text(value)) is not valid"
       if value < 0 { throw .invalid(what, "it is negative", "use 0.01 or more, or 0 for none") }
       if value > 0, value < Self.leastNanoCPUs { throw .invalid(what, "it is less than the kernel can enforce", "use 0.01 or more, or 0 for none") }
-      if value > Self.mostNanoCPUs { throw .invalid(what, "no machine has so many", "use at most 4096") }
+      if value > Self.mostNanoCPUs { throw .invalid(what, "it exceeds the limit", "use at most 4096") }
     }
     if limits.nanoCPUs > 0, reservations.nanoCPUs > limits.nanoCPUs {
       throw .invalid(

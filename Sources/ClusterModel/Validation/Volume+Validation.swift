@@ -37,14 +37,14 @@ extension Mount {
     }
     if kind != .volume, noCopy { throw .invalid(what, "only a volume has nocopy", "leave that out") }
     if !subpath.isEmpty, kind != .volume || subpath.hasPrefix("/") || !"/\(subpath)".isCleanAbsolutePath {
-      throw .invalid(what, "its subpath is no relative path in a volume", "leave out a leading / and ..")
+      throw .invalid(what, "its subpath is not relative to the volume", "leave out a leading / and ..")
     }
     if let bad = tmpfsOptions.first(where: { kind != .tmpfs || !Self.isTmpfsOption($0) }) {
-      throw .invalid(what, "\(bad.quoted) is no option of a tmpfs", "use exec, suid, dev, mode=, uid= or gid=")
+      throw .invalid(what, "\(bad.quoted) is not a tmpfs option", "use exec, suid, dev, mode=, uid= or gid=")
     }
     if kind != .tmpfs, tmpfsSizeBytes != 0 { throw .invalid(what, "only a tmpfs has a size", "leave the size out") }
     if !propagation.isEmpty, !Self.propagations.contains(propagation) {
-      throw .invalid(what, "\(propagation.quoted) is no propagation", "use one of \(Self.propagations.joined(separator: ", "))")
+      throw .invalid(what, "bad propagation \(propagation.quoted)", "use one of \(Self.propagations.joined(separator: ", "))")
     }
   }
 }

@@ -90,7 +90,7 @@ package struct FileSync: Hashable, Sendable {
   /// - Throws: `invalidArgument` when there are more or fewer than it announces.
   package func receive(_ source: ArchiveSource) async throws -> [UInt8] {
     let expected = contents.reduce(0) { $0 + Int(files[$1]?.size ?? 0) }
-    let mismatch = WarrenError(.invalidArgument, "the files did not arrive whole; deploy again")
+    let mismatch = WarrenError(.invalidArgument, "the files arrived incomplete; deploy again")
     let received = Mutex<[UInt8]>([])
     try await source { chunk in
       try received.withLock { bytes in

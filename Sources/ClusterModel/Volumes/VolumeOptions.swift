@@ -24,7 +24,7 @@ package struct VolumeOptions: Hashable, Sendable {
     let what = "the options of volume \(name) are not valid"
     let example = "use for example --opt type=nfs --opt o=addr=10.0.0.5,rw --opt device=:/export"
     if let key = values.keys.sorted().first(where: { !["type", "device", "o"].contains($0) }) {
-      throw .invalid(what, "\(key.quoted) is none of type, device and o", example)
+      throw .invalid(what, "\(key.quoted) is not type, device or o", example)
     }
     if values.values.contains(where: { $0.hasNUL || $0.utf8.count > 2048 }) {
       throw .invalid(what, "a value has a NUL byte or more than 2048 bytes", example)

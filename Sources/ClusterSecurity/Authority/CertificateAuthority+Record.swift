@@ -16,7 +16,7 @@ extension CertificateAuthority {
     let key: P256.Signing.PrivateKey
     do { key = try P256.Signing.PrivateKey(rawRepresentation: raw) } catch {
       // Without the cause: it might show what the key is.
-      throw WarrenError(.dataLoss, "what is sealed as the authority's key is none; put back a backup of the cluster")
+      throw WarrenError(.dataLoss, "the authority's sealed key is not valid; restore a backup of the cluster")
     }
     try self.init(cluster: cluster, trust: trust, key: key)
   }

@@ -20,7 +20,7 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
   /// - Throws: `dataLoss` when the key is not the first root's.
   init(cluster: ClusterID, trust: TrustBundle, key: P256.Signing.PrivateKey) throws(WarrenError) {
     guard let root = trust.roots.first, root.publicKey == Certificate.PublicKey(key.publicKey) else {
-      throw WarrenError(.dataLoss, "the authority's key is not that of its root certificate; put back a backup of the cluster")
+      throw WarrenError(.dataLoss, "the authority's key is not that of its root certificate; restore a backup of the cluster")
     }
     self.cluster = cluster
     self.trust = trust

@@ -38,10 +38,10 @@ extension TrustBundle {
   package init(rootsDER: [[UInt8]], linksDER: [[UInt8]] = []) throws(WarrenError) {
     func parsed(_ encoded: [[UInt8]]) throws(WarrenError) -> [Certificate] {
       do { return try encoded.map { try Certificate(derEncoded: $0) } } catch {
-        throw WarrenError(.dataLoss, "the cluster's root certificates cannot be read; put back a backup of the cluster", cause: error)
+        throw WarrenError(.dataLoss, "the cluster's root certificates cannot be read; restore a backup of the cluster", cause: error)
       }
     }
     self.init(roots: try parsed(rootsDER), links: try parsed(linksDER))
-    guard !roots.isEmpty else { throw WarrenError(.dataLoss, "the cluster has no root certificate; put back a backup of the cluster") }
+    guard !roots.isEmpty else { throw WarrenError(.dataLoss, "the cluster has no root certificate; restore a backup of the cluster") }
   }
 }

@@ -27,14 +27,14 @@ package enum Caller: Sendable, Equatable {
     guard let peer, peer.identity.role == .manager, peer.expiredAt == nil else {
       throw WarrenError(
         .permissionDenied,
-        "\(peer.map { "\($0.identity)" } ?? "a stranger") cannot call for somebody else; only managers pass calls on; call with your own certificate")
+        "\(peer.map { "\($0.identity)" } ?? "a stranger") cannot call as another user; only managers forward calls; call with your own certificate")
     }
     if forwarded == [Self.forwardedStranger] {
       self = .stranger
       return
     }
     guard forwarded.count == 1, let identity = forwarded.first.flatMap({ NodeIdentity(uri: $0) }), identity.cluster == peer.identity.cluster else {
-      throw WarrenError(.permissionDenied, "\(peer.identity) passes on a call of nobody in this cluster; upgrade that manager")
+      throw WarrenError(.permissionDenied, "\(peer.identity) forwarded a call from an unknown caller; upgrade that manager")
     }
     self = .forwarded(identity, by: peer.identity)
   }

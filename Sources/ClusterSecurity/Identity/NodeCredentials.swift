@@ -76,10 +76,10 @@ extension NodeCredentials {
         throw WarrenError(.dataLoss, "incomplete")
       }
       sealed = key
-    } catch { throw WarrenError(.dataLoss, "the node's credentials cannot be read; put back a copy of the file, or let the node join again") }
+    } catch { throw WarrenError(.dataLoss, "the node's credentials cannot be read; restore a copy of the file, or let the node join again") }
     let raw = try keys.open(Array(sealed), for: .nodeKey)
     guard let key = try? P256.Signing.PrivateKey(rawRepresentation: raw) else {
-      throw WarrenError(.dataLoss, "what is sealed as the node's key is none; let the node join again")
+      throw WarrenError(.dataLoss, "the node's sealed key is not valid; let the node join again")
     }
     try self.init(chain: certificates.chain, key: key, trust: TrustBundle(roots: certificates.roots, links: certificates.links))
   }

@@ -27,14 +27,14 @@ package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
   /// - Throws: `failedPrecondition` when the key it was sealed with is not here, `dataLoss` when it was changed or was sealed for something
   ///   else.
   package func open(_ box: [UInt8], for purpose: SealingPurpose) throws(WarrenError) -> [UInt8] {
-    let damaged = WarrenError(.dataLoss, "what is sealed as '\(purpose.text)' is damaged, or was sealed as something else; put back a backup")
+    let damaged = WarrenError(.dataLoss, "the sealed '\(purpose.text)' is damaged, or was sealed as something else; restore a backup")
     guard box.count >= Self.header + 12 + 16, box.first == Self.format else { throw damaged }
     let head = Array(box[..<Self.header])
     guard let key = keys.first(where: { $0.identifier == Array(head.dropFirst()) }) else {
       throw WarrenError(
         .failedPrecondition,
         "'\(purpose.text)' is sealed with key \(Hexadecimal.text(head.dropFirst())), and this node has \(names); "
-          + "put back the file of its sealing keys")
+          + "restore the file of its sealing keys")
     }
     do {
       let sealed = try AES.GCM.SealedBox(combined: Data(box[Self.header...]))
@@ -75,7 +75,7 @@ extension SealingKeyring {
     let lines = text.split(separator: "\n")
     let keys = lines.dropFirst().compactMap { Hexadecimal.bytes($0).flatMap { SealingKey(bytes: $0) } }
     guard lines.first == Self.title[...], !keys.isEmpty, keys.count == lines.count - 1 else {
-      throw WarrenError(.dataLoss, "these are no sealing keys, or damaged ones; put back the file of this node's sealing keys")
+      throw WarrenError(.dataLoss, "the sealing keys are invalid or damaged; restore the file of this node's sealing keys")
     }
     self.init(keys)
   }

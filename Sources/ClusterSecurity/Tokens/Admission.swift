@@ -37,7 +37,7 @@ package struct Admission: Sendable {
     let request = try request(der, of: node)
     if removedKeys.contains(request.keyFingerprint) {
       throw WarrenError(
-        .permissionDenied, "the key that node \(node) asks with is one of a node that was removed; let it make another: empty its data directory")
+        .permissionDenied, "node \(node) uses the key of a removed node; to generate a new key, empty its data directory")
     }
     if let stored, !stored.keys.contains(request.keyFingerprint) {
       throw WarrenError(

@@ -27,7 +27,7 @@ package struct JoinTokens: Sendable {
     using generator: inout some RandomNumberGenerator
   ) throws(WarrenError) -> Issue {
     guard life >= .seconds(1), life <= Self.longestLife else {
-      throw WarrenError(.invalidArgument, "a token cannot live so long or so short; --ttl is from 1s to 365 days; leave it out for 24h")
+      throw WarrenError(.invalidArgument, "the token's lifetime is out of range; --ttl is from 1s to 365 days; leave it out for 24h")
     }
     let secret = JoinSecret.random(pin: pin, using: &generator)
     var issue = Issue(
@@ -56,14 +56,14 @@ package struct JoinTokens: Sendable {
     // All are looked at, each in constant time.
     let matching = tokens.filter { secret.matches($0) }
     guard let token = matching.first else {
-      throw WarrenError(.unauthenticated, "the join token is not known here; it was mistyped, or is no more; \(remedy)")
+      throw WarrenError(.unauthenticated, "the join token is not known here; it is mistyped or was removed; \(remedy)")
     }
     // Whatever this manager's clock says: it may be behind that of the one that replaced it.
     if let rotated = token.rotatedAt {
       throw WarrenError(.unauthenticated, "the join token was replaced by another at \(rotated.text); \(remedy)")
     }
     guard now <= token.expiresAt else {
-      throw WarrenError(.unauthenticated, "the join token ran out at \(token.expiresAt.text); \(remedy)")
+      throw WarrenError(.unauthenticated, "the join token expired at \(token.expiresAt.text); \(remedy)")
     }
     guard token.role == role else {
       throw WarrenError(.permissionDenied, "the join token is for a \(token.role), not for a \(role); \(remedy)")

@@ -29,7 +29,7 @@ package enum CertificateRefusal: Error, Sendable, Equatable {
   /// What happened, why, and what to do next; without secrets, fit for both sides.
   package var message: String {
     switch self {
-    case .missing: "no certificate was shown; this needs one; join the cluster, or import a context"
+    case .missing: "a client certificate is required; join the cluster, or import a context"
     case .malformed(let what): "the certificate shown is not usable; \(what); join again, or import the context again"
     case .untrusted(let claims?, let issuer):
       "the certificate shown is not of this cluster; it says \(claims) of cluster \(claims.cluster) and is signed by \(issuer.quoted), "
@@ -37,12 +37,12 @@ package enum CertificateRefusal: Error, Sendable, Equatable {
     case .untrusted(nil, let issuer):
       "the certificate shown is not of this cluster; it is signed by \(issuer.quoted), which is not trusted here; join this cluster"
     case .expired(let identity, let end, let now):
-      "the certificate of \(identity) has run out; it was valid until \(end.text) and it is \(now.text) here; "
-        + "renew it, join again, or set the clocks right"
+      "the certificate of \(identity) has expired; it was valid until \(end.text) and it is \(now.text) here; "
+        + "renew it, join again, or correct the clocks"
     case .notYetValid(let identity, let start, let now):
       "the certificate of \(identity) is not valid yet; it is from \(start.text) on and it is \(now.text) here: "
-        + "the clocks are at least \(ClockDifference.amount(start - now)) apart; set them right"
-    case .notAnIdentity(let what): "the certificate shown names nobody; \(what); join the cluster, or import a context"
+        + "the clocks are at least \(ClockDifference.amount(start - now)) apart; correct them"
+    case .notAnIdentity(let what): "the certificate has no identity; \(what); join the cluster, or import a context"
     case .wrongPurpose(let identity): "the certificate of \(identity) is not made for this side of a connection; reach a manager with it"
     case .foreignCluster(let identity, let cluster):
       "the certificate of \(identity) is of cluster \(identity.cluster), this is cluster \(cluster); reach the other one"
@@ -50,12 +50,12 @@ package enum CertificateRefusal: Error, Sendable, Equatable {
     case .outdated(let identity):
       "the certificate of \(identity) is of the authority that is being replaced; export another context on a manager ('warren context export')"
     case .unknownNode(let identity):
-      "\(identity) is no node of the cluster; it was removed, or never joined; join with a token of 'warren cluster join-token'"
+      "\(identity) is not a cluster node; it was removed, or never joined; join with a token of 'warren cluster join-token'"
     case .removed(let identity):
-      "\(identity) was removed from the cluster; to have this machine back, join it anew with a token of 'warren cluster join-token'"
+      "\(identity) was removed from the cluster; to use this machine again, rejoin it with a token of 'warren cluster join-token'"
     case .replaced(let identity):
-      "another machine is \(identity) by now; it joined under this name with a key of its own; join under another name (--node-id)"
-    case .roleChanged(let identity): "\(identity.node) is no \(identity.role.rawValue) any more; renew its certificate"
+      "another machine is now \(identity); it joined under this name with a key of its own; join under another name (--node-id)"
+    case .roleChanged(let identity): "\(identity.node) is no longer a \(identity.role.rawValue); renew its certificate"
     }
   }
 

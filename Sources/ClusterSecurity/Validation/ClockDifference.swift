@@ -28,5 +28,5 @@ package struct ClockDifference: Sendable {
     }
   }
 
-  package static let remedy = "set the clocks right, for example with NTP, then join again"
+  package static let remedy = "correct the clocks, for example with NTP, then join again"
 }

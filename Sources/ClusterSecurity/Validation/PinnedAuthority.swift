@@ -20,11 +20,11 @@ package struct PinnedAuthority: Sendable {
           "this is not the cluster that the token is of; its authority is \(shown.isEmpty ? "not shown" : shown.joined(separator: ", ")), "
             + "the token names \(pin); check the address, and the token with 'warren cluster join-token'")
       }
-      guard let claim = certificates.first?.claimedIdentity else { throw CertificateRefusal.notAnIdentity("a manager's was looked for") }
+      guard let claim = certificates.first?.claimedIdentity else { throw CertificateRefusal.notAnIdentity("a manager's was expected") }
       let verified = try await CertificateVerifier(cluster: claim.cluster, roots: [root]).verify(presented, as: .server, now: now)
       guard verified.identity.role == .manager else {
         throw WarrenError(
-          .unauthenticated, "\(verified.identity) answered where a manager was looked for; check the address: only managers take in nodes")
+          .unauthenticated, "\(verified.identity) answered instead of a manager; check the address: only managers admit nodes")
       }
       return verified
     } catch let refusal as CertificateRefusal { throw Self.aboutClocks(refusal) ?? refusal.error } catch let error as WarrenError {

@@ -188,7 +188,7 @@ struct ServiceConditions {
     var found = condition(
       "data-left-behind", .warning, "runs without its earlier data: \(moved.map(\.displayName).abridgedList)", moved,
       since: task.meta.createdAt,
-      next: "\(way); any update ends this warning; to go on without it: warren service update \(name) --force",
+      next: "\(way); any update ends this warning; to run without it: warren service update \(name) --force",
       incident: nil)
     found.detail = task.volumeNote
     return found

@@ -92,7 +92,7 @@ package struct Containers: Sendable {
   /// The container's first process; nil when there is none.
   func process(_ id: String) async throws -> Containerd_V1_Types_Process? {
     try await unlessMissing {
-      try await client.unary("look at the container \(id)", client.tasks.get) { $0.containerID = id }.process
+      try await client.unary("inspect the container \(id)", client.tasks.get) { $0.containerID = id }.process
     }
   }
 

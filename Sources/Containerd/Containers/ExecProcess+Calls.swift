@@ -31,7 +31,7 @@ extension ExecProcess {
 
   /// The command's pid on the node; nil when it was not started yet.
   func startedPID() async throws -> Int32? {
-    let process = try await call("look at the command", client.tasks.get) {
+    let process = try await call("inspect the command", client.tasks.get) {
       $0.containerID = containerID
       $0.execID = execID
     }.process

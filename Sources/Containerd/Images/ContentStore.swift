@@ -28,7 +28,7 @@ struct ContentStore: Sendable {
         var bytes: [UInt8] = []
         for try await part in response.messages {
           guard bytes.count + part.data.count <= Self.maximumDocument else {
-            throw WarrenError(.resourceExhausted, "\(digest) is larger than 8 MiB, which is too much for a manifest or an image configuration.")
+            throw WarrenError(.resourceExhausted, "\(digest) is larger than 8 MiB, the limit for a manifest or an image configuration.")
           }
           bytes += part.data
         }

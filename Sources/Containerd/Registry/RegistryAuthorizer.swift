@@ -63,7 +63,7 @@ actor RegistryAuthorizer {
   ) async throws -> String {
     let (asker, repository) = (RegistryTransport.authority(of: key.origin), key.repository)
     guard let realm = challenge.parameters["realm"], realm.hasPrefix("https://") || realm.hasPrefix("http://") else {
-      throw refusal("the registry \(asker) asks for a token but names no place to get it: report it to whoever runs it.")
+      throw refusal("the registry \(asker) asks for a token but names no place to get it: report it to its operator.")
     }
     guard credential == nil || realm.hasPrefix("https://") || key.origin.hasPrefix("http://") else {
       throw refusal("the registry \(asker) wants credentials sent to \(realm) without TLS, which is refused: correct the registry.")
@@ -95,7 +95,7 @@ actor RegistryAuthorizer {
     }
     let parsed = try? JSONDecoder().decode(TokenAnswer.self, from: Data(body.readableBytesView))
     guard let token = parsed?.token ?? parsed?.access_token, !token.isEmpty else {
-      throw refusal("the token server \(host) of the registry \(asker) gave an answer without a token: report it to whoever runs it.")
+      throw refusal("the token server \(host) of the registry \(asker) gave an answer without a token: report it to its operator.")
     }
     return token
   }

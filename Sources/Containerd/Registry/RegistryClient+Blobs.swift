@@ -80,7 +80,7 @@ extension RegistryClient {
   ) -> RegistryFailure {
     RegistryFailure(
       error: WarrenError(
-        .dataLoss, "the registry \(endpoint.authority) sent \(word) than the size of \(subject): try again, or report it to whoever runs it."),
+        .dataLoss, "the registry \(endpoint.authority) sent \(word) than the size of \(subject): try again, or report it to its operator."),
       isTransient: isTransient, isPartial: isPartial)
   }
 }

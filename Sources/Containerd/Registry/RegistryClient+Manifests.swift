@@ -58,7 +58,7 @@ extension RegistryClient {
           throw RegistryFailure(
             error: WarrenError(
               .dataLoss,
-              "the registry \(endpoint.authority) sent \(digest) for \(subject), which should be \(wanted): try again, or report it to whoever runs it."
+              "the registry \(endpoint.authority) sent \(digest) for \(subject), which should be \(wanted): try again, or report it to its operator."
             ),
             isTransient: true)
         }

@@ -32,7 +32,7 @@ struct RegistryTransport: Sendable {
       guard [301, 302, 303, 307, 308].contains(response.status.code) else { return (response, url) }
       guard let location = response.headers.first(name: "Location"), let next = Self.resolve(location, against: url) else {
         throw RegistryFailure(
-          .unavailable, "the registry \(name) sent a redirect that leads nowhere: report it to whoever runs it.")
+          .unavailable, "the registry \(name) sent a redirect that leads nowhere: report it to its operator.")
       }
       guard !(url.hasPrefix("https://") && next.hasPrefix("http://")) else {
         throw RegistryFailure(
@@ -43,7 +43,7 @@ struct RegistryTransport: Sendable {
       url = next
     }
     throw RegistryFailure(
-      .unavailable, "the registry \(name) redirects more than 5 times: report it to whoever runs it.")
+      .unavailable, "the registry \(name) redirects more than 5 times: report it to its operator.")
   }
 
   /// What is known of the TLS of the server at `url`. Another one than `endpoint`, where a registry redirects to or where its tokens come
@@ -64,7 +64,7 @@ struct RegistryTransport: Sendable {
       let authority = Self.authority(of: request.url)
       throw RegistryFailure(
         .unavailable,
-        "the registry \(name) leads to \(authority), whose port is too large: report it to whoever runs it.")
+        "the registry \(name) leads to \(authority), whose port is too large: report it to its operator.")
     }
     let proxy = try configuration.proxies.proxy(for: request.url)
     do { return try await connections.client(through: proxy).execute(request, deadline: .distantFuture) } catch {

@@ -41,5 +41,5 @@ struct TTRPCCall: Sendable {
     return Array(response.payload)
   }
 
-  private static let malformed = WarrenError(.dataLoss, "the shim's answer is no ttrpc message")
+  private static let malformed = WarrenError(.dataLoss, "the shim's answer is not valid ttrpc")
 }

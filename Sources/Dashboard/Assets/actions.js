@@ -6,7 +6,7 @@ const texts = {
   scale: ['Scale', 'Tasks are started or stopped to match.'],
   restart: ['Restart', 'Its tasks are replaced, by its update policy.'],
   rollback: ['Roll back', 'Its tasks are replaced with those of the earlier revision.'],
-  promote: ['Promote', 'The update goes on to its next stage.'],
+  promote: ['Promote', 'The update moves to its next stage.'],
   drain: ['Drain', 'Its tasks move to other nodes. Tasks whose data is on this node stay.'],
   activate: ['Activate', 'New tasks may be placed on it again.'],
 };

@@ -51,7 +51,7 @@ struct SessionGate {
     missed = 0
     switch message.message {
     case .open(let open):
-      if isOpen { throw WarrenError(.invalidArgument, "node \(peer) opened a session in a session; the worker may be damaged; restart it") }
+      if isOpen { throw WarrenError(.invalidArgument, "node \(peer) opened its session twice; the worker may be damaged; restart it") }
       isOpen = true
       return .open(try own(ClusterNode(wire: open.node)))
     case .node(let update): return try admit(read(update), number: update.number)
@@ -81,7 +81,7 @@ struct SessionGate {
     heartbeats = 0
     missed += 1
     if timing.managerInterval * missed < timing.workerInterval * SessionTiming.patience { return }
-    throw WarrenError(.unavailable, "node \(peer) has not been heard of for \(silence); its session is over; open another")
+    throw WarrenError(.unavailable, "node \(peer) has been silent for \(silence); its session is over; open another")
   }
 
   private mutating func admit(_ request: Request, number: UInt64) throws(WarrenError) -> Action {
@@ -116,6 +116,6 @@ struct SessionGate {
       node.keys = []
       return node
     }
-    throw WarrenError(.permissionDenied, "node \(peer) may not speak for node \(node.id); start the worker of that node with its own certificate")
+    throw WarrenError(.permissionDenied, "node \(peer) may not act for node \(node.id); start the worker of that node with its own certificate")
   }
 }

@@ -34,11 +34,11 @@ package struct AuthorizedCall: Sendable {
   /// - Throws: for a call that nobody checked.
   package static func ownNode() throws(WarrenError) -> NodeID? {
     guard let call = current else {
-      throw WarrenError(.permissionDenied, "nobody checked whose call this is; this is a fault of warren; report it")
+      throw WarrenError(.permissionDenied, "the caller was not authenticated; this is a bug in warren; report it")
     }
     if call.scope == .everything || call.context != nil { return nil }
     guard let identity = call.caller.identity else {
-      throw WarrenError(.permissionDenied, "\(call.method) is for nodes; the caller is none; this is a fault of warren; report it")
+      throw WarrenError(.permissionDenied, "\(call.method) requires a node as its caller; this is a bug in warren; report it")
     }
     return identity.node
   }
@@ -47,7 +47,7 @@ package struct AuthorizedCall: Sendable {
   /// - Throws: `permissionDenied` when nobody checked whose call it is, or the caller is no node.
   package static func callingNode() throws(WarrenError) -> NodeID {
     if let identity = current?.caller.identity, identity.role.isNode { return identity.node }
-    throw WarrenError(.permissionDenied, "a session is for nodes, and the caller is none; start a worker on the machine: warren worker start")
+    throw WarrenError(.permissionDenied, "only a node can open a session; start a worker on the machine: warren worker start")
   }
 }
 

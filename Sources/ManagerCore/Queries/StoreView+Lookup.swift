@@ -22,10 +22,10 @@ extension StoreView {
     let matches = tasks.filter { $0.id.rawValue.hasPrefix(text) }.sorted(on: \.id)
     if matches.count > 1 {
       let names = matches.prefix(3).map(\.id.rawValue).joined(separator: ", ") + (matches.count > 3 ? ", …" : "")
-      throw WarrenError(.invalidArgument, "task \(text.quoted) is ambiguous; \(matches.count) tasks begin so (\(names)); give more of the id")
+      throw WarrenError(.invalidArgument, "task \(text.quoted) is ambiguous; \(matches.count) tasks match (\(names)); give more of the id")
     }
     guard let task = matches.first else {
-      throw WarrenError(.notFound, "task \(text.quoted) does not exist; no task's id begins so; see: warren task list")
+      throw WarrenError(.notFound, "task \(text.quoted) does not exist; no id has this prefix; see: warren task list")
     }
     return task
   }

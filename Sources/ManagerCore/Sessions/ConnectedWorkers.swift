@@ -79,7 +79,7 @@ package final class ConnectedWorkers: Sendable {
   /// - Throws: `notFound` when nobody waits for it, or it is another node's.
   package func claim(_ number: UInt64, by node: NodeID) throws(WarrenError) -> OperationTable.Waiting {
     if let waiting = table.withLockedValue({ $0.claim(number, by: node) }) { return waiting }
-    throw WarrenError(.notFound, "nobody waits for operation \(number) of node \(node); who asked has left; end it")
+    throw WarrenError(.notFound, "operation \(number) of node \(node) has no caller; it disconnected; end it")
   }
 
   /// Tells the worker that nothing more is needed of the operation.

@@ -55,7 +55,7 @@ package struct OperationTable {
     guard let session = sessions[node] else { return ConnectedWorkers.lost(node) }
     if session.operations.count >= ConnectedWorkers.mostOperations {
       return WarrenError(
-        .resourceExhausted, "node \(node) is asked for \(session.operations.count) things already; it does no more at once; try again later")
+        .resourceExhausted, "node \(node) already runs \(session.operations.count) requests, which is its limit; try again later")
     }
     sessions[node]?.operations.insert(start.number)
     waiting[start.number] = operation

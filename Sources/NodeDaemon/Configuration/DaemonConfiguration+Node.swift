@@ -7,7 +7,7 @@ extension DaemonConfiguration {
   func node(stored: ClusterNode? = nil) throws -> ClusterNode {
     var system = utsname()
     guard uname(&system) == 0 else {
-      throw WarrenError(.internalError, "the kernel does not say what it is (uname); \(String(cString: strerror(errno)))")
+      throw WarrenError(.internalError, "cannot read the kernel's version (uname); \(String(cString: strerror(errno)))")
     }
     let machine = Self.text(&system.machine)
     // Its worker knows, and tells.

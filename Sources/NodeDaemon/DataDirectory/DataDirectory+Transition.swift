@@ -15,7 +15,7 @@ extension DataDirectory {
   func prepareForManager(_ node: NodeID, as told: CertificateCalls.Renewed, keys: SealingKeyring) throws {
     let managers = told.managers
     guard managers.contains(where: { $0.node == node && $0.memberID != 0 }) else {
-      throw WarrenError(.failedPrecondition, "the manager that answered is of a version that promotes no workers; upgrade it")
+      throw WarrenError(.failedPrecondition, "the manager that answered is too old to promote workers; upgrade it")
     }
     try PeerBook.write(managers.map(PeerBook.Entry.init), dataDirectory: path)
     try markRoleChange { settings in
@@ -38,7 +38,7 @@ extension DataDirectory {
     try security.keep(told.credentials, sealedWith: keys)
     throw WarrenError(
       .failedPrecondition,
-      "node \(identity.nodeID) is member \(own.memberID) of the cluster by now, not \(identity.memberID); it begins anew as that",
+      "node \(identity.nodeID) is member \(own.memberID) of the cluster now, not \(identity.memberID); it rejoins as that member",
       reason: .memberReplaced)
   }
 
@@ -132,7 +132,7 @@ extension DataDirectory {
     throw WarrenError(
       .dataLoss,
       "the log of manager \(node) is gone from \(path): without it this member may have voted and does not know for whom, so it must not come back "
-        + "under its number; let it join anew as another member: warren manager rejoin --data-dir \(path)")
+        + "under its number; rejoin it as a new member: warren manager rejoin --data-dir \(path)")
   }
 
   /// The manager whose certificate is here while there is no log; nil when there is none.

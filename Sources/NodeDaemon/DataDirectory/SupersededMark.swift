@@ -36,7 +36,7 @@ struct SupersededMark {
     let place = manager.isEmpty ? "" : " by the manager at \(manager)"
     return WarrenError(
       .failedPrecondition,
-      "the cluster was recovered or restored without this manager, which must not take part any more; it was told so\(place); what runs here goes on; "
-        + "to use the machine again, let it join anew: warren manager join --leader HOST:8080 --token-file FILE --data-dir \(dataDirectory)")
+      "the cluster was recovered or restored without this manager, which must not take part any more; it was notified\(place); tasks keep running; "
+        + "to use the machine again, join it again: warren manager join --leader HOST:8080 --token-file FILE --data-dir \(dataDirectory)")
   }
 }

@@ -77,7 +77,7 @@ struct DoctorProbe: Sendable {
     do {
       let output = try await Tool.run(program, arguments, input: input)
       guard !output.succeeded else { return .works() }
-      return .fails(output.errors.split(separator: "\n").first.map(String.init) ?? "'\(program)' failed without a word")
+      return .fails(output.errors.split(separator: "\n").first.map(String.init) ?? "'\(program)' failed with no output")
     } catch {
       return .fails(WarrenError.message(of: error))
     }

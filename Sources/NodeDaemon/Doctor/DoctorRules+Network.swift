@@ -24,7 +24,7 @@ extension DoctorRules {
 
   static func firewall(_ facts: DoctorFacts) -> DoctorCheck {
     guard let filters = facts.forwardFilters else {
-      return .warning("firewall", "not looked at: nftables does not list its rules", fix: "run 'warren doctor' as root, with nft installed")
+      return .warning("firewall", "not checked: nftables does not list its rules", fix: "run 'warren doctor' as root, with nft installed")
     }
     guard let filter = filters.first else { return .ok("firewall", "no rules of others drop containers' packets") }
     let places = filters.map { "chain \($0.chain) of table \($0.table)" }.joined(separator: ", ")

@@ -117,9 +117,9 @@ struct StopOnSignal: Service {
       }
       logger.notice("node.drained", metadata: ["node": "\(node)"])
     } catch {
-      let reason = Task.isCancelled ? "nobody waits for it any more" : "\(error)"
+      let reason = Task.isCancelled ? "its caller has disconnected" : "\(error)"
       logger.warning(
-        "node.not-drained", metadata: ["node": "\(node)", "error": "\(reason)", "next": "the daemon stops; what is still here runs on"])
+        "node.not-drained", metadata: ["node": "\(node)", "error": "\(reason)", "next": "the daemon stops; its tasks keep running"])
     }
   }
 }

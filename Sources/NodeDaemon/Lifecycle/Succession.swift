@@ -17,7 +17,7 @@ enum Succession {
       options.console.write(message(removed: identity, directory))
     case .becomes(let role):
       try directory.finishTransition(isOurs: true)
-      options.console.write("✓ Node \(identity.node) is a \(role.rawValue) from now on; its containers run on\n")
+      options.console.write("✓ Node \(identity.node) is a \(role.rawValue) from now on; its tasks keep running\n")
       if isStopping { return }
       throw restart(options)
     }
@@ -26,7 +26,7 @@ enum Succession {
   static func message(removed identity: NodeIdentity, _ directory: DataDirectory) -> String {
     """
     ✓ Node \(identity.node) was removed from cluster \(identity.cluster); its containers were stopped and its keys are gone from \(directory.path)
-      To have this machine back, join it anew with a token of 'warren cluster join-token'
+      To use this machine again, rejoin it with a token of 'warren cluster join-token'
 
     """
   }

@@ -41,7 +41,7 @@ struct ClusterFounding {
       guard stored.id == cluster else {
         throw WarrenError(
           .dataLoss,
-          "the log is of cluster \(cluster) but its state of cluster \(stored.id); put back a copy of the data directory, or start in an empty one")
+          "the log is of cluster \(cluster) but its state of cluster \(stored.id); restore a copy of the data directory, or start in an empty one")
       }
       if stored.authority == nil { stored.authority = authority }
       stored.lastMemberID = max(stored.lastMemberID, membership.storage.identity.memberID)
@@ -53,7 +53,7 @@ struct ClusterFounding {
   private func ownCredentials() throws -> NodeCredentials? {
     guard let record = store.view.cluster?.authority else { return nil }
     guard let keys = try directory.keptSealingKeys() else {
-      throw WarrenError(.failedPrecondition, "\(directory.sealingKeysFile) is missing; put back a copy of it")
+      throw WarrenError(.failedPrecondition, "\(directory.sealingKeysFile) is missing; restore a copy of it")
     }
     let authority = try CertificateAuthority(record, cluster: cluster, sealedWith: keys)
     let identity = try NodeIdentity(cluster: cluster, node: configuration.nodeID, role: .manager)

@@ -19,7 +19,7 @@ struct LocalFirstSession: ManagerSession {
     if let dispatcher { return try await dispatcher.openSession(node: node) }
     let others = others()
     if others.isEmpty, await !network.knowsManagers() {
-      throw WarrenError(.unavailable, "this manager does not lead yet, and no other is known; it is tried again")
+      throw WarrenError(.unavailable, "this manager is not the leader, and no leader is known yet; retrying")
     }
     await network.begin(with: others)
     return try await network.open(node)

@@ -60,7 +60,7 @@ struct ManagerJoining {
       key: try directory.joiningKey(), now: { .now })
     let member = try await join.run()
     guard let keys = member.sealingKeys, member.managers.contains(where: { $0.node == configuration.nodeID && $0.memberID != 0 }) else {
-      throw WarrenError(.failedPrecondition, "\(member.through) is of a version that takes in no managers; upgrade it, then join again")
+      throw WarrenError(.failedPrecondition, "\(member.through) is too old to admit managers; upgrade it, then join again")
     }
     // The identity is the last of the three: with it a next run takes what is kept.
     try PeerBook.write(member.managers.map(PeerBook.Entry.init), dataDirectory: configuration.dataDirectory)

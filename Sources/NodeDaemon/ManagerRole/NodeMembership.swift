@@ -79,7 +79,7 @@ struct NodeMembership: Sendable {
   private static func check(_ directory: DataDirectory, for purpose: ManagerRole.Purpose, exists: Bool, isPrepared: Bool) throws {
     switch purpose {
     case .initialise where isPrepared:
-      throw WarrenError(.failedPrecondition, "\(directory.path) has begun to join a cluster; go on with 'warren start', or use another directory")
+      throw WarrenError(.failedPrecondition, "\(directory.path) has begun to join a cluster; run 'warren start', or use another directory")
     case .resume where !exists && !isPrepared:
       throw WarrenError(
         .notFound, "\(directory.path) holds no node to resume; make a cluster with 'warren cluster init', or name the data directory with --data-dir")
@@ -111,7 +111,7 @@ struct NodeMembership: Sendable {
   @Sendable func sealingKeys() throws -> SealingKeyring {
     let directory = configuration.security
     if let keys = try directory.keptSealingKeys() { return keys }
-    throw WarrenError(.failedPrecondition, "\(directory.sealingKeysFile) is missing on node \(configuration.nodeID); put back a copy of it")
+    throw WarrenError(.failedPrecondition, "\(directory.sealingKeysFile) is missing on node \(configuration.nodeID); restore a copy of it")
   }
 
   /// What only one daemon of a machine can have, asked for before anything is made.

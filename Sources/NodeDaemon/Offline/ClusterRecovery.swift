@@ -47,7 +47,7 @@ package struct ClusterRecovery: Sendable {
       throw WarrenError(.invalidArgument, "this manager is the only one already; give its new addresses to 'warren start'")
     }
     guard report.damage != nil else { return console.line("Nothing to recover: it is the only manager already, and its log is intact.") }
-    guard yes else { return console.line("Nothing was changed. To go on with the intact part: \(recoverCommand)") }
+    guard yes else { return console.line("Nothing was changed. To keep the intact part: \(recoverCommand)") }
     let done = try recovery.recover()
     console.line("✓ Recovered up to entry \(done.lastIntactIndex)")
     if let aside = done.keptAside { console.line("  The damaged files are in \(aside)") }

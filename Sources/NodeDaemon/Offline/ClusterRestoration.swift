@@ -159,7 +159,7 @@ package struct ClusterRestoration: Sendable {
     ✓ Cluster restored: \(backup.header.clusterID)
       As of: \(backup.header.madeAt.rfc3339), entry \(backup.header.index), by \(backup.header.nodeID)
       Node ID: \(configuration.nodeID)
-      Managers given up: \(givenUp.isEmpty ? "none" : givenUp.map(\.rawValue).joined(separator: ", "))
+      Managers removed: \(givenUp.isEmpty ? "none" : givenUp.map(\.rawValue).joined(separator: ", "))
     \(remarks.map { "  \($0)\n" }.joined())
     Next steps:
       warren start --data-dir \(configuration.dataDirectory)

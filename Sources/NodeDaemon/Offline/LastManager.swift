@@ -26,7 +26,7 @@ struct LastManager {
     let others = refounding.givenUp(in: before)
     console.write(Self.text(others, term: content.lastTerm))
     guard confirmed else {
-      return console.line("Nothing was changed. If those managers are lost for ever, and this one knows most: \(command)")
+      return console.line("Nothing was changed. If those managers are lost for good, and this log is newest: \(command)")
     }
     try configuration.checkListeners()
     if !forced { try await Self.refuseReachable(others) }
@@ -57,7 +57,7 @@ struct LastManager {
     let names = others.map { "\($0.id) (\($0.raftAddress))" }.joined(separator: ", ")
     return """
       Term: \(term)
-      Managers to be given up: \(names.isEmpty ? "none" : names)
+      Managers to be removed: \(names.isEmpty ? "none" : names)
       What they committed without this one is lost, and containers on their machines are replaced elsewhere.
 
       """
@@ -75,8 +75,8 @@ struct LastManager {
     let names = reachable.map { "\($0.id) (\($0.raftAddress))" }.joined(separator: ", ")
     throw WarrenError(
       .failedPrecondition,
-      "managers that would be given up answer: \(names); nothing was changed; they may have a quorum, with this one or without it; if \(first.id) is "
-        + "to go, stop warren there first, for ever")
+      "managers to be removed still answer: \(names); nothing was changed; they may have a quorum, with this one or without it; if \(first.id) is "
+        + "to go, stop warren there first, for good")
   }
 
   private static func answers(_ node: ClusterNode) async -> Bool {

@@ -37,7 +37,7 @@ package struct ManagerRejoining: Sendable {
     if hasLog { try Self.checkDamaged(dataDir) }
     let renewed = try await newMember(own)
     guard let number = renewed.managers.first(where: { $0.node == node })?.memberID, number != 0 else {
-      throw WarrenError(.failedPrecondition, "the manager that answered is of a version that takes no manager back; upgrade it")
+      throw WarrenError(.failedPrecondition, "the manager that answered is too old to let a manager rejoin; upgrade it")
     }
     try PeerBook.write(renewed.managers.map(PeerBook.Entry.init), dataDirectory: dataDir)
     try security.keep(renewed.credentials, sealedWith: keys)
@@ -48,7 +48,7 @@ package struct ManagerRejoining: Sendable {
     } else {
       try LogDatabase.create(dataDirectory: dataDir, identity: identity, founders: [], logger: .silent).close()
     }
-    console.line("✓ Manager \(node) begins anew, as member \(number) of cluster \(own.identity.cluster)")
+    console.line("✓ Manager \(node) rejoined as member \(number) of cluster \(own.identity.cluster)")
     if let aside { console.line("  The damaged log is in \(aside)") }
     console.line("  Start it with: warren start --data-dir \(dataDir)")
   }

@@ -45,7 +45,7 @@ package struct NodeDeparture: Sendable {
     var wasTold = true
     do { try await leave(own, try await addresses(directory, own), directory, mayDrain: isServed) } catch  where force && !isServed {
       wasTold = false
-      console.note("Note: the cluster was not told: \(error); remove the node there: warren node remove \(own.identity.node) --force")
+      console.note("Note: the cluster is unchanged: \(error); remove the node there: warren node remove \(own.identity.node) --force")
     }
     if isServed {
       try await untilGone(directory, own)
@@ -135,7 +135,7 @@ package struct NodeDeparture: Sendable {
     while try directory.isInUse() || hasKeys(directory) {
       guard ContinuousClock.now < end else {
         throw WarrenError(
-          .deadlineExceeded, "node \(own.identity.node) is out of the cluster, and its daemon has not ended yet; look at its log, then stop it")
+          .deadlineExceeded, "node \(own.identity.node) is out of the cluster, and its daemon has not ended yet; check its log, then stop it")
       }
       // Another process ends: its lock is all that can be seen of it.
       try await Task.sleep(for: .milliseconds(200))

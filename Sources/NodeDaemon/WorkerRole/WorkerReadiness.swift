@@ -39,7 +39,7 @@ struct WorkerReadiness: Service {
     ✓ \(isNew ? "Worker joined the cluster" : "Worker resumed"): \(identity.node)
       Cluster ID: \(identity.cluster)
       Node ID: \(identity.node)
-      Manager: \(manager ?? "none can be reached now; what runs here goes on, and they are tried again")
+      Manager: \(manager ?? "none is reachable; local tasks keep running, and the worker retries")
 
     """
   }

@@ -47,7 +47,7 @@ package struct NodeAdmission: Sendable {
         new.faults = nil
         (new.meta, new.keys, new.authority, new.availability, new.state) = (Meta(), grant.keys, authority.pin.text, .active, .down)
         new.keysSince = view.cluster?.restoration?.at
-        new.message = "it has joined and was not heard of yet"
+        new.message = "it has joined and has not reported yet"
         new.memberID = grant.identity.role == .manager ? try Self.nextMemberID(for: node, &transaction) : 0
         try transaction.put(new)
       }
@@ -113,10 +113,10 @@ package struct NodeAdmission: Sendable {
 
   private static func newMemberID(of node: ClusterNode, _ transaction: inout StoreTransaction) throws -> UInt64 {
     guard node.isManager else {
-      throw WarrenError(.failedPrecondition, "node \(node.id) is no manager, so it has no log to begin anew; start it: warren start")
+      throw WarrenError(.failedPrecondition, "node \(node.id) is not a manager, so it cannot rejoin as one; start it: warren start")
     }
     guard transaction.view.nodes.contains(where: { $0.id != node.id && $0.isManager && !$0.leaving }) else {
-      throw WarrenError(.failedPrecondition, "\(node.id) is the only manager; nobody else has what was in its log; see: warren cluster recover")
+      throw WarrenError(.failedPrecondition, "\(node.id) is the only manager; there is no other copy of its log; see: warren cluster recover")
     }
     return try nextMemberID(for: node, &transaction)
   }
@@ -128,7 +128,7 @@ package struct NodeAdmission: Sendable {
     let request = try CertificateRequest(der: der)
     let authority = try Self.authority(in: store.view, try sealingKeys())
     guard validity >= .seconds(60), validity <= AdminContext.longestValidity else {
-      throw WarrenError(.invalidArgument, "a context cannot be valid so long or so short; it is from a minute to ten years; leave it out for 90 days")
+      throw WarrenError(.invalidArgument, "the context's lifetime is out of range; it is from a minute to ten years; leave it out for 90 days")
     }
     let identity = try NodeIdentity(cluster: authority.cluster, node: request.node, role: .init(role))
     let chain = try authority.issue(identity, for: request.publicKey, now: now(), validity: validity)

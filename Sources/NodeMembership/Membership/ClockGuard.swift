@@ -44,7 +44,7 @@ extension RaftOverview {
     let sides = [far.filter { $0.lead > .zero }, far.filter { $0.lead < .zero }]
     guard let majority = sides.first(where: { $0.count > configuration.voters.count / 2 }) else { return nil }
     let (wrong, right) = majority[majority.count / 2].times
-    return "its clock shows \(wrong), but that of most managers \(right); set it right"
+    return "its clock shows \(wrong), but that of most managers \(right); correct it"
   }
 
   /// - Throws: `unavailable` while this manager's clock is wrong.

@@ -77,7 +77,7 @@ package struct MemberLoop {
     try await store.update(in: loops.term) { transaction in
       guard var stored = transaction.view.node(manager.id) else { return }
       stored.state = isAway ? .down : .ready
-      stored.message = isAway ? "this manager has not been heard of for \(downAfter.components.seconds) s" : ""
+      stored.message = isAway ? "this manager has been silent for \(downAfter.components.seconds) s" : ""
       if stored != transaction.view.node(manager.id) { try transaction.put(stored) }
     }
     loops.logger.log(

@@ -67,7 +67,7 @@ package struct MembershipRules {
   }
 
   private static func isLeaving(_ node: ClusterNode) -> WarrenError {
-    WarrenError(.failedPrecondition, "node \(node.id) is being removed from the cluster; wait until that is done, then join it anew")
+    WarrenError(.failedPrecondition, "node \(node.id) is being removed from the cluster; wait until that is done, then rejoin it")
   }
 
   /// The managers that are to stay, but for this one.
@@ -101,6 +101,6 @@ package struct MembershipRules {
   /// What to tell people of so many managers.
   package static func notes(managers count: Int) -> [String] {
     guard count.isMultiple(of: 2) else { return [] }
-    return ["\(count) managers survive the loss of no more of them than \(count - 1) would; better add one, or remove one"]
+    return ["\(count) managers tolerate no more failures than \(count - 1) would; add one, or remove one"]
   }
 }

@@ -69,7 +69,7 @@ package final class PeerBook: Sendable {
     if let bytes = try file.read() {
       do { entries = try JSONDecoder().decode([Entry].self, from: Data(bytes)) } catch {
         throw WarrenError(
-          .dataLoss, "\(file.path) cannot be read; put back a copy of it from another manager of this cluster, or join this one anew", cause: error)
+          .dataLoss, "\(file.path) cannot be read; restore a copy of it from another manager of this cluster, or rejoin this one", cause: error)
       }
     }
     state = NIOLockedValueBox(State(entries: entries))

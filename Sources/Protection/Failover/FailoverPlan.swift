@@ -74,7 +74,7 @@ package struct FailoverPlan: Sendable {
       !reading.replica.dataIDs.isDisjoint(with: volumes.map(\.dataID))
     else {
       throw refusal(
-        "node \(target) has no whole copy of the data; bring node \(group.primary) back, "
+        "node \(target) has no full copy of the data; bring node \(group.primary) back, "
           + "look for earlier data with 'warren volume list --deleted', or use 'warren backup restore'")
     }
     request.dataTime = reading.dataTime

@@ -99,7 +99,7 @@ struct SnapshotChoice {
     if chosen.volumeID == record.id, let earlier = series(of: record).first(where: { $0.volumeID != record.id }),
       (Duration.zero ..< .seconds(7 * 86_400)).contains(chosen.time - earlier.time)
     {
-      texts.append("\(record.name) was made anew; the data from before that needs --at \(earlier.timeText)")
+      texts.append("\(record.name) was recreated; the data from before that needs --at \(earlier.timeText)")
     }
     return texts
   }

@@ -83,7 +83,7 @@ package struct ServiceUpdate: Sendable {
       if (old.spec.mode == .global) != (spec.mode == .global) {
         throw WarrenError.invalid(
           "the mode of service \(name) cannot be changed", "its tasks are placed by it",
-          "delete the service and create it anew")
+          "delete the service and recreate it")
       }
       if !isDeclared, old.spec.schedule == nil, spec.schedule != nil {
         throw WarrenError(
@@ -158,7 +158,7 @@ extension ClusterService {
   /// - Throws: `failedPrecondition` when it is being deleted.
   package func requireChangeable() throws(WarrenError) {
     if deleting {
-      throw WarrenError(.failedPrecondition, "service \(spec.name) is being deleted; it can no longer be changed; create it anew when it is gone")
+      throw WarrenError(.failedPrecondition, "service \(spec.name) is being deleted; it can no longer be changed; recreate it when it is gone")
     }
   }
 }

@@ -22,7 +22,7 @@ extension Deploy {
     }
     if changes.count > Self.mostServices {
       throw .invalid(
-        "\(changes.count) services are too many", "at most \(Self.mostServices) are applied at once", "apply fewer")
+        "\(changes.count) services exceed the limit", "at most \(Self.mostServices) are applied at once", "apply fewer")
     }
     var names: Set<String> = []
     for change in changes {

@@ -82,7 +82,7 @@ struct SyncedVolume {
       let bytes = rest.prefix(Int(sync.files[path]?.size ?? 0))
       rest = rest.dropFirst(bytes.count)
       guard Self.digest(of: bytes) == sync.files[path]?.digest else {
-        throw WarrenError(.invalidArgument, "\(path.quoted) did not arrive whole; deploy again")
+        throw WarrenError(.invalidArgument, "\(path.quoted) arrived incomplete; deploy again")
       }
       try bytes.write(to: URL(filePath: "\(incoming)/\(index)"))
       staged[path] = "\(incoming)/\(index)"

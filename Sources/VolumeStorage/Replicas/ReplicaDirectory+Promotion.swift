@@ -22,7 +22,7 @@ extension ReplicaDirectory {
       allowsEmpty || ids.keys.allSatisfy(copy.contents.members.keys.contains)
     else {
       throw WarrenError(
-        .failedPrecondition, "the node has no whole copy of the present data of \(names); see: warren volume list")
+        .failedPrecondition, "the node has no full copy of the present data of \(names); see: warren volume list")
     }
     for id in ids.values where access(try directories.path(id), F_OK) == 0 {
       throw WarrenError(.alreadyExists, "the node already has a volume \(id); try again")

@@ -43,7 +43,7 @@ package struct BackupReader: Sendable {
       stateLeft -= UInt64(part.count)
     }
     given += rest.dropFirst(part.count)
-    guard given.count <= Backup.digestSize else { throw damaged("there is something behind its end") }
+    guard given.count <= Backup.digestSize else { throw damaged("it has trailing data") }
   }
 
   /// - Throws: `dataLoss` when something is missing or was changed; `invalidArgument` when it is no backup.
@@ -53,7 +53,7 @@ package struct BackupReader: Sendable {
       throw short
     }
     guard stateLeft == 0, given.count == Backup.digestSize else { throw short }
-    guard Array(digest.finalize()) == given else { throw damaged("its checksum is not that of what is in it") }
+    guard Array(digest.finalize()) == given else { throw damaged("its checksum does not match its content") }
     return Backup(header: header, state: state)
   }
 
@@ -68,7 +68,7 @@ package struct BackupReader: Sendable {
     }
     guard head.count >= magic.count + 4 else { return nil }
     let length = head[magic.count..<magic.count + 4].reduce(0) { $0 << 8 | Int($1) }
-    guard length <= Self.largestHeader else { throw damaged("its header cannot be so long") }
+    guard length <= Self.largestHeader else { throw damaged("its header is too long") }
     let end = magic.count + 4 + length
     guard head.count >= end else { return nil }
     guard let parsed = try? Warren_V1_BackupHeader(serializedBytes: Array(head[magic.count + 4..<end])), parsed.size <= Self.largestState else {
@@ -82,7 +82,7 @@ package struct BackupReader: Sendable {
   }
 
   private var foreign: WarrenError {
-    WarrenError(.invalidArgument, "\(name) is no backup of a warren cluster; name a file that 'warren cluster backup' wrote")
+    WarrenError(.invalidArgument, "\(name) is not a Warren cluster backup; name a file that 'warren cluster backup' wrote")
   }
   private var short: WarrenError { damaged("it is cut short after \(count) bytes") }
   private func damaged(_ what: String) -> WarrenError { WarrenError(.dataLoss, "\(name) is a damaged backup; \(what); use another one") }

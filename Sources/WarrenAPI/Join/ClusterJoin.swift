@@ -98,7 +98,7 @@ package struct ClusterJoin: Sendable {
       }
     }
     throw WarrenError(
-      isRefused ? .unauthenticated : .unavailable, "no manager takes in node \(node.id); \(failures.joined(separator: " | "))",
+      isRefused ? .unauthenticated : .unavailable, "no manager admits node \(node.id); \(failures.joined(separator: " | "))",
       reason: mayBeTakenIn ? nil : .notTakenIn)
   }
 

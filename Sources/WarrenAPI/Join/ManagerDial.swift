@@ -46,9 +46,9 @@ package struct ManagerDial: Sendable {
     case let error as RPCError where error.code == .unimplemented:
       WarrenError(.failedPrecondition, "the manager does not know this call; it is of another version; install the same version here and there")
     case let error as RPCError where error.code == .deadlineExceeded:
-      WarrenError(.unavailable, "the manager did not answer in time; look at its log, then try again")
+      WarrenError(.unavailable, "the manager did not answer in time; check its log, then try again")
     case let error as RPCError where error.code == .cancelled: WarrenError(.cancelled, "the call was cancelled; try again")
-    default: WarrenError(.unavailable, "the connection ended before the manager answered; look at its log, then try again", cause: error)
+    default: WarrenError(.unavailable, "the connection ended before the manager answered; check its log, then try again", cause: error)
     }
   }
 }

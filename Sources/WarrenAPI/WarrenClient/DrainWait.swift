@@ -21,7 +21,7 @@ package struct DrainWait {
     } catch is DeadlineExceeded {
       throw WarrenError(
         .deadlineExceeded,
-        "\(node) was not drained within \(DurationText.format(timeout)); it goes on, see 'warren task list' and 'warren node inspect \(node)'")
+        "\(node) was not drained within \(DurationText.format(timeout)); it continues; see 'warren task list', 'warren node inspect \(node)'")
     }
   }
 
@@ -32,7 +32,7 @@ package struct DrainWait {
       // Whether a manager answers is seen by who follows the tasks.
       let found = try? await client.node(node)
       guard let found, found.availability != .drain else { continue }
-      return WarrenError(.failedPrecondition, "\(node) was not drained; somebody has activated it meanwhile; see 'warren node inspect \(node)'")
+      return WarrenError(.failedPrecondition, "\(node) was not drained; it was activated meanwhile; see 'warren node inspect \(node)'")
     }
   }
 

@@ -37,7 +37,7 @@ enum SocketDiagnosis {
         "this user may not use the socket \(path); it is for root and the group warren; try again with sudo, "
           + "or join the group, which is equal to root: run 'sudo usermod -aG warren $USER' and log in again")
     case .silent:
-      WarrenError(.unavailable, "no manager answers on \(path); it is starting, stopping or hung; look at its log, then try again", cause: cause)
+      WarrenError(.unavailable, "no manager answers on \(path); it is starting, stopping or hung; check its log, then try again", cause: cause)
     }
   }
 }

@@ -97,7 +97,7 @@ package struct WarrenClient: Sendable {
     return switch error.code {
     case .unavailable: silence(error)
     case .cancelled: WarrenError(.cancelled, "the call was cancelled; try again", cause: error.cause)
-    case .deadlineExceeded: WarrenError(.deadlineExceeded, "the manager on \(name) did not answer in time; look at its log, then try again")
+    case .deadlineExceeded: WarrenError(.deadlineExceeded, "the manager on \(name) did not answer in time; check its log, then try again")
     default: WarrenError(error)
     }
   }

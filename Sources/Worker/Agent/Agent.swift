@@ -111,7 +111,7 @@ package actor Agent {
   func missing(_ task: TaskID) -> WarrenError {
     hasRecovered
       ? WarrenError(.notFound, "This node has no task \(task); look for it with 'warren task list'")
-      : WarrenError(.unavailable, "This node is still finding out what it runs; try again")
+      : WarrenError(.unavailable, "This node is still recovering its tasks; try again")
   }
 
   /// Stops what runs here and forgets it, for a node that is no longer of the cluster.

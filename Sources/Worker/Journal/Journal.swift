@@ -32,7 +32,7 @@ package final class Journal: Sendable {
       throw error
     } catch {
       throw WarrenError(
-        .dataLoss, "The worker's journal \(path) cannot be read; move it away and start again: the manager assigns its tasks anew", cause: error)
+        .dataLoss, "The worker's journal \(path) cannot be read; move it away and start again: the manager reassigns its tasks", cause: error)
     }
   }
 

@@ -151,7 +151,7 @@ actor ReplicaFeeder {
 
   private func group(for request: ReplicaSync) throws -> Group {
     if let group = groups[request.group], group.plan.generation >= request.generation { return group }
-    throw WarrenError(.unavailable, "the volume's node has not been told of this copy; try again")
+    throw WarrenError(.unavailable, "the volume's node does not know this copy yet; try again")
   }
 
   /// Makes a whole pass. Each slice is a copy of its own, so the standby stays young meanwhile.

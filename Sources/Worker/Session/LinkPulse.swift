@@ -64,7 +64,7 @@ struct LinkPulse {
     missed += 1
     // The data of one tick may have been the last message itself.
     let grace = grace(hasWork: hasOperations || receivingTicks > 1)
-    if missed >= patience, silence >= grace { return .lost("it has not been heard of for \(silence)") }
+    if missed >= patience, silence >= grace { return .lost("it has been silent for \(silence)") }
     guard let workerInterval else {
       sinceDial += interval
       let limit = hasAlternative ? Self.opening : Self.patientOpening

@@ -98,7 +98,7 @@ package actor NetworkSession: ManagerSession {
     wereAllTooSlow = !timeouts.isEmpty && !timeouts.contains(false)
     lastFailure = failures.joined(separator: " | ")
     throw WarrenError(
-      .unavailable, "no manager takes a session of node \(node.id); \(failures.joined(separator: " | ")); what runs here goes on; it is tried again")
+      .unavailable, "no manager accepts a session of node \(node.id); \(failures.joined(separator: " | ")); its tasks keep running; retrying")
   }
 
   private func start(_ link: ManagerLink) async throws {
@@ -123,7 +123,7 @@ package actor NetworkSession: ManagerSession {
     if heard == founder { return }
     guard heard > founder else {
       throw WarrenError(
-        .failedPrecondition, "it was given up when the cluster was recovered or restored without it, and is not obeyed; it has to join anew")
+        .failedPrecondition, "it was removed when the cluster was recovered or restored without it, and is ignored; it must join again")
     }
     founder = heard
     do { try await journal.save(founder: heard) } catch {

@@ -50,7 +50,7 @@ struct OperationServer: Sendable {
   }
 
   private func run(_ start: Warren_V1_OperationStart, _ inputs: AsyncStream<Inputs>, _ writer: Writer) async throws {
-    guard let operations else { throw WarrenError(.unavailable, "node \(node) is starting; it can not be asked for anything yet; try again") }
+    guard let operations else { throw WarrenError(.unavailable, "node \(node) is starting; it does not accept requests yet; try again") }
     switch start.request {
     // These report their start themselves, after the step that may refuse them.
     case .logs, .exec, .runBackup, .pullImage, .exportImage, .getGrantorStatus, nil: break

@@ -113,7 +113,7 @@ import WarrenAPI
       }
       let large = await refusal(bytes: RequestLimit.mostBytes / 2)
       #expect(large?.code == .invalidArgument)
-      #expect(large?.message.contains("the service is too large; its texts are 20") == true, "\(large?.message ?? "accepted")")
+      #expect(large?.message.contains("service is too large; its strings are 20") == true, "\(large?.message ?? "accepted")")
       let tooLarge = await refusal(bytes: 2 * RequestLimit.mostBytes)
       #expect(tooLarge?.code == .invalidArgument)
       #expect(tooLarge?.message.contains("the request CreateService is too large; it has 83") == true, "\(tooLarge?.message ?? "accepted")")

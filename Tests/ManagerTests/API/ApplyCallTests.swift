@@ -76,7 +76,7 @@ import WarrenProto
       await refuses(.invalidArgument, "mode of service agent cannot be changed", [new, (moded, agent.meta.version)])
       await refuses(.invalidArgument, "each would wait for the next", [new, (ring, 0), (ring2, 0)])
       await refuses(.invalidArgument, "cannot wait for itself", [new, (itself, 0)])
-      await refuses(.invalidArgument, "are too many", (0...Deploy.mostServices).map { (APIFixture.spec("s\($0)"), 0) })
+      await refuses(.invalidArgument, "exceed the", (0...Deploy.mostServices).map { (APIFixture.spec("s\($0)"), 0) })
       #expect(fixture.log.count == before.0 && fixture.store.view == before.1)
 
       _ = try await client.deleteService("web")

@@ -114,7 +114,7 @@ import WarrenProto
       }
       await refusesSpec("service name \"a/b\"") { $0.name = "a/b" }
       await refusesSpec("no mode") { $0.mode = nil }
-      await refusesSpec("is too many") { $0.replicated.replicas = 1_000_000 }
+      await refusesSpec("is too high") { $0.replicated.replicas = 1_000_000 }
       await refusesSpec("NGINX") { $0.task.container.image = "NGINX:x" }
       await refusesSpec("image is missing") { $0.task.container.image = "" }
       await refusesSpec("4MiB") { $0.task.limits.memoryBytes = 1 << 20 }

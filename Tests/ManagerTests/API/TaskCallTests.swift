@@ -24,7 +24,7 @@ import WarrenProto
       #expect(try await get("x") == "xyz")
       let ambiguous = await failure { _ = try await get("ab") }
       #expect(ambiguous?.code == .invalidArgument)
-      #expect(ambiguous?.message.contains("2 tasks begin so (abc1, abd2)") == true)
+      #expect(ambiguous?.message.contains("2 tasks match (abc1, abd2)") == true)
       #expect(await failure { _ = try await get("q") }?.code == .notFound)
       #expect(await failure { _ = try await get("") }?.code == .invalidArgument)
 

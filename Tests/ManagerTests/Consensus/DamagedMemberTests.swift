@@ -102,7 +102,7 @@ struct DamagedMemberTests {
     }
     let refused = await #expect(throws: WarrenError.self) { try await cluster.start([old]) }
     #expect(refused?.code == .dataLoss)
-    #expect(refused?.message.contains("join anew as a new member") == true, "\(String(describing: refused))")
+    #expect(refused?.message.contains("rejoin as a new member") == true, "\(String(describing: refused))")
     try await propose(5)
     #expect(try LogRecovery(dataDirectory: cluster.directory(of: old)).inspect().damage != nil)
 

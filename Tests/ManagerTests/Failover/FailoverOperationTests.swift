@@ -133,7 +133,7 @@ import WarrenProto
       #expect(await fixture.refusal(of: FailoverRequest(group: "g", epoch: 1)).contains("went down"))
       #expect(await fixture.refusal(of: FailoverRequest(group: "g", epoch: 0)).contains("changed its node"))
       fixture.disks.change { $0.replicas["g"]?.replica.dataIDs = ["other"] }
-      #expect(await fixture.refusal().contains("no whole copy"))
+      #expect(await fixture.refusal().contains("no full copy"))
     }
   }
 

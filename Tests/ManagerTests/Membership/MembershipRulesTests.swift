@@ -71,10 +71,12 @@ import Testing
   }
 
   @Test func anEvenNumberIsRemarkedOn() throws {
-    #expect(try Self.rules(managers: 3).removal(of: Self.manager(2), force: false).first?.hasPrefix("2 managers survive") == true)
+    #expect(
+      try Self.rules(managers: 3).removal(of: Self.manager(2), force: false).first?.hasPrefix("2 managers tolerate")
+        == true)
     #expect(try Self.rules(managers: 2).removal(of: Self.manager(2), force: false).isEmpty)
     let promotes = try Self.rules(managers: 1, workers: [Self.worker()])
-    #expect(try promotes.promotion(of: Self.worker()).first?.hasPrefix("2 managers survive") == true)
+    #expect(try promotes.promotion(of: Self.worker()).first?.hasPrefix("2 managers tolerate") == true)
     #expect(try Self.rules(managers: 2, workers: [Self.worker()]).promotion(of: Self.worker()).isEmpty)
   }
 

@@ -68,7 +68,7 @@ struct TakeoverPlanTests {
     let cases = [
       ([try container("db", image: "box:2")], "the file says box:1"),
       ([try container("db"), try container("app", id: "sha256:2")], "several versions"),
-      ([try container("worker")], "no service of these files"),
+      ([try container("worker")], "not a service in the files"),
       ([try container("db", of: "blog", mounts: ["shop_data:/data"])], "blog-db-1 writes to"),
     ]
     for (containers, words) in cases {

@@ -61,7 +61,7 @@ import Testing
     pair.plan = old
     try await pair.shell("echo late >source/f")
     await pair.expectFailure(.unavailable, "the standby") { try await pair.copy() }
-    await pair.expectFailure(.failedPrecondition, "no whole copy") { try await pair.promote(epoch: 2) }
+    await pair.expectFailure(.failedPrecondition, "no full copy") { try await pair.promote(epoch: 2) }
     try await pair.expectPromotion(toEqual: "earlier")
   }
 
@@ -106,7 +106,7 @@ import Testing
   @Test func onlyAFailoverStartsAMemberWithoutACopyEmpty() async throws {
     let volumes = ["v": VolumeCopy(dataID: "new", name: "rows"), "w": VolumeCopy(dataID: "empty", name: "cache")]
     let promotion = ReplicaPromotion(group: "g", epoch: 1, volumes: volumes)
-    await pair.expectFailure(.failedPrecondition, "no whole copy") {
+    await pair.expectFailure(.failedPrecondition, "no full copy") {
       _ = try await pair.b.replication.promoteReplica(promotion)
     }
     pair.plan.group.promotion = .init(operation: "o")

@@ -96,7 +96,7 @@ import Testing
     let pair = try await ReplicationPair(isMove: true)
     try await pair.shell("echo 1 >source/f")
     try await pair.sync(isFinal: false)
-    await pair.expectFailure(.failedPrecondition, "no whole copy") { try await pair.promote() }
+    await pair.expectFailure(.failedPrecondition, "no full copy") { try await pair.promote() }
     try await pair.sync(isFinal: true)
     #expect(try await pair.shell("find . -name f ! -path ./source/f") == "./b/g.replica/incoming/v/data/f\n")
   }

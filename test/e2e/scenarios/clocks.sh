@@ -13,7 +13,7 @@ refused() {
   shift 3
   # shellcheck disable=SC2046 # words
   on "$host" timeout 20 $(program_on "$host") "$@" >"$log/refused" 2>&1 || code=$?
-  { equal "$code" "$expected" && grep -q "^error: .*$pattern.*set the clocks right" "$log/refused"; } || { cat "$log/refused"; return 1; }
+  { equal "$code" "$expected" && grep -q "^error: .*$pattern.*correct the clocks" "$log/refused"; } || { cat "$log/refused"; return 1; }
   equal "$(grep -c '^error' "$log/refused")" 1
   equal "$(w h1 node list | grep -c .)" "$known"
 }

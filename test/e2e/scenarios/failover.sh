@@ -47,7 +47,7 @@ fleet_cut "$host"
 check "a service is made although the leader was cut off without a word" creates "$survivor" silent
 refuses() {
   if on "$host" timeout 20 "$WARREN" service create nowhere --image x --replicas 0 --detach >"$log/refused" 2>&1; then return 1; fi
-  grep -q "not heard of: m" "$log/refused" || { cat "$log/refused"; return 1; }
+  grep -q "unreachable: m" "$log/refused" || { cat "$log/refused"; return 1; }
 }
 check "the leader that was cut off takes nothing, and names who is missing" refuses
 fleet_heal "$host"

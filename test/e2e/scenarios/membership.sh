@@ -35,7 +35,7 @@ check "the only manager is not removed" refuses "only manager" h1 node remove m1
 check "nor demoted" refuses "only manager" h1 node demote m1
 check "a worker that is up is not removed" refuses "node n3 is up and runs 1 task" h1 node remove n3
 check "another program on a worker listens where a manager would" on h4 busybox httpd -p 8080 -h /run
-stays_worker() { ! w h1 node promote n4 --timeout 3s 2>"$log/refused" && grep -q "look at its log there" "$log/refused"; }
+stays_worker() { ! w h1 node promote n4 --timeout 3s 2>"$log/refused" && grep -q "promotion continues" "$log/refused"; }
 check "that worker does not become one" stays_worker
 check "its log says why" grep -q 'node.not-promoted.*another program listens there' "$log/h4.log"
 check "it can stay what it is" w h1 node demote n4

@@ -76,15 +76,15 @@ c h7 images import "$MACHINE/web.tar" >/dev/null
 check "which runs something" w h1 service scale late --replicas 4 --timeout 120s
 late=$(runs h7)
 
-check "nothing is restored while they can be reached" refuses 'managers that would be given up answer: m1' w h6 cluster restore "$log/backup" --node-id m6 --manager-only
+check "nothing is restored while they can be reached" refuses 'managers to be removed still answer: m1' w h6 cluster restore "$log/backup" --node-id m6 --manager-only
 
 echo "  -- all managers burn"
 for host in h1 h2 h3; do fleet_power_off $host; done
-check "what is no backup is refused" unchanged refuses 'is no backup' w h6 cluster restore /etc/hostname
+check "what is no backup is refused" unchanged refuses 'not a Warren cluster backup' w h6 cluster restore /etc/hostname
 head -c 1000 "$log/backup" >"$log/short"
 check "so is a part of one" unchanged refuses 'cut short after 1000 bytes' w h6 cluster restore "$log/short"
 LC_ALL=C sed 's/load-1/load-7/' "$log/backup" >"$log/changed"
-check "and one that was changed" unchanged refuses 'its checksum is not' w h6 cluster restore "$log/changed"
+check "and one that was changed" unchanged refuses 'its checksum does not match' w h6 cluster restore "$log/changed"
 check "nothing is made where a worker runs" refuses 'its daemon runs' w h4 cluster restore "$log/backup"
 unsealed() { seal -d <"$log/backup.enc" | w h6 cluster restore - --data-dir /var/lib/warren/elsewhere --node-id m6 --manager-only; }
 check "the encrypted one can be restored" unsealed
@@ -129,7 +129,7 @@ echo "  -- two of three are lost for ever"
 w h1 service create kept --image web:demo --replicas 0 --detach >/dev/null
 for host in h1 h3; do fleet_power_off $host; done
 check "nothing can be changed" refuses 'm1 (' w h6 service create x --image x --replicas 0 --detach
-says_who() { equal "$(w h6 cluster info --stale | grep -c 'Status: not heard of')" 2; }
+says_who() { equal "$(w h6 cluster info --stale | grep -c 'Status: no contact for')" 2; }
 check "who is missing is said" eventually 10 says_who
 check "no backup shows what nobody agrees on" refuses 'm1 (' w h6 cluster backup "$log/stale"
 check "but for one who says so" w h6 cluster backup --stale "$log/stale"

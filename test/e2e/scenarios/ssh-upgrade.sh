@@ -38,7 +38,7 @@ check "the first node is upgraded" eventually 120 grep -q 'Node upgraded' "$log/
 for host in h1 h2 h3; do on $host iptables -A INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset; done
 status=0 && wait $first || status=$?
 check "when SSH drops out it stops" test $status != 0
-check "and says how to go on or back" grep 'to go on, .*to go back' "$log/first"
+check "and says how to go on or back" grep 'to resume, .*to go back' "$log/first"
 for host in h1 h2 h3; do on $host iptables -F INPUT; done
 check "the same command goes on" eventually 60 says 'Every node runs' upgrade
 check "every node has the new version" equal "$(versions)" "$("$WARREN" --version | cut -d' ' -f2)"

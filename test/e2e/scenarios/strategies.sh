@@ -18,7 +18,7 @@ pids() {
     select(.desiredState != "DESIRED_STATE_SHUTDOWN" and .status.state == "TASK_STATE_RUNNING").status.pid' |
     sort -n | xargs
 }
-standing_by() { equal "$(warren service ps web | grep -c 'running (standby)')" "$1"; }
+standing_by() { equal "$(warren service ps web | grep -c 'running (staged)')" "$1"; }
 phase() { equal "$(warren service inspect web -o json | jq -r '.rollout.state')" "ROLLOUT_STATE_$1"; }
 prints() {
   local pattern=$1
@@ -55,7 +55,7 @@ hammering=$!
 check "there is nothing to promote" refused 1 "waits to be promoted" warren service promote web
 check "the plan says what would happen" prints "2 tasks would start beside the old ones" update --env-add V=2 --strategy blue-green --plan
 check "an update is staged" prints "✓ Update staged: web" update --env-add V=2 --strategy blue-green --blue-green-keep 1h
-check "and says what to do" grep -q "Go on with 'warren service promote web' or back with 'warren service rollback web'" "$MACHINE/prints"
+check "and says what to do" grep -q "Next: 'warren service promote web', or undo with 'warren service rollback web'" "$MACHINE/prints"
 check "the new tasks stand by" standing_by 2
 check "the list counts those that serve" has_replicas web 2/2
 check "the old ones answer" answers_are 1

@@ -31,7 +31,7 @@ $figures
 END
   figure "the leader $what: another one leads" "$new_ms" 10000
   figure "the leader $what: no write was acknowledged for" "$write_ms" 10000
-  check "the old leader takes no write, and says who is missing" guest "$old" refuses_write "not heard of: manager-"
+  check "the old leader takes no write, and says who is missing" guest "$old" refuses_write "unreachable: manager-"
   check "it shows what it knows" guest "$old" shows_stale "$service"
   check "containers run on" untouched
   check "the network is whole again" guest "$old" heal
@@ -75,7 +75,7 @@ fi
 before=$(workload)
 survivor=$(vm_of "$(leading)")
 for vm in $(others "$survivor"); do check "$(node_name "$vm") is killed" guest "$vm" stop KILL; done
-check "one of $voters takes no write, and says who is missing" guest "$survivor" refuses_write "not heard of: manager-"
+check "one of $voters takes no write, and says who is missing" guest "$survivor" refuses_write "unreachable: manager-"
 check "it shows what it knows" guest "$survivor" shows_stale "$service"
 check "containers run on" untouched
 for vm in $(others "$survivor"); do check "$(node_name "$vm") is back" resume "$vm"; done

@@ -13,8 +13,8 @@ struct PreparationOptions: ParsableArguments {
   @Flag(help: "Leave the dependencies as they are.") var noDeps = false
   @Flag(help: "Delete the services that the file no longer has (also COMPOSE_REMOVE_ORPHANS).")
   var removeOrphans = false
-  @Flag(help: "Go on without the keys that Warren does not support.") var ignoreUnsupported = false
-  @Flag(help: "Go on although Docker has the project on this machine.") var ignoreDocker = false
+  @Flag(help: "Continue without the keys that Warren does not support.") var ignoreUnsupported = false
+  @Flag(help: "Continue although Docker has the project on this machine.") var ignoreDocker = false
   @Option(help: ArgumentHelp("Let this machine's files win for this relative path (repeatable).", valueName: "path"))
   var useLocal: [String] = []
 

@@ -80,7 +80,7 @@ import Testing
       _ = try await fixture.token(.worker, rotate: true)
       #expect(await refusal(.worker, worker)?.message.contains("was replaced by another") == true)
       fixture.clock.now = fixture.clock.now + .seconds(86_401)
-      #expect(await refusal(.manager, manager)?.message.contains("ran out at") == true)
+      #expect(await refusal(.manager, manager)?.message.contains("expired at") == true)
       #expect(fixture.store.view.node("x") == nil)
       for text in ["", "abc", String(repeating: "G", count: 64)] {
         #expect(await refusal(.worker, text)?.code == .invalidArgument)
@@ -130,7 +130,7 @@ import Testing
       let plain = try PlainServer("HTTP/1.1 400 Bad Request\r\n\r\n")
       defer { plain.close() }
       let refusal = await failure { _ = try await fixture.join("w1", token: try await fixture.token(), at: ["127.0.0.1:\(plain.port)"]).run() }
-      #expect(refusal?.message.contains("no manager of warren") == true)
+      #expect(refusal?.message.contains("not a Warren manager") == true)
     }
   }
 
@@ -155,7 +155,7 @@ import Testing
         let index = fixture.store.view.index
         defer { #expect(fixture.store.view.index == index && fixture.store.view.node("w1") == nil) }
         let refusal = await failure { _ = try await fixture.join("w1", token: token, lead: lead).run() }
-        #expect(refusal?.message.contains("set the clocks right, for example with NTP, then join again") == true)
+        #expect(refusal?.message.contains("correct the clocks, for example with NTP, then join again") == true)
         #expect(refusal?.message.contains("\n") == false)
         return refusal
       }

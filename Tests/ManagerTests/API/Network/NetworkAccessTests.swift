@@ -66,7 +66,7 @@ import WarrenAPI
         fixture.clock.now = fixture.clock.now + .seconds(2 * 86_400)
         // On the connection that was made while it was valid, too.
         let refusal = await status { try await Self.info(stub) }
-        #expect(refusal?.code == .unauthenticated && refusal?.message.contains("has run out") == true)
+        #expect(refusal?.code == .unauthenticated && refusal?.message.contains("has expired") == true)
         let key = P256.Signing.PrivateKey()
         let request = try CertificateRequest.make(for: "w2", key: key)
         let answer = try await stub.requestCertificate(.with { $0.certificateRequest = Data(request) })
@@ -96,7 +96,7 @@ import WarrenAPI
         try await fixture.connected(credentials) { stub in
           let refusal = await status { try await Self.info(stub) }
           #expect(refusal?.code == .unauthenticated)
-          #expect(refusal?.message.contains(remove ? "is no node of the cluster" : "was revoked") == true)
+          #expect(refusal?.message.contains(remove ? "is not a cluster node" : "was revoked") == true)
           try await eventually("it has the limits of a stranger") { fixture.gate.counts.strangers == 1 }
         }
       }
@@ -175,7 +175,7 @@ import WarrenAPI
       let refusal = await status {
         try await fixture.connected(worker) { _ = try await $0.generateJoinToken(.with { $0.role = .worker }, metadata: metadata) }
       }
-      #expect(refusal?.code == .permissionDenied && refusal?.message.contains("only managers pass calls on") == true)
+      #expect(refusal?.code == .permissionDenied && refusal?.message.contains("only managers forward calls") == true)
       let token = try await fixture.connected(manager) { try await $0.generateJoinToken(.with { $0.role = .worker }, metadata: metadata) }
       #expect(token.token.count == 64)
       // Its own word is not enough for what is for people.

@@ -62,7 +62,7 @@ import WarrenProto
       fixture.serverCredentials.replace(try await fixture.member(.worker, "w9"))
       let admin = try await fixture.member(.admin, "alice")
       let refusal = await failure { _ = try await Self.info(fixture, admin, at: [fixture.address]) }
-      #expect(refusal?.code == .unauthenticated && refusal?.message.contains("where a manager was looked for") == true)
+      #expect(refusal?.code == .unauthenticated && refusal?.message.contains("instead of a manager") == true)
     }
   }
 

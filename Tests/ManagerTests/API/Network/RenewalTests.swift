@@ -73,7 +73,7 @@ import WarrenAPI
         try transaction.put(node)
       }
       let refusal = await status { try await fixture.connected(worker) { _ = try await $0.getClusterInfo(.init()) } }
-      #expect(refusal?.message.contains("is no worker any more") == true)
+      #expect(refusal?.message.contains("is no longer a worker") == true)
       #expect(await calls.authority() == "")
       let key = P256.Signing.PrivateKey()
       let renewed = try await calls.renew(try CertificateRequest.make(for: "w1", key: key), key)

@@ -63,7 +63,7 @@ import WarrenProto
         if let node = transaction.view.node("w1") { try NodeRemoval.removeNode(node, in: &transaction) }
       }
       let refusal = await status { _ = try await Self.send(request, to: fixture) }
-      #expect(refusal?.code == .permissionDenied && refusal?.message.contains("of a node that was removed") == true)
+      #expect(refusal?.code == .permissionDenied && refusal?.message.contains("key of a removed node") == true)
       #expect(fixture.store.view.node("w1") == nil)
       _ = try await Self.send(Self.request("w1", token: token, key: P256.Signing.PrivateKey()), to: fixture)
       #expect(fixture.store.view.node("w1") != nil, "the machine, with another key")
