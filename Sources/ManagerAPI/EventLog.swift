@@ -18,22 +18,23 @@ package struct EventLog: Service {
   private let directory: String
   private let now: @Sendable () -> Timestamp
   private let updates = AsyncStream<ClusterStore.Update>.makeStream()
-  /// The last event from before this process started.
-  private var last: (index: UInt64, at: Timestamp)?
+  /// The last entry that was recorded before this process started, and how many of its events.
+  private var last: (index: UInt64, at: Timestamp, count: Int)?
 
   package init(directory: String, now: @escaping @Sendable () -> Timestamp) async {
     self.directory = directory
     self.now = now
-    var events = self.events(LogQuery(tail: 1)).makeAsyncIterator()
-    while let event = try? await events.next(isolation: nil) { last = (event.index, Timestamp(wire: event.at)) }
+    // More than one line, because a power cut may have torn the last ones.
+    let tail = (try? await events(LogQuery(tail: 200)).reduce(into: [Warren_V1_Event]()) { $0.append($1) }) ?? []
+    guard let newest = tail.last(where: { $0.action != Self.gapAction }) else { return }
+    let count = tail.count { $0.index == newest.index && $0.at == newest.at }
+    last = (newest.index, Timestamp(wire: newest.at), count < tail.count ? count : .max)
   }
 
   /// The store's observer.
   @Sendable package func take(_ update: ClusterStore.Update) {
     // After a restore the indexes start lower, so the time counts too. It may be another manager's.
-    if case .applied(let event) = update, let last, event.index <= last.index, event.at - last.at < .seconds(5) {
-      return
-    }
+    if case .applied(let event) = update, let last, event.index < last.index, event.at - last.at < .seconds(5) { return }
     updates.continuation.yield(update)
   }
 
@@ -58,7 +59,10 @@ package struct EventLog: Service {
   func finish() { updates.continuation.finish() }
 
   private func userEvents(of update: ClusterStore.Update) -> [Warren_V1_Event] {
-    if case .applied(let event) = update { return event.userEvents }
+    if case .applied(let event) = update {
+      guard let last, event.index == last.index, event.at == last.at else { return event.userEvents }
+      return Array(event.userEvents.dropFirst(last.count))
+    }
     var gap = Warren_V1_Event()
     gap.at = now().wire
     gap.kind = .cluster

@@ -23,7 +23,8 @@ services:
   app:
     build: {context: ., args: [WORD]}
     stop_grace_period: 0s
-    deploy: {replicas: 2, update_config: {monitor: 0s}}
+    environment: [ROUND]
+    deploy: {replicas: '${REPLICAS:-2}', update_config: {monitor: 0s}}
 END
 # Only buildah is on the PATH, with a store of its own.
 mkdir "$project.bin"
@@ -44,17 +45,12 @@ echo 'COPY missing /' >>"$project/Dockerfile"
 check "a failed build changes nothing" refuses 1 'no service was changed' build two --build
 
 echo "  -- old builds"
-sed -i '$d' "$project/Dockerfile"
 builds() { for node in h2 h3; do api image list --node $node -q; done | grep built | sort -u; }
-first=$(api service history built_app -o json | jq -r '.. | .image? // empty' | sort -u | xargs)
-for word in $(seq 11); do build "$word" --build --detach >/dev/null 2>&1; done
-check "the last build runs" eventually 60 says WORD=11 api service exec built_app -- /busybox env
-# Only the tasks that ran them still name the first two.
-api service scale built_app --replicas 0 >/dev/null 2>&1
-lacks_first() { [ -n "$first" ] && ! builds | grep -F "${first// /$'\n'}"; }
-check "builds that have left the history are removed" eventually 60 lacks_first
+has_builds() { equal "$(builds | wc -l)" "$1"; }
 load_image h2 >/dev/null
-kept=$(builds)
 check "a dry run names an unused image" says 'Would remove: docker.io/library/web:demo on h2' api image prune --dry-run
 check "which prune then removes, and no other" equal "$(api image prune -q)" docker.io/library/web:demo
-check "the builds of rollbacks stay" equal "$(builds)" "$kept"
+check "the build of a rollback stays" has_builds 2
+for round in $(seq 10); do REPLICAS=0 ROUND=$round build "" --detach >/dev/null 2>&1; done
+check "until it has left the history" eventually 60 has_builds 1
+check "and the other still runs" build ""
