@@ -33,6 +33,7 @@ nav:
       - guides/proving-backups.md
       - guides/high-availability.md
       - guides/alerts.md
+      - guides/logs.md
       - guides/dashboard.md
       - guides/cluster.md
       - guides/nodes.md
@@ -74,6 +75,7 @@ nav:
       - reference/node-network.md
       - reference/conditions.md
       - reference/alerts.md
+      - reference/logs.md
       - reference/metrics.md
       - reference/docker-api.md
       - reference/nodes.md

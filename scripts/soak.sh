@@ -8,12 +8,13 @@ source scripts/test-steps.sh
 
 all="data leases chaos faults e2e"
 read -ra parts <<<"$(tr , ' ' <<<"${*:-$all}")"
-check_names part "$all" "${parts[@]}"
+# The part e2e includes year.
+check_names part "$all year" "${parts[@]}"
 seed=$(commit_seed)
 
 begin soak
 purposes=(build run test lima)
-if [[ " ${parts[*]} " == *" e2e "* ]]; then purposes+=(conda); fi
+if [[ " ${parts[*]} " =~ \ (e2e|year)\  ]]; then purposes+=(conda); fi
 required dependencies scripts/dependencies.sh "${purposes[@]}"
 for part in "${parts[@]}"; do
   case $part in
@@ -32,6 +33,10 @@ for part in "${parts[@]}"; do
     faults)
       need_faults
       step faults test/faults/run.sh "$products" 60 1 2 3 "$seed" $((seed + 1)) $((seed + 2))
+      ;;
+    year)
+      need_debug
+      step year test/e2e/run.sh "$staged/warren" "$seed" year
       ;;
     e2e)
       need_debug
