@@ -38,7 +38,8 @@ struct ProbePacket: Equatable {
   /// From the ICMP header on.
   var bytes: [UInt8] {
     let flags: UInt8 = (probe.isInterested ? 1 : 0) | (probe.wantsStatus ? 2 : 0) | (probe.trial == nil ? 0 : 4)
-    var bytes: [UInt8] = [isReply ? 0 : 8, 0, 0, 0, 0, 0] + sequence.bigEndian.nativeBytes
+    // The identifier is 1: earlier versions may have masqueraded the flow of 0, which each probe would keep alive.
+    var bytes: [UInt8] = [isReply ? 0 : 8, 0, 0, 0, 0, 1] + sequence.bigEndian.nativeBytes
     bytes += Self.magic + [flags, probe.trial ?? 0]
     for text in [probe.yourEndpoint, probe.myEndpoint].map({ $0?.description.utf8.prefix(255) ?? ""[...].utf8 }) {
       bytes += [UInt8(text.count)] + text

@@ -123,7 +123,7 @@ struct ClusterLayout {
           oifname \(tasks) jump from_fixed
           oifname \(tasks) ip saddr 127.0.0.0/8 snat to \(node)
           oifname \(mesh) ct status dnat ip saddr != \(own) snat to \(node)
-          ip saddr \(own) ip daddr \(outside) masquerade
+          ip saddr \(own) ip daddr \(outside) oifname != \(mesh) masquerade
         }
       }
 

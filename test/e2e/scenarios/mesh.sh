@@ -18,6 +18,7 @@ load_image h3 h4 h5 >/dev/null
 check "a service on two nodes" service web --replicas 2 --constraint 'node.id!=h5' --readiness http://:80/ --readiness-start-interval 200ms
 check "a client on a third" service client --constraint node.id==h5
 check "reaches both tasks" eventually 20 answered_by h5 client web "web-1 web-2"
+check "an earlier node's probes reach a later one" eventually 20 has_path h3 h5 DIRECT .roundTrip
 
 echo "  -- an update, a dead leader and a restart of the client's daemon"
 leader=$(api cluster info -o json | jq -r .leaderId)
