@@ -3,4 +3,6 @@
 package enum ParseScope {
   /// Nil builds everything, as help, completion and the suggestions of an error need it.
   @TaskLocal package static var arguments: [String]?
+  /// Options are put under titles only for help: a debug build is five times slower to validate nested groups.
+  @TaskLocal package static var showsTitles = false
 }

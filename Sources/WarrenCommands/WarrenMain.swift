@@ -15,6 +15,12 @@ package enum WarrenMain {
       Terminal.line(WarrenCommand.version)
       _exit(Terminal.exitCode(after: 0))
     }
+    let asksForHelp = arguments.contains { ["help", "-h", "--help"].contains($0) }
+    _exit(await ParseScope.$showsTitles.withValue(asksForHelp) { await execute(arguments) })
+  }
+
+  /// - Returns: the exit status.
+  private static func execute(_ arguments: [String]) async -> Int32 {
     do {
       var command = try await parse(arguments)
       if var command = command as? any AsyncParsableCommand {
@@ -22,13 +28,13 @@ package enum WarrenMain {
       } else {
         try command.run()
       }
-      _exit(Terminal.exitCode(after: 0))
+      return Terminal.exitCode(after: 0)
     } catch {
       let outcome = ExitCodes.outcome(of: error, root: WarrenCommand.self)
       let priority = outcome.code != 0 ? JournalPrefix.error : ""
       if let message = outcome.message { Terminal.line(priority + message, to: outcome.code == 0 ? .output : .error) }
       let code = error is ExitCode ? outcome.code : DockerCommandLine.exitCode(for: outcome.code, of: arguments)
-      _exit(Terminal.exitCode(after: code))
+      return Terminal.exitCode(after: code)
     }
   }
 
@@ -42,7 +48,7 @@ package enum WarrenMain {
   /// Builds only the command and the options that the arguments name.
   /// - Returns: nil for help and errors, which need the whole tree.
   private static func parseNamedCommand(_ arguments: [String]) async -> (any AsyncParsableCommand)? {
-    guard arguments.first?.hasPrefix("-") == false, !arguments.contains("--help") else { return nil }
+    guard arguments.first?.hasPrefix("-") == false, !ParseScope.showsTitles else { return nil }
     let parsed = try? await ParseScope.$arguments.withValue(arguments) {
       try await WarrenCommand.asyncParseAsRoot(arguments) as? any AsyncParsableCommand
     }

@@ -136,7 +136,7 @@ import Testing
   /// The words of each `warren` command in an example, without the shell's pipes and redirections.
   private static func commandLines(in example: Substring) -> [[String]] {
     var commands: [[String]] = [[]]
-    for match in example.matches(of: /(?:'[^']*'|"[^"]*"|[^\s'"])+/) {
+    for match in example.matches(of: /(?:'[^']*'|"[^"]*"|\$\([^)]*\)|[^\s'"])+/) {
       let word = String(match.0)
       if word == "#" { break }
       if ["|", "&&"].contains(word) || word.hasPrefix("<") || word.hasPrefix(">") {
@@ -159,7 +159,8 @@ import Testing
   }
 
   @Test func `Help lists every option of a service under a title`() async throws {
-    let help = try #require(await outcome(["service", "create", "--help"]).message)
+    let shown = await ParseScope.$showsTitles.withValue(true) { await outcome(["service", "create", "--help"]) }
+    let help = try #require(shown.message)
     for section in ServiceField.Section.allCases { #expect(help.contains("\n\(section.rawValue.uppercased()):\n")) }
   }
 

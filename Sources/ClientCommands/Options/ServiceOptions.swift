@@ -44,10 +44,11 @@ protocol OptionTable: Sendable {
   static var options: [FieldOption] { get }
 }
 
-/// The options that the command line may name, or else all of them under their titles.
+/// The options of all fields, as far as `ParseScope` needs them.
 enum AllFields<Verb: ServiceVerb>: OptionTable {
   static var options: [FieldOption] {
-    guard let arguments = ParseScope.arguments else { return sections }
+    if ParseScope.showsTitles { return sections }
+    guard let arguments = ParseScope.arguments else { return ServiceField.all.flatMap(Verb.options) }
     let words = arguments.filter { $0.hasPrefix("--") }.map { $0.dropFirst(2).trimmingPrefix("no-") }
     return ServiceField.all.filter { field in
       if case .arguments = field.shape { return true }
