@@ -46,7 +46,10 @@ struct AuditInterceptor: ServerInterceptor {
           await audit.end(nil)
           return trailers
         } catch {
-          await audit.end(error.original)
+          // A client ends such a session by closing it, usually as soon as it has the exit code.
+          let isSession = ["Exec", "AttachRun"].contains(call.method)
+          let wasClosed = error.original is CancellationError || (error.original as? WarrenError)?.code == .cancelled
+          await audit.end(isSession && wasClosed ? nil : error.original)
           throw error
         }
       }
