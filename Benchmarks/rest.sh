@@ -73,10 +73,10 @@ measure() {
 
 watch_memory() {
   local minute host
-  seq 500 | awk '{ print "---\nname: churn" $1 "\nimage: web:demo\nreplicas: 0" }' >"$MACHINE/churn.yaml"
-  for _ in 1 2 3 4; do
+  seq 250 | awk '{ print "---\nname: churn" $1 "\nimage: web:demo\nreplicas: 0" }' >"$MACHINE/churn.yaml"
+  for _ in $(seq 8); do
     api apply -f "$MACHINE/churn.yaml" >/dev/null 2>&1
-    seq -f churn%g 500 | on h1 xargs "$WARREN" service delete >/dev/null 2>&1
+    seq -f churn%g 250 | on h1 xargs "$WARREN" service delete >/dev/null 2>&1
   done
   for minute in $(seq 0 5 "$MINUTES"); do
     [ "$minute" = 0 ] || sleep 300

@@ -11,3 +11,4 @@ scripts/dependencies.sh run bench
 unshare --net sh -c 'ip link set lo up && exec "$1" raft-failover' sh "$2"
 Benchmarks/compose.py "$1"
 Benchmarks/service.sh "$1" "$2"
+Benchmarks/instructions.sh "$1"

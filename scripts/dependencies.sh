@@ -117,6 +117,7 @@ for purpose in "$@"; do
       need dnsmasq dnsmasq-base
       need iperf3 iperf3
       need wg wireguard-tools
+      need valgrind valgrind
       need jq jq
       need openssl openssl
       ;;
