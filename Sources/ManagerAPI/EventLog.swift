@@ -67,7 +67,7 @@ package struct EventLog: Service {
     gap.at = now().wire
     gap.kind = .cluster
     gap.action = Self.gapAction
-    gap.message = "this manager was too far behind to record the events before this time; ask another with --manager"
+    gap.message = "this manager was away or had not joined, and lacks earlier events; ask another with --manager"
     return [gap]
   }
 

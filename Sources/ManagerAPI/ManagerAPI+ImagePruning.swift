@@ -15,16 +15,14 @@ extension ManagerAPI {
     }
     guard request.allNodes else {
       let node = try await imageNode(request.nodeID).id
-      // Whoever names a node needs room there, so a copy on another node is enough.
-      let others = Set(store.view.nodes.map(\.id).filter { $0 != node && canReach($0) })
-      return try await context.whileConnected { try await prune(node, request, relyingOn: others) }
+      return try await context.whileConnected { try await prune(node, request) }
     }
     let nodes = try await currentView().nodes.filter(\.isWorker).map(\.id).sorted()
     return try await context.whileConnected {
       var all = Warren_V1_PruneImagesResponse()
       for node in nodes {
         do {
-          let part = try await prune(node, request, relyingOn: [])
+          let part = try await prune(node, request)
           all.images += part.images
           all.freedBytes += part.freedBytes
         } catch let error as WarrenError {
@@ -37,16 +35,22 @@ extension ManagerAPI {
   }
 
   private func prune(
-    _ node: NodeID, _ request: Warren_V1_PruneImagesRequest, relyingOn others: Set<NodeID>
+    _ node: NodeID, _ request: Warren_V1_PruneImagesRequest
   ) async throws -> Warren_V1_PruneImagesResponse {
-    let operations = try operations(on: node, for: "its images")
+    let turn = await prunes.enter()
+    defer { turn.leave() }
+    guard let operations = try? operations(on: node, for: "") else {
+      throw WarrenError(.unavailable, "node \(node) is not connected; try again when it is back")
+    }
     let unused = try await operations.listImages().filter { !$0.inUse }.sorted(on: \.reference)
-    let view = store.view
     let named = Set(request.references.compactMap { try? ImageReference($0) }.flatMap(\.storedNames))
-    let chosen =
-      request.references.isEmpty
-      ? ImageUses(view).removable(unused, relyingOn: others, in: view)
-      : unused.filter { named.contains($0.reference) }
+    var chosen = unused.filter { named.contains($0.reference) }
+    if request.references.isEmpty {
+      // Whoever names a node needs room there, so a copy on another node is enough.
+      let spare = request.allNodes ? [] : await recordedImages(onNodesOtherThan: node)
+      let uses = ImageUses(store.view)
+      chosen = unused.filter { uses.user(of: $0.reference) == nil || spare.contains($0.reference) }
+    }
     var removed = Set(chosen.map(\.reference))
     var answer = Warren_V1_PruneImagesResponse()
     // An empty list would mean all images.
@@ -60,5 +64,19 @@ extension ManagerAPI {
     answer.references = removed.sorted()
     answer.images = chosen.filter { removed.contains($0.reference) }.map { $0.wire(on: node) }
     return answer
+  }
+
+  /// Those that a record puts on a node, and that the node confirms now.
+  private func recordedImages(onNodesOtherThan pruned: NodeID) async -> Set<String> {
+    let records = store.view.images
+    var confirmed: Set<String> = []
+    for node in Set(records.flatMap(\.nodes)) where node != pruned {
+      let images = try? await withDeadline(.seconds(20)) { try await operations(on: node, for: "").listImages() }
+      for image in images ?? [] {
+        guard let record = records[Identifier(image.reference)], record.nodes.contains(node) else { continue }
+        if record.matches(image) { confirmed.insert(image.reference) }
+      }
+    }
+    return confirmed
   }
 }

@@ -26,7 +26,10 @@ extension ManagerAPI {
       throw WarrenError(
         .failedPrecondition, "\(node) runs no containers, so it has no images; it is a manager only; name a worker with --node")
     }
-    return (node, try operations(on: node, for: "what it has of images"))
+    guard let operations = try? operations(on: node, for: "") else {
+      throw WarrenError(.unavailable, "node \(node) cannot be reached from \(identity.node); try again when it is back")
+    }
+    return (node, operations)
   }
 
   package func loadImage(

@@ -53,6 +53,8 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   /// Nil for a manager that has no data directory.
   package var eventLog: EventLog?
   package var conditionReader: ConditionReader
+  /// Two prunes at once could each rely on the copy that the other removes.
+  let prunes = TurnQueue()
 
   package init(
     store: ClusterStore, log: any ReplicatedLog, overview: @escaping @Sendable () -> RaftOverview = { .alone },

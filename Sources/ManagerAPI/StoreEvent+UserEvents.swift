@@ -21,6 +21,8 @@ extension StoreEvent {
       case .volume(let old, let new): Self.events(of: old, new)
       case .stackDeploy(nil, let new?): [.make(new)]
       case .stack(let old?, nil): [.make(.stack, "removed", id: old.name)]
+      case .image(nil, let new?): [.make(.image, "loaded", id: new.id.rawValue, node: new.nodes.first)]
+      case .image(let old?, nil): [.make(.image, "removed", id: old.id.rawValue, message: "no node has a copy")]
       case .operation(let old, let new?) where old?.state != new.state: [.make(new)]
       default: []
       }
@@ -95,13 +97,16 @@ extension StoreEvent {
     guard let old else {
       let problem = new.runtimeProblem
       let degraded: [Warren_V1_Event] = problem.isEmpty ? [] : [.make(new, "degraded", message: problem)]
-      return [.make(new, "joined"), .make(new, new.stateAction, message: new.message)] + degraded
+      // One that has not reported yet has not gone down.
+      return [.make(new, "joined")] + (new.state == .ready ? [.make(new, "up", message: new.message)] : []) + degraded
     }
     var events: [Warren_V1_Event] = []
     if old.state != new.state { events.append(.make(new, new.stateAction, message: new.message)) }
     if old.runtimeProblem.isEmpty != new.runtimeProblem.isEmpty {
       events.append(.make(new, new.runtimeProblem.isEmpty ? "recovered" : "degraded", message: new.runtimeProblem))
     }
+    let isDiskLow = [old, new].map { $0.faults?.isDiskLow == true }
+    if isDiskLow[0] != isDiskLow[1] { events.append(.make(new, isDiskLow[1] ? "disk-low" : "disk-recovered")) }
     if old.availability != new.availability { events.append(.make(new, new.availability == .drain ? "draining" : "activated")) }
     if old.roles != new.roles {
       events.append(.make(new, "role-changed", message: new.roles.map { "\($0)" }.sorted().joined(separator: ", ")))

@@ -8,7 +8,7 @@ import WarrenProto
 
 struct EventsCommand: AsyncParsableCommand {
   enum Kind: String, Choice {
-    case node, service, task, secret, config, registry, network, volume, stack, operation
+    case node, service, task, secret, config, registry, network, volume, stack, operation, image
 
     var wire: Warren_V1_ObjectKind {
       switch self {
@@ -22,6 +22,7 @@ struct EventsCommand: AsyncParsableCommand {
       case .volume: .volume
       case .stack: .stack
       case .operation: .operation
+      case .image: .image
       }
     }
   }

@@ -4,8 +4,8 @@ import OCI
 
 /// Decides when a built or loaded image that nothing names is removed.
 ///
-/// No registry has such an image. So only one that a later version has replaced goes at once. Any other may be waiting
-/// for its first deploy, or for the `compose up` after a `compose down`.
+/// No registry has such an image. So only one that later versions have pushed out of the history goes at once. Any
+/// other may be waiting for its first deploy, or for the `compose up` after a `compose down`.
 struct ImageRetention {
   static let period = Duration.seconds(7 * 86_400)
   /// On a node that is short of space. It leaves time for the other builds of a deploy.
@@ -41,8 +41,9 @@ struct ImageRetention {
     return expired
   }
 
+  /// A service with a short history was deleted and made again, perhaps with a mistyped tag.
   private func isReplaced(_ record: ImageRecord, in view: StoreView) -> Bool {
-    guard let service = view.service(named: record.lastUser),
+    guard let service = view.service(named: record.lastUser), service.revision >= ClusterService.mostRevisions,
       let successor = try? ImageReference(service.spec.task.container.image)
     else { return false }
     return successor.name == (try? ImageReference(record.id.rawValue))?.name

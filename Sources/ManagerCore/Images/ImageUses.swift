@@ -1,4 +1,4 @@
-package import ClusterModel
+import ClusterModel
 package import ClusterStore
 import OCI
 
@@ -30,16 +30,4 @@ package struct ImageUses {
   }
 
   package func user(of image: String) -> String? { users[image] }
-
-  /// What `image prune` may remove from a node.
-  /// - Parameter otherHolders: the nodes whose copy of a recorded image may stand in for this node's.
-  package func removable(
-    _ images: [NodeImage], relyingOn otherHolders: Set<NodeID>, in view: StoreView
-  ) -> [NodeImage] {
-    images.filter { image in
-      if image.inUse { return false }
-      if users[image.reference] == nil { return true }
-      return view.images[Identifier(image.reference)]?.nodes.isDisjoint(with: otherHolders) == false
-    }
-  }
 }

@@ -37,12 +37,13 @@ import WarrenProto
   }
 
   /// Makes the service web have these revisions, the current one last, and collects. None deletes it.
-  private func deploy(_ images: [String], _ fixture: APIFixture) async throws {
+  private func deploy(_ images: [String], revision: UInt64 = 20, _ fixture: APIFixture) async throws {
     try await fixture.store.update { transaction in
       let old = transaction.view.service(named: "web")
       guard let current = images.last else { return try transaction.remove(#require(old)) }
       var service = old ?? ClusterService(id: "s1", spec: APIFixture.spec("web"))
       service.spec.task.container.image = current
+      service.revision = revision
       service.revisions = images.dropLast().map {
         ServiceRevision(number: 0, task: TaskSpec(container: ContainerSpec(image: $0)), madeAt: .epoch)
       }
@@ -72,6 +73,7 @@ import WarrenProto
     try await run(["app:1", "new:1"]) { fixture in
       try await deploy(["app:1"], fixture)
       try await deploy([], fixture)
+      try await deploy(["app:mistyped"], revision: 1, fixture)
       #expect(present(fixture).count == 2 && expired(after: .seconds(6 * 86_400), fixture).isEmpty)
       #expect(expired(after: ImageRetention.period, fixture).count == 2)
       try await changeNode(fixture) { $0.diskPressure = "nearly full" }

@@ -51,6 +51,13 @@ load_image h2 >/dev/null
 check "a dry run names an unused image" says 'Would remove: docker.io/library/web:demo on h2' api image prune --dry-run
 check "which prune then removes, and no other" equal "$(api image prune -q)" docker.io/library/web:demo
 check "the build of a rollback stays" has_builds 2
+for node in h2 h3; do
+  api image prune --node $node >/dev/null &
+  prunes+=($!)
+done
+wait "${prunes[@]}"
+check "also after two nodes were pruned at once" has_builds 2
 for round in $(seq 10); do REPLICAS=0 ROUND=$round build "" --detach >/dev/null 2>&1; done
 check "until it has left the history" eventually 60 has_builds 1
+check "which is an event" says 'removed: no node has a copy' api events --since 1h --kind image
 check "and the other still runs" build ""
