@@ -31,7 +31,9 @@ extension DockerDocuments {
       let bindings = ports.map { port, published in
         ("\(port)", published.map { [["HostIp": $0.hostIP.isEmpty ? "0.0.0.0" : $0.hostIP, "HostPort": "\($0.hostPort)"]] } ?? [])
       }
-      let state: [String: Any] = ["Status": status(of: task), "Running": isRunning(task), "StartedAt": task.status.since.rfc3339]
+      var state: [String: Any] = ["Status": status(of: task), "Running": isRunning(task), "StartedAt": task.status.since.rfc3339]
+      state["ExitCode"] = task.status.lastExit.map { Int($0.code) }
+      state["FinishedAt"] = task.status.lastExit?.at.rfc3339
       let config: [String: Any] = [
         "Image": task.spec.container.image, "Labels": labels(of: task), "Tty": false,
         "Hostname": task.nodeID.map(task.hostname) ?? "",
@@ -64,7 +66,11 @@ extension DockerDocuments {
         "container": [container.id, container.name], "image": container.attributes["ancestor"] ?? [],
       ]
       return DockerDocument(id: container.id, name: container.name, labels: container.labels, attributes: attributes) {
-        let actor: [String: Any] = ["ID": container.id, "Attributes": container.labels.merging(["name": container.name]) { $1 }]
+        var details = container.labels.merging(["name": container.name]) { $1 }
+        if action == "die", let exit = catalog.task(TaskID(container.id))?.status.lastExit {
+          details["exitCode"] = "\(exit.code)"
+        }
+        let actor: [String: Any] = ["ID": container.id, "Attributes": details]
         return [
           "Type": "container", "Action": action, "Actor": actor, "status": action, "id": container.id, "scope": "local", "time": now.seconds,
           "timeNano": now.nanosecondsSinceEpoch,

@@ -49,6 +49,8 @@ package struct DockerRoutes: Sendable {
     switch (parts.first, parts.count) {
     case ("version", 1): return .json(versionDocument(catalog))
     case ("info", 1): return .json(info(catalog))
+    case ("events", 1) where query["until"]?.isEmpty == false:
+      return .failure(status: 400, message: "Warren's Docker API keeps no past events; use: warren events --since")
     case ("events", 1): return .events(filters)
     case ("services", 1): return try list(documents.services)
     case ("services", 2): return one("service", among: documents.services)

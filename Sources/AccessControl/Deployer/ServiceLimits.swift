@@ -89,7 +89,7 @@ struct ServiceLimits {
       option(\.extraHosts), option(\.dns), option(\.dnsSearch), option(\.dnsOptions), option(\.groups),
       option(\.shmBytes), option(\.hasTTY), option(\.keepsStdinOpen), option(\.pullPolicy), option(\.logMaxBytes),
       option(\.logMaxFiles), option(\.exposedPorts), option(\.keepsFiles), option(\.unsetEnv), option(\.cpuShares),
-      option(\.memorySwapBytes), option(\.logDriver), option(\.logTag),
+      option(\.memorySwapBytes), option(\.logDriver),
     ]
   }
 
@@ -138,6 +138,8 @@ struct ServiceLimits {
       .noAdditions(\.task.container.options.deviceCgroupRules, "device_cgroup_rules"),
       .noAdditions(\.task.container.options.dockerAPIPaths, "volumes: the Docker socket"),
       .fixed(\.task.container.options.readsDockerLogs, "x-warren.docker_logs"),
+      // Its lines could pass for those of a program of the node.
+      .fixed(\.task.container.options.logTag, "logging.options.tag"),
       .noRemovals(\.task.placement.constraints, "deploy.placement.constraints"),
     ]
   }

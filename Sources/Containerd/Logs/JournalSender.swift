@@ -37,7 +37,9 @@ package struct JournalSender {
         continue
       }
       let partial = record.isComplete ? "" : "CONTAINER_PARTIAL_MESSAGE=true\n"
-      enqueue(record.bytes, priority: record.stream == .stdout ? LOG_INFO : LOG_ERR, extra: partial)
+      // A terminal ends lines with a carriage return too, for which journalctl would take the line for binary.
+      let text = record.bytes.last == UInt8(ascii: "\r") ? record.bytes.dropLast() : record.bytes[...]
+      enqueue(Array(text), priority: record.stream == .stdout ? LOG_INFO : LOG_ERR, extra: partial)
     }
   }
 

@@ -78,6 +78,10 @@ package actor CatalogReconciler: NodeReconciler {
     return try await create(inputs)
   }
 
+  package func transition(_ container: TaskContainer, to stage: ContainerStage) async {
+    if stage == .removing { containers.ended(container.id, with: container.task.status.lastExit) }
+  }
+
   package func release(_ containerID: String) async { containers.ended(containerID) }
 
   package func leave() async {

@@ -6,6 +6,8 @@ struct LocalContainers {
   private var assigned: [TaskID: ClusterTask] = [:]
   /// By container id.
   private var running: [String: ClusterTask] = [:]
+  /// As their last container ended. An assignment has an older status.
+  private var stopped: [TaskID: ClusterTask] = [:]
   private var changes: UInt64 = 0
   private var cached: Catalog?
 
@@ -13,6 +15,7 @@ struct LocalContainers {
 
   mutating func apply(_ state: Assignment) {
     state.apply(\.tasks, to: &assigned) { Self.shown($0, as: $0.status.state < .running ? .assigned : .shutdown) }
+    stopped = stopped.filter { assigned[$0.key] != nil }
     changes += 1
   }
 
@@ -24,9 +27,12 @@ struct LocalContainers {
     changes += 1
   }
 
-  mutating func ended(_ containerID: String) {
-    guard let task = running.removeValue(forKey: containerID) else { return }
-    assigned[task.id]?.status.state = .shutdown
+  /// - Parameter exit: nil if it never ran.
+  mutating func ended(_ containerID: String, with exit: ExitStatus? = nil) {
+    guard var task = running.removeValue(forKey: containerID) else { return }
+    task.status.state = .shutdown
+    task.status.lastExit = exit
+    if assigned[task.id] != nil { stopped[task.id] = task }
     changes += 1
   }
 
@@ -35,7 +41,7 @@ struct LocalContainers {
     let version = cluster.version + changes
     if let cached, cached.version == version { return cached }
     let others = cluster.records.values.filter { if case .task = $0 { false } else { true } }
-    var catalog = Catalog(others + (Array(assigned.values) + running.values).map(CatalogRecord.task))
+    var catalog = Catalog(others + (Array(assigned.values) + stopped.values + running.values).map(CatalogRecord.task))
     catalog.version = version
     cached = catalog
     return catalog

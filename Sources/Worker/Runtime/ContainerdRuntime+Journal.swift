@@ -7,7 +7,8 @@ extension ContainerdRuntime {
   func journalFields(of task: ClusterTask) -> [String] {
     guard task.spec.container.options.logDriver ?? configuration.logDriver == .journald else { return [] }
     if access(JournalSender.socketPath, F_OK) != 0 {
-      configuration.warnings.add("journald does not run on its node; until it does, only its log files are kept", to: task.id)
+      let warning = "its node had no journald when it started; without one, its output is only in its log files"
+      configuration.warnings.add(warning, to: task.id)
     }
     return task.journalFields
   }
@@ -19,7 +20,9 @@ extension ClusterTask {
   var journalFields: [String] {
     let container = spec.container
     let shortID = String(id.rawValue.prefix(12))
-    let placeholders = ["Name": displayName, "ID": shortID, "FullID": id.rawValue, "ImageName": container.image]
+    let placeholders = [
+      "Name": displayName, "ID": shortID, "FullID": id.rawValue, "ImageName": container.image, "DaemonName": "warren",
+    ]
     let tag = container.options.logTag.replacing(/\{\{ *\.([A-Za-z]+) *\}\}/) { placeholders[String($0.1)] ?? String($0.0) }
     let fields: KeyValuePairs = [
       "SYSLOG_IDENTIFIER": tag.isEmpty ? serviceName : tag, "CONTAINER_TAG": tag, "CONTAINER_NAME": displayName,

@@ -177,7 +177,7 @@ import Testing
 
   @Test(arguments: [
     "cpu_shares: 512", "runtime: runc", "userns_mode: host", "oom_kill_disable: False", "ipc: shareable", "x-own: 1",
-    "logging: {driver: json-file, options: {tag: x}}", "security_opt: ['label:disable']", "deploy: {placement: {preferences: [{spread: node.id}]}}",
+    "logging: {options: {tag: x}}", "security_opt: ['label:disable']", "deploy: {placement: {preferences: [{spread: node.id}]}}",
   ]) func `What has no effect is accepted`(_ line: String) throws { #expect(try spec(line) == spec("")) }
 
   @Test func `Options mean what the native keys mean`() throws {

@@ -68,7 +68,8 @@ eventually 10 grep -q hello "$log/followed"
 api service exec shop_web -- sh -c 'echo later >/proc/1/fd/1' </dev/null
 api compose -f "$MACHINE/compose.yaml" stop web >/dev/null 2>&1
 check "a followed log ends with its container" wait $follower
-check "and has what came later" grep -x later "$log/followed"
+check "which has an exit code" equal "$(docker_in shipper inspect "$web" | jq '.[0].State.ExitCode')" 137
+check "and the log what came later" grep -x later "$log/followed"
 ends KILL h1
 starts h1 start
 check "the socket outlives the daemon" says hello docker_in shipper logs "$(task_of tagged)"
@@ -86,4 +87,4 @@ check "its events are kept, each once" equal "$(actions shop_tagged)" "created d
 check "also those of its tasks" says running actions shop_web.1
 check "and the last one" says 'stack shop removed' api events --since 12h --kind stack
 check "a later time leaves them out" equal "$(api events --since 0s --kind stack)" ""
-check "a node without journald says so" eventually 30 says 'journald does not run' api service ps flood
+check "a node without journald says so" eventually 30 says 'had no journald' api service ps flood
