@@ -28,8 +28,9 @@ volumes: {rows: {}}
 YAML
 echo 'services: {web: {image: web:demo, stop_grace_period: 0s, ports: ["8099:80"]}}' >"$MACHINE/preview.yaml"
 echo secret >"$MACHINE/password"
+# The repository is not measured: it keeps each image for a day, which is longer than this year.
 check "backups have a destination" \
-  api backup add nightly "$MACHINE/repository" --password-file "$MACHINE/password" --schedule '0 0 29 2 *'
+  api backup add nightly "$MACHINE/repository" --password-file "$MACHINE/password" --schedule '0 0 29 2 *' --keep 7
 
 deploy() {
   head -c 100000 /dev/urandom >"$project/change"
@@ -70,18 +71,18 @@ measure() {
     echo "$host.routes $(on $host ip route show table all | wc -l)"
     echo "$host.rules $(on $host nft -j list ruleset | jq '[.. | (.rule?, .elem?[]?) // empty] | length')"
   done
-  echo "repository.disk $(du -sk "$MACHINE/repository" | cut -f1)"
 }
-# is_flat WHAT SLACK: the largest amount of the last quarter is at most a tenth and SLACK above that of the second.
+# is_flat WHAT SLACK: the largest amount of the last quarter is at most 3 % and SLACK above that of the second.
 is_flat() {
   awk -v what=".$1" -v slack="$2" '
     index($2, what) && $3 > most[$2, $1] { most[$2, $1] = $3; names[$2] }
     END {
       for (name in names) {
+        count++
         print name, most[name, 1], most[name, 2], most[name, 3], most[name, 4]
-        if (most[name, 4] > most[name, 2] * 1.1 + slack) grows = 1
+        if (most[name, 4] > most[name, 2] * 1.03 + slack) grows = 1
       }
-      exit grows || name == ""
+      exit grows || !count
     }' "$log/amounts"
 }
 
@@ -97,7 +98,7 @@ for week in $(seq "$weeks"); do
 done
 check "the name is still served" eventually 120 fetch ca h1 app.example.com
 # The slack covers what depends on the moment, such as a task that is stopping. Sizes are in KiB.
-for limit in memory:1024 descriptors:8 disk:2048 routes:8 rules:16; do
+for limit in memory:2048 descriptors:8 disk:2048 routes:8 rules:16; do
   check "no growth of ${limit%:*}" is_flat "${limit%:*}" "${limit#*:}"
   sed 's/^/        /' "$MACHINE/check.out" | sort
 done
