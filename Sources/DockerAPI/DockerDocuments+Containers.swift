@@ -31,7 +31,9 @@ extension DockerDocuments {
       let bindings = ports.map { port, published in
         ("\(port)", published.map { [["HostIp": $0.hostIP.isEmpty ? "0.0.0.0" : $0.hostIP, "HostPort": "\($0.hostPort)"]] } ?? [])
       }
-      var state: [String: Any] = ["Status": status(of: task), "Running": isRunning(task), "StartedAt": task.status.since.rfc3339]
+      var state: [String: Any] = [
+        "Status": status(of: task), "Running": isRunning(task), "StartedAt": task.status.since.rfc3339,
+      ]
       state["ExitCode"] = task.status.lastExit.map { Int($0.code) }
       state["FinishedAt"] = task.status.lastExit?.at.rfc3339
       let config: [String: Any] = [

@@ -82,7 +82,8 @@ package struct DockerRoutes: Sendable {
   private func container(_ name: String, in catalog: Catalog, _ answer: (ClusterTask) -> Answer) -> Answer {
     if let task = task(named: name, in: catalog) { return answer(task) }
     let matches = catalog.tasks.filter { $0.id.rawValue.hasPrefix(name) }
-    return matches.count == 1 ? answer(matches[0]) : .failure(status: 404, message: "no such container: \(name.prefix(200))")
+    return matches.count == 1
+      ? answer(matches[0]) : .failure(status: 404, message: "no such container: \(name.prefix(200))")
   }
 
   /// By id, name or host name. In Docker a container's host name is its short id, and programs find themselves by it.

@@ -41,5 +41,7 @@ struct LogRequest: Sendable {
 
 extension Timestamp {
   /// Always with nine fractional digits: clients cut a line's time off by its length.
-  var rfc3339Nano: String { "\(rfc3339.dropLast()).\("\(1_000_000_000 + nanosecondsSinceEpoch % 1_000_000_000)".dropFirst())Z" }
+  var rfc3339Nano: String {
+    "\(rfc3339.dropLast()).\("\(1_000_000_000 + nanosecondsSinceEpoch % 1_000_000_000)".dropFirst())Z"
+  }
 }

@@ -34,7 +34,9 @@ package struct EventLog: Service {
   /// The store's observer.
   @Sendable package func take(_ update: ClusterStore.Update) {
     // After a restore the indexes start lower, so the time counts too. It may be another manager's.
-    if case .applied(let event) = update, let last, event.index < last.index, event.at - last.at < .seconds(5) { return }
+    if case .applied(let event) = update, let last, event.index < last.index, event.at - last.at < .seconds(5) {
+      return
+    }
     updates.continuation.yield(update)
   }
 

@@ -28,6 +28,7 @@ struct WarrenCommand: AsyncParsableCommand {
       CommandGroup(name: "Cluster", subcommands: [ClusterCommand.self, ClientCommandSet.node]),
       CommandGroup(name: "Team", subcommands: ClientCommandSet.access),
       CommandGroup(
-        name: "Local machine", subcommands: NodeCommandSet.topLevel + [NodeCommandSet.doctor, ClientCommandSet.version]),
+        name: "Local machine",
+        subcommands: NodeCommandSet.topLevel + [NodeCommandSet.doctor, ClientCommandSet.version]),
     ])
 }

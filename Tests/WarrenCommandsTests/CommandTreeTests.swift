@@ -154,7 +154,9 @@ import Testing
     let commandLines = Set(examples.flatMap(Self.commandLines))
     #expect(commandLines.count > 200)
     for words in commandLines {
-      await #expect(throws: Never.self, "warren \(words.joined(separator: " "))") { _ = try await WarrenMain.parse(words) }
+      await #expect(throws: Never.self, "warren \(words.joined(separator: " "))") {
+        _ = try await WarrenMain.parse(words)
+      }
     }
   }
 
@@ -182,6 +184,7 @@ import Testing
     let error = await #expect(throws: (any Error).self) {
       _ = try await WarrenMain.parse(["service", "create", "web", "--image", "a", "--hostnme", "b"])
     }
-    #expect(error.flatMap { ExitCodes.outcome(of: $0, root: WarrenCommand.self).message }?.contains("--hostname") == true)
+    #expect(
+      error.flatMap { ExitCodes.outcome(of: $0, root: WarrenCommand.self).message }?.contains("--hostname") == true)
   }
 }

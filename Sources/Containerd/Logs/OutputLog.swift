@@ -19,7 +19,9 @@ package struct OutputLog {
   /// Appends whole lines with a time of their own.
   package mutating func append(_ lines: [[UInt8]], at time: Timestamp) {
     var records: [UInt8] = []
-    for line in lines { LogRecord.write(line[...], time: time.logText, stream: .stdout, isComplete: true, to: &records) }
+    for line in lines {
+      LogRecord.write(line[...], time: time.logText, stream: .stdout, isComplete: true, to: &records)
+    }
     if !records.isEmpty { file.append(records) }
   }
 

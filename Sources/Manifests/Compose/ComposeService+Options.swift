@@ -128,7 +128,8 @@ extension ComposeService {
       case "driver":
         let driver = try field.value.text()
         guard ["journald", "json-file", "local", "none", ""].contains(driver) else {
-          return try reading.leaveOut(field.value, "use the driver journald, or a log shipper with x-warren.docker_logs")
+          return try reading.leaveOut(
+            field.value, "use the driver journald, or a log shipper with x-warren.docker_logs")
         }
         if driver == "none" { reading.warn(field.value, "has no effect: logs are kept, up to max-size") }
         if !driver.isEmpty { options.logDriver = driver == "journald" ? .journald : .local }

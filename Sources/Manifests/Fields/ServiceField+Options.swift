@@ -53,7 +53,8 @@ extension ServiceField {
       "log-driver", "journald also sends its output to the journal; local does not (default: as the node).",
       ["default": ContainerOptions.LogDriver?.none, "local": .local, "journald": .journald]
     ) { $0.task.container.options.logDriver = $1 },
-    value("log-tag", "tag", "Its name in the journal (default: the service's).", \.task.container.options.logTag, { $0 }),
+    value(
+      "log-tag", "tag", "Its name in the journal (default: the service's).", \.task.container.options.logTag, { $0 }),
     value("log-max-size", "size", "Size at which a task's log file is rotated.", \.task.container.options.logMaxBytes, ByteSize.parse),
     value("log-max-files", "n", "How many log files a task keeps.", \.task.container.options.logMaxFiles, NumberText.count),
   ]

@@ -70,7 +70,8 @@ struct DaemonConfiguration: Sendable {
     raftTiming = raftProfile == "wan" ? .wan : .lan
     nodeDownAfter = .seconds(settings.nodeDownSeconds ?? 10)
     guard nodeDownAfter >= .seconds(2) else {
-      throw WarrenError(.invalidArgument, "--node-down must be at least 2s: a worker sends four heartbeats in that time")
+      throw WarrenError(
+        .invalidArgument, "--node-down must be at least 2s: a worker sends four heartbeats in that time")
     }
     drainsOnStop = settings.drainsOnStop ?? false
     logDriver = settings.logDriver ?? .local
@@ -108,7 +109,9 @@ struct DaemonConfiguration: Sendable {
   private static func advertised(_ settings: DaemonSettings, _ address: HostPort, _ hostname: String) throws -> String {
     guard let host = settings.advertiseAddress else { return address.isWildcard ? hostname : address.host }
     let checked = try HostPort(parsing: host.contains(":") && !host.hasPrefix("[") ? "[\(host)]:1" : "\(host):1", option: "--advertise-addr")
-    guard !checked.isWildcard else { throw WarrenError(.invalidArgument, "--advertise-addr '\(host)' is unreachable for other nodes; name one") }
+    guard !checked.isWildcard else {
+      throw WarrenError(.invalidArgument, "--advertise-addr '\(host)' is unreachable for other nodes; name one")
+    }
     return checked.host
   }
 

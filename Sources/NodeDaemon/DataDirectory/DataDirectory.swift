@@ -47,7 +47,9 @@ struct DataDirectory: Sendable {
   func checkVacant() throws {
     guard let foreign = foreignNames.first else { return }
     throw WarrenError(
-      .failedPrecondition, "\(path) is neither empty nor a data directory (it has \(foreign) in it); name an empty or new one with --data-dir")
+      .failedPrecondition,
+      "\(path) is neither empty nor a data directory (it has \(foreign) in it); name an empty or new one with --data-dir"
+    )
   }
 
   /// Makes the directory, for its owner only. One that others may enter is closed to them.
@@ -85,7 +87,9 @@ struct DataDirectory: Sendable {
     guard let data = FileManager.default.contents(atPath: settingsFile) else { return nil }
     do { return try JSONDecoder().decode(DaemonSettings.self, from: data) } catch {
       throw WarrenError(
-        .dataLoss, "\(settingsFile) cannot be read; correct it or remove it, and give this node's options on the command line", cause: error)
+        .dataLoss,
+        "\(settingsFile) cannot be read; correct it or remove it, and give this node's options on the command line",
+        cause: error)
     }
   }
 

@@ -64,7 +64,10 @@ struct RecurringZoneRule {
     // The year is only roughly right, so its neighbours are included.
     let year = 1970 + time / 31_556_952
     let changes = (year - 2...year + 1).flatMap { year in
-      [(time: start.time(in: year) - standard, offset: daylight), (time: end.time(in: year) - daylight, offset: standard)]
+      [
+        (time: start.time(in: year) - standard, offset: daylight),
+        (time: end.time(in: year) - daylight, offset: standard),
+      ]
     }
     return changes.filter { $0.time <= time }.max { $0.time < $1.time }?.offset ?? standard
   }

@@ -23,7 +23,9 @@ extension ClusterTask {
     let placeholders = [
       "Name": displayName, "ID": shortID, "FullID": id.rawValue, "ImageName": container.image, "DaemonName": "warren",
     ]
-    let tag = container.options.logTag.replacing(/\{\{ *\.([A-Za-z]+) *\}\}/) { placeholders[String($0.1)] ?? String($0.0) }
+    let tag = container.options.logTag.replacing(/\{\{ *\.([A-Za-z]+) *\}\}/) {
+      placeholders[String($0.1)] ?? String($0.0)
+    }
     let fields: KeyValuePairs = [
       "SYSLOG_IDENTIFIER": tag.isEmpty ? serviceName : tag, "CONTAINER_TAG": tag, "CONTAINER_NAME": displayName,
       "CONTAINER_ID": shortID, "CONTAINER_ID_FULL": id.rawValue, "IMAGE_NAME": container.image,
@@ -31,6 +33,8 @@ extension ClusterTask {
       "WARREN_SLOT": "\(slot)",
     ]
     // A line feed in a label would begin another field.
-    return fields.filter { !$0.value.isEmpty && $0.value.utf8.allSatisfy { $0 >= 0x20 } }.map { "\($0.key)=\($0.value)" }
+    return fields.filter { !$0.value.isEmpty && $0.value.utf8.allSatisfy { $0 >= 0x20 } }.map {
+      "\($0.key)=\($0.value)"
+    }
   }
 }

@@ -10,7 +10,8 @@ import WarrenProto
 @Suite(.timeLimit(.minutes(10))) struct EventLogTests {
   private func creation(_ name: String, index: LogIndex, second: Int64) -> ClusterStore.Update {
     let service = ClusterService(id: ServiceID(name), spec: APIFixture.spec(name))
-    return .applied(StoreEvent(index: index, at: Timestamp(seconds: second), changes: [.service(old: nil, new: service)]))
+    return .applied(
+      StoreEvent(index: index, at: Timestamp(seconds: second), changes: [.service(old: nil, new: service)]))
   }
 
   /// One life of a manager. Returns what is recorded afterwards.

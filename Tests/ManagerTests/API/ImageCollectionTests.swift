@@ -53,7 +53,9 @@ import WarrenProto
     try await ImageCollector(loops: loops) { _ in fixture.node }.collect()
   }
 
-  private func present(_ fixture: APIFixture) -> [String] { fixture.node.state.withLockedValue { $0.images.map(\.reference) } }
+  private func present(_ fixture: APIFixture) -> [String] {
+    fixture.node.state.withLockedValue { $0.images.map(\.reference) }
+  }
 
   private func expired(after time: Duration, _ fixture: APIFixture) -> [String] {
     ImageRetention(now: Self.start + time).expired(in: fixture.store.view)[APIFixture.nodeID] ?? []

@@ -40,6 +40,8 @@ extension RandomModel {
     var value = ImageRecord(reference: text(), digests: Set(texts()), archiveBytes: Int64(int(0...1_000_000)))
     value.meta = meta()
     value.nodes = Set(texts().map { NodeID($0) })
+    value.lastUser = text()
+    value.unusedSince = optional { $0.time() }
     value.unknown = unknown()
     return value
   }

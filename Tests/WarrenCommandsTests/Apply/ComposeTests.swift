@@ -93,7 +93,9 @@ import Testing
       let task = try spec(lines).task
       #expect(task.ignoresImageHealth && task.readiness == nil && task.liveness == nil)
     }
-    #expect(try Documents().refusal(compose("healthcheck: {test: [echo]}")).contains("f.yaml:4:25: 'services.web.healthcheck.test' is invalid"))
+    #expect(
+      try Documents().refusal(compose("healthcheck: {test: [echo]}")).contains(
+        "f.yaml:4:25: 'services.web.healthcheck.test' is invalid"))
   }
 
   @Test(arguments: [
@@ -177,7 +179,8 @@ import Testing
 
   @Test(arguments: [
     "cpu_shares: 512", "runtime: runc", "userns_mode: host", "oom_kill_disable: False", "ipc: shareable", "x-own: 1",
-    "logging: {options: {tag: x}}", "security_opt: ['label:disable']", "deploy: {placement: {preferences: [{spread: node.id}]}}",
+    "logging: {options: {tag: x}}", "security_opt: ['label:disable']",
+    "deploy: {placement: {preferences: [{spread: node.id}]}}",
   ]) func `What has no effect is accepted`(_ line: String) throws { #expect(try spec(line) == spec("")) }
 
   @Test func `Options mean what the native keys mean`() throws {
@@ -224,7 +227,10 @@ import Testing
   @Test(arguments: [
     ("imag: x", "f.yaml:4:5: unknown key 'imag'; did you mean image?"),
     ("deploy: {replica: 2}", "f.yaml:4:14: unknown key 'replica'; did you mean replicas?"),
-    ("deploy: {update_config: {order: sideways}}", "'sideways' is invalid for 'services.web.deploy.update_config.order'"),
+    (
+      "deploy: {update_config: {order: sideways}}",
+      "'sideways' is invalid for 'services.web.deploy.update_config.order'"
+    ),
     ("deploy: {placement: {constraints: [node.color==red]}}", "f.yaml:4:40: constraint \"node.color==red\" is not valid"),
     ("ports: ['1-3:5-6']", "are not two ranges"), ("ports: ['99999:80']", "port 99999"), ("ports: 80", "must be a list"),
     ("ports: [{published: 80}]", "has no target"),

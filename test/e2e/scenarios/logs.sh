@@ -42,8 +42,8 @@ check "has the node's default, with fields" eventually 10 has_entries "hello 6 1
 check "and a tag" has_entries "hello oops" .MESSAGE -t app/shop_tagged.1
 check "but not a service with another driver" has_entries "" .MESSAGE WARREN_SERVICE=shop_private
 on h1 pkill -STOP -x systemd-journal
-check "a container does not wait for a journald that hangs" api service create flood --image web:demo --stop-timeout 0s \
-  -- sh -c 'busybox yes $(printf %01000d 0) | busybox head -n 9000; echo finished; exec sleep 600'
+check "a container does not wait for a journald that hangs" api service create flood --image web:demo \
+  --stop-timeout 0s -- sh -c 'busybox yes $(printf %01000d 0) | busybox head -n 9000; echo finished; exec sleep 600'
 check "and its own log is whole" eventually 20 says finished api service logs flood --tail 1
 on h1 pkill -CONT -x systemd-journal
 check "the journal says what it lacks" eventually 30 says 'lines are missing' entries .MESSAGE -t flood -p warning
