@@ -61,10 +61,12 @@ struct DataAccount {
   /// Paths whose data a command has left behind, and has said so.
   var leftPaths: Set<DataName> = []
 
+  /// Paths whose missing directory a command has made again, and has said so. They stay their slot's own.
+  var remadePaths: Set<DataName> = []
+
   /// - Parameter node: where a global service's task is.
   func uses(of task: TaskSpec, service: String, slot: Int, node: NodeID?) -> [DataUse] {
     let own = slot > 0 ? "\(service).\(slot)" : "\(service).\(node ?? "")"
-    let spreads = !task.placement.spread.isEmpty || task.namedVolumes.contains { $0.source.contains("{") }
     var uses = task.container.mounts.filter { !$0.isAnonymousVolume }.map { mount in
       if let words = task.variable(mount.target.dropFirst())?.split(separator: " ").map(String.init) {
         let name = DataName(kind: .relative, scope: words[0], text: words[1])
@@ -77,7 +79,8 @@ struct DataAccount {
       }
       var name = DataName(kind: .path, scope: own, text: mount.source)
       // The replicas of a Compose service share a path, unless they were asked to spread or have had their own.
-      let isShared = slot == 1 || slot > 1 && (mount.readOnly || !spreads && entries[name] == nil)
+      let hasOwn = entries[name] != nil || remadePaths.contains(name)
+      let isShared = slot == 1 || slot > 1 && (mount.readOnly || !task.spreads && !hasOwn)
       let ofStack = task.variable("stack").map { DataName(kind: .path, scope: $0, text: mount.source) }
       if let ofStack, isShared, !splitPaths.contains(where: ofStack.overlaps) { name = ofStack }
       return DataUse(name: name, target: mount.target, isWritten: !mount.readOnly, mayStayBehind: !mount.createsSource)

@@ -160,6 +160,9 @@ extension TaskSpec {
     container.env.first { $0.hasPrefix("\(key)=") }.map { String($0.dropFirst(key.count + 1)) }
   }
 
+  /// Its replicas were asked to have a directory each.
+  var spreads: Bool { !placement.spread.isEmpty || namedVolumes.contains { $0.source.contains("{") } }
+
   var imageVolumes: [String] { container.image.hasPrefix("db:") ? [DataService.imageVolume] : [] }
 }
 

@@ -56,10 +56,11 @@ extension DataJudge {
       }
     }
     // A path that is made again is there for all services that mount it.
-    forget(
-      account.entries.values.map(\.marker).filter {
-        place(of: $0)?.isHidden == true && mentions(findings, [.dataMissing, .dataLeftBehind], place(of: $0))
-      })
+    let remade = account.entries.filter { name, _ in
+      place(of: name)?.isHidden == true && mentions(findings, [.dataMissing, .dataLeftBehind], place(of: name))
+    }
+    account.remadePaths.formUnion(remade.keys.filter { mentions(findings, [.dataMissing], place(of: $0)) })
+    forget(remade.values.map(\.marker))
     let haveAllAnswered = machines.allSatisfy { $0.names.count == 1 || $0.isConnected && $0.disk.unmounted == nil }
     for service in services where change.services.contains(service.spec.name) {
       let isResolved = change.isDeploy || !uses(of: service).contains { $0.name.kind == .relative }
@@ -193,7 +194,7 @@ extension DataJudge {
   }
 
   /// Of a node that does not answer, a finding can name only the node.
-  private func namesSilentNode(of place: Place, _ findings: [Finding]) -> Bool {
+  func namesSilentNode(of place: Place, _ findings: [Finding]) -> Bool {
     !place.machine.isConnected
       && findings.contains {
         $0.kind == .dataMissing && $0.node.map(place.machine.names.contains) ?? (place.machine.names.count > 1)

@@ -105,6 +105,12 @@ final class DataJudge {
       }
       if entry == nil, !isLenient { try checkNesting(of: use, at: directory, on: machine, by: task) }
       account.entries[use.name] = DataAccount.Entry(marker: marker, wasOutOfReach: !machine.isConnected)
+      // A start among replicas that share the path does not tell a restored store that the slot once had it as its own.
+      let ofStack = DataName(kind: .path, scope: String(use.name.project), text: use.name.text)
+      if use.name != ofStack, !task.spec.spreads, account.entries[ofStack]?.marker == marker {
+        account.entries[use.name]?.isUnknownToStore = entry?.isUnknownToStore == true
+      }
+      account.remadePaths.remove(use.name)
       names[marker, default: []].insert(use.name)
       users[use.name, default: []].insert(task.serviceID)
     }
@@ -120,7 +126,11 @@ final class DataJudge {
     let isTaken = !isOnlyData || !task.spec.placement.constraints.isEmpty || hasReturnedVolume(of: use, on: task.nodeID)
     let hasReason = entry.wasOutOfReach || isTaken
     guard use.mayStayBehind, hasReason, !isRestart else { throw DataViolation(.sameData, text) }
-    if !mentions(task.dataFindings, [.dataLeftBehind], place(of: entry.marker)) {
+    let place = place(of: entry.marker)
+    // A restored store cannot know that the volume was moved to a silent node, so the note has its earlier node.
+    let isNamed = task.dataFindings.contains { $0.kind == .dataLeftBehind && $0.object.name == place?.copy?.name }
+    if isNamed, let place, namesSilentNode(of: place, restoreFindings) { return }
+    if !mentions(task.dataFindings, [.dataLeftBehind], place) {
       throw DataViolation(.said, "\(text), and has no note of that")
     }
   }

@@ -24,7 +24,7 @@ struct ModelDisk {
 
   func copy(_ dataID: String) -> VolumeCopy? { copies.first { $0.dataID == dataID } }
   func copy(holding directory: String) -> VolumeCopy? {
-    copies.first { directory.isWithin(Self.directory(of: $0.dataID)) }
+    (copies + hiddenCopies).first { directory.isWithin(Self.directory(of: $0.dataID)) }
   }
 
   func markers(in directory: String) -> [Marker] { markers.filter { $0.key.isWithin(directory) }.values.sorted() }
