@@ -137,9 +137,10 @@ extension DataUpkeep {
   static func pathsToVerify(in view: StoreView) -> Set<String> { Set(view.volumes.compactMap(\.hostPath)) }
 
   static func subjectsOfRepair(in view: StoreView) -> [RecordRepair.Subject] {
-    view.volumes.map(\.id).sorted().map { .volume($0) } + view.services.map(\.id).sorted().map { .service($0) } + [
-      .rest
-    ]
+    var subjects = view.volumes.map(\.id).sorted().map(RecordRepair.Subject.volume)
+    subjects += view.services.map(\.id).sorted().map(RecordRepair.Subject.service)
+    subjects += view.volumes.filter(\.isPath).map(\.id).sorted().map(RecordRepair.Subject.path)
+    return subjects + [.rest]
   }
 
   /// Lets the tasks start that have waited for it, as many as fit one log entry.

@@ -37,13 +37,15 @@ struct ForgottenPaths {
       }
       for slot in service.dataSlots where !nodes.isEmpty {
         let own = records.claims(of: spec.name, slot: slot, on: path)
-        // Without a claim of its own, a further slot would share the first one's directory.
-        guard own.isEmpty ? slot == 1 : !own.contains(where: \.hasData) else { continue }
+        // A further slot may have shared another's directory, but must not be given that without a choice.
+        let isFurther = own.isEmpty && slot > 1
+        let candidates = isFurther ? nodes + taken.distinct(by: \.self) : nodes
+        if own.contains(where: \.hasData) || isFurther && (spec.sharesPaths || candidates.count == 1) { continue }
         let isShared = own.isEmpty ? spec.sharesPaths : !own.contains { $0.hasUser(spec.name, slot: slot) }
         let user = ClusterVolume.User(spec, slot: isShared ? 0 : slot)
         let placed = transaction.view.tasks(using: own).filter { $0.serviceID == service.id && $0.slot == slot }
         try VolumeRecords.stop(placed, now: now, in: &transaction)
-        for node in nodes {
+        for node in candidates {
           let record = try PathClaims.claim(path, on: node, for: user, survey, in: &transaction)
           let text = "\(record.placeText) was used after the restored backup, and may be the data of \(spec.name)"
           findings.append(record.finding(.dataFound, text))

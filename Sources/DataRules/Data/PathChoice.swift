@@ -49,7 +49,11 @@ package struct PathChoice: Error, CustomStringConvertible {
       try PathClaims.unpin([service], from: old, in: &transaction)
     }
     let user = ClusterVolume.User(service: service, stack: existing?.spec.stack ?? "", slot: slot)
-    return try PathClaims.claim(path, on: node, for: user, survey, in: &transaction).id
+    var record = try PathClaims.claim(path, on: node, for: user, survey, in: &transaction)
+    // A claim of all slots would no longer cover this one once the service spreads.
+    if slot > 1 { record.addUser(user) }
+    try transaction.put(record)
+    return record.id
   }
 }
 

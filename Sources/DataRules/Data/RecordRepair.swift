@@ -19,6 +19,8 @@ struct RecordRepair {
     case volume(VolumeID)
     /// Its volumes that have no record.
     case service(ServiceID)
+    /// Whether a path has data. It comes after the services, which go by what the backup said of that.
+    case path(VolumeID)
     /// What no record names after the other repairs.
     case rest
   }
@@ -31,8 +33,16 @@ struct RecordRepair {
     switch subject {
     case .volume(let id): try transaction.view.volume(id).map { try repair($0, in: &transaction) } ?? []
     case .service(let id): try repairVolumes(of: [id], in: &transaction)
+    case .path(let id): try noteData(ofPath: id, in: &transaction)
     case .rest: unknownData(in: transaction.view)
     }
+  }
+
+  private func noteData(ofPath id: VolumeID, in transaction: inout StoreTransaction) throws -> [Finding] {
+    guard var record = transaction.view.volume(id), survey.copy(of: record) != nil else { return [] }
+    record.hasData = true
+    try transaction.put(record)
+    return []
   }
 
   private func unknownData(in view: StoreView) -> [Finding] {
@@ -98,7 +108,7 @@ struct RecordRepair {
       }
       findings += try adoptAnonymousVolumes(of: service, in: &transaction)
       if occasion == .restore { try noteResumedUse(by: service, in: &transaction) }
-      if occasion != .deploy { try forgetDeletedVolumes(of: service, in: &transaction) }
+      try forgetDeletedVolumes(of: service, in: &transaction)
       findings += volumesOfFormerNames(of: service, in: transaction.view)
     }
     return findings
@@ -117,8 +127,10 @@ struct RecordRepair {
   /// An earlier anonymous volume that was deleted after the store's state would hold up a failover to its node.
   private func forgetDeletedVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws {
     for record in transaction.view.volumes where record.owner?.isOf(service) == true && record.transfer == nil {
-      guard record.owner?.isCurrent == false, survey.copy(of: record)?.deletedAt != nil else { continue }
-      try transaction.remove(record)
+      guard record.owner?.isCurrent == false, survey.lacks(record) else { continue }
+      let isInTrash = survey.copy(of: record) != nil
+      let isRestored = transaction.view.cluster?.restoration.map { record.meta.createdAt < $0.at } == true
+      if isRestored || isInTrash && occasion != .deploy { try transaction.remove(record) }
     }
   }
 
@@ -148,16 +160,13 @@ struct RecordRepair {
   /// - Parameter record: it is stored only if a node has its data.
   private func repair(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
     var record = record
-    // Its node was taken for lost, and has come back with it.
-    if record.hold == .lost, survey.copy(of: record) != nil, !survey.lacks(record) {
+    if record.hold == .lost, hasReturned(record, in: transaction.view) {
       record.hold = nil
       try transaction.put(record)
     }
-    if record.isPath, occasion != .deploy, survey.copy(of: record) != nil {
-      record.hasData = true
-      try transaction.put(record)
+    if record.isPath {
+      return try followFailover(of: record, in: &transaction) + followRestore(of: record.id, in: &transaction)
     }
-    if record.isPath { return try followFailover(of: record, in: &transaction) }
     guard record.options.isEmpty, record.transfer == nil, record.disposal == nil else { return [] }
     let view = transaction.view
     let own = survey.lacks(record) ? nil : survey.copy(of: record)
@@ -174,7 +183,9 @@ struct RecordRepair {
     let strays = survey.strays(in: view) { $0.path.isEmpty && Self.plainName($0.name) == plainName }
       .filter { volumeName(of: $0, in: view).lowercased() == record.name.lowercased() }
     // An older one must not take the place of the newest, even while that cannot be used.
-    let newest = strays.filter { $0.usedAt == strays.first?.usedAt }
+    // The record's own may have been adopted since, which its node learns only from the next task.
+    let isAdopted = record.usedAt ?? .epoch > strays.first?.usedAt ?? .epoch
+    let newest = strays.filter { $0.usedAt == strays.first?.usedAt || isAdopted && $0.copy.dataID == record.dataID }
     guard let found = newest.first(where: { isNewer($0, than: record, own: own, in: view) }) else { return [] }
     // On that node a global service mounts another volume, so only `volume adopt` can give it this data.
     let ofNode = "\(record.name.prefix { $0 != "@" })@\(found.node)"
@@ -186,6 +197,16 @@ struct RecordRepair {
     let text =
       "node \(found.node) has the newest data of volume \(record.name), which the cluster did not know; it is used"
     return [record.finding(.dataFound, text)]
+  }
+
+  /// Whether a node that was taken for lost has come back with this data. It has no note of a path that no task has
+  /// mounted, but its other directories show that it is not a new machine of the same name.
+  private func hasReturned(_ record: ClusterVolume, in view: StoreView) -> Bool {
+    guard let data = record.nodeID.flatMap({ survey.nodes[$0] }) else { return false }
+    if !survey.lacks(record) || !record.hasData { return true }
+    let recovery = view.cluster?.restoration?.at ?? now
+    return record.hostPath.flatMap { data.paths[$0] } == .hasContent
+      && data.copies.contains { $0.usedAt ?? .epoch < recovery }
   }
 
   /// The volume that a directory belongs to. For a global service that is the one which its node mounts: if the
@@ -210,8 +231,9 @@ struct RecordRepair {
     let strays = survey.strays(in: view) { $0.labels[RelativePaths.promotedLabel] != nil }
     let paths = strays.isEmpty ? [] : view.volumes.filter { $0.isPath && $0.nodeID == source }
     let newer = paths.compactMap { record -> PromotedData? in
-      guard let found = strays.first(where: { $0.copy.name == record.name }), found.usedAt > lastUse(of: record),
-        occasion == .restore || survey.copy(of: record) == nil
+      // After `--use-local` a directory is named by its absolute path.
+      guard let found = strays.first(where: { [record.name, record.path].contains($0.copy.name) }),
+        found.usedAt > lastUse(of: record), occasion == .restore || survey.copy(of: record) == nil
       else { return nil }
       let isFile = found.copy.labels[RelativePaths.fileLabel] != nil
       return PromotedData(old: record, node: found.node, dataID: found.copy.dataID, isFile: isFile)
@@ -220,6 +242,19 @@ struct RecordRepair {
     return newer.map {
       $0.record.finding(.dataFound, "\($0.old.placeText) has failed over to \($0.record.placeText); that is used")
     }
+  }
+
+  /// `backup restore` takes a path to another node with its `dataID`, so that node's note shows where it has gone.
+  private func followRestore(of id: VolumeID, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let view = transaction.view
+    guard occasion == .restore, let record = view.volume(id).map(view.outermost), record.isPath, !record.isRetired,
+      record.nodeID.flatMap(view.node) != nil, let found = survey.copies(where: { $0.dataID == record.dataID }).first,
+      found.node != record.nodeID, found.usedAt > record.usedAt ?? .epoch,
+      !PathRecords(view.volumes).overlapping(record.path).contains(where: { $0.nodeID == found.node })
+    else { return [] }
+    try DataRelocation.settle(path: record, on: found.node, now: now, in: &transaction)
+    let text = "\(record.placeText) has been restored on node \(found.node) since; that is used"
+    return [ClusterVolume(id: "", path: record.path, on: found.node).finding(.dataFound, text)]
   }
 
   private func isNewer(_ found: DataSurvey.Found, than record: ClusterVolume, own: VolumeCopy?, in view: StoreView)
@@ -232,8 +267,10 @@ struct RecordRepair {
     let recorded = survey.copy(of: record)?.usedAt ?? record.usedAt ?? .epoch
     // The machine has joined again under another name. A clone of its disk looks the same, so only a deploy takes it.
     if found.copy.dataID == record.dataID { return view.node(node) == nil && occasion == .deploy }
-    // A spare copy of an interrupted move is as old as the record. It counts only if the original is known to be gone.
-    return wasRestored && (survey.lacks(record) ? found.usedAt >= recorded : found.usedAt > recorded)
+    // A spare copy of an interrupted move is as old as the record. It counts only if the original is known to be gone,
+    // or if the slot would start empty instead of waiting for it.
+    let isLeft = occasion != .deploy && record.kind == .anonymous && record.standby == nil
+    return wasRestored && (survey.lacks(record) || isLeft ? found.usedAt >= recorded : found.usedAt > recorded)
   }
 
   /// A node does not know which service used a path, so the task stays, and only says that it may have old data.

@@ -105,6 +105,7 @@ package struct RelativePaths {
     if record.isPath, let node = plan.survey.successor(of: record, in: transaction) {
       findings.append(try PathClaims.relocate(record, to: node, now: plan.now, in: &transaction))
       record.nodeID = node
+      if record.hold == .lost { record.hold = nil }
     }
     if subpath.isEmpty, record.origin != use.origin {
       record.origin = use.origin
@@ -152,7 +153,7 @@ package struct RelativePaths {
   /// Whether a restored record names a directory that was never used, while a node has data of that relative path.
   private func isOutdated(_ record: ClusterVolume, for use: Use, in view: StoreView) -> Bool {
     guard record.isPath, !record.hasData, !use.mount.usesLocal, plan.survey.copy(of: record) == nil,
-      let restoration = view.cluster?.restoration
+      let restoration = view.cluster?.restoration, record.meta.version != 0, record.meta.createdAt < restoration.at
     else { return false }
     return stray(of: use, in: view).map { restoration.hasForgotten($0.usedAt) } ?? false
   }
@@ -177,10 +178,7 @@ package struct RelativePaths {
     guard record.isPath, let node = record.nodeID else { return try transaction.remove(record) }
     let users = record.lastUsers.map(\.service)
     // The plan knows only what a service has a claim on.
-    if users.isEmpty, record.hasData {
-      let text = "\(record.placeText) is left behind; to get it back, mount it on that node again"
-      findings.append(record.finding(.dataLeftBehind, text))
-    }
+    if users.isEmpty, record.hasData { findings.append(record.replacedFinding) }
     let inner = transaction.view.volumes.filter { $0.isPath && $0.isInside(record) }
     try PathClaims.unpin(users + inner.flatMap(\.lastUsers).map(\.service), from: node, in: &transaction)
     let twins = PathRecords(transaction.view.volumes)[record.path].filter { $0.nodeID == node && $0.id != record.id }
@@ -199,6 +197,12 @@ package struct RelativePaths {
     let view = transaction.view
     var record = ClusterVolume(id: .random(), name: use.origin.name)
     let stray = isFresh ? nil : stray(of: use, in: view)
+    if let stray, use.mount.usesLocal, !stray.copy.path.isEmpty,
+      stray.node != plan.localNode || stray.copy.path != use.source
+    {
+      findings.append(directory(stray.copy.path, on: stray.node, in: view).replacedFinding)
+      return try create(for: use, of: spec, in: &transaction, isFresh: true)
+    }
     let inner = lookup.copies(inside: use, in: view)
     if let stray, !stray.copy.path.isEmpty {
       record = directory(stray.copy.path, on: stray.node, in: view)
@@ -331,5 +335,12 @@ package struct RelativePaths {
       findings.append(record.finding(.dataMissing, "\(text); mount a small one :ro, which every node gets"))
     }
     return findings
+  }
+}
+
+extension ClusterVolume {
+  /// For the directory of a relative path that another one takes the place of.
+  fileprivate var replacedFinding: Finding {
+    finding(.dataLeftBehind, "\(placeText) is left behind; to get it back, mount it on that node again")
   }
 }

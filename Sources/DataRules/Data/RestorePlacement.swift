@@ -56,6 +56,9 @@ package struct RestorePlacement {
     if arriving.isEmpty, view.isReady(id) { return nil }
     if let obstacle = node.obstacleToVolumes { return obstacle }
     for record in arriving {
+      if let owner = record.owner, owner.slot == 0, view.volumes.contains(where: { $0.isCurrent(for: owner, on: id) }) {
+        return "the global service \(owner.serviceName) has its own volume on node \(id) (--as NEW gives a copy)"
+      }
       guard let home = record.nodeID, view.node(home) != nil else { continue }
       if record.name.hasSuffix("@\(home)") || record.owner?.slot == 0 || record.isOfGlobalService {
         return "a global service mounts it only on node \(home) (--as NEW gives a copy)"
