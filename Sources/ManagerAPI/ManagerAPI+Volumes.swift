@@ -69,7 +69,7 @@ extension ManagerAPI {
 
   package func releaseVolume(request: Warren_V1_ReleaseVolumeRequest, context: ServerContext) async throws -> Warren_V1_ReleaseVolumeResponse {
     let record = try? await currentView().findVolume(request.id)
-    let survey = await survey(record.flatMap { $0.isPath ? [$0.path] : nil })
+    let survey = await survey(record?.hostPath.map { [$0] })
     let (id, findings) = try await store.update { transaction -> (VolumeID, [Finding]) in
       if let record = try transaction.outcome(of: "ReleaseVolume", requestID: request.requestID) {
         return (VolumeID(record.objectID), [])

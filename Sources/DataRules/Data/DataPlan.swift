@@ -72,6 +72,31 @@ package struct DataPlan: Sendable {
       let old = earlier.service(service.id) ?? service
       guard isChanged || (try? VolumeUsage.checkVolumes(of: old, in: earlier)) != nil else { continue }
       try VolumeUsage.checkVolumes(of: service, in: transaction.view)
+      try requireReturningPaths(besideVolumesOf: service, in: transaction)
+    }
+  }
+
+  /// Neither an anonymous volume nor a path that is expected on every node holds a slot, so the scheduler would have
+  /// to leave one of them, before it knows whether the image still has the `VOLUME`.
+  private func requireReturningPaths(
+    besideVolumesOf service: ClusterService, in transaction: StoreTransaction
+  ) throws(WarrenError) {
+    let view = transaction.view
+    guard let old = transaction.base.service(service.id), service.spec.mode != .global else { return }
+    let added = Set(service.spec.task.writtenPaths).subtracting(old.spec.task.writtenPaths)
+    if added.isEmpty { return }
+    let resolver = MountResolver(view)
+    let records = PathRecords(view.volumes)
+    for volume in resolver.data(of: service).map(\.record) where view.isReady(volume.nodeID) {
+      guard let slot = volume.owner?.slot, resolver.home(of: service, slot: slot) == .anywhere else { continue }
+      let claims = added.sorted().flatMap { records.claims(of: service.spec.name, slot: slot, on: $0) }
+      guard let path = claims.first(where: { $0.hasData && $0.nodeID != volume.nodeID && view.isReady($0.nodeID) }),
+        service.spec.allows(volume.nodeID ?? "", in: view)
+      else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "\(service.spec.name).\(slot) has had \(path.placeText), but has \(volume.placeText); nothing was changed; "
+          + "move the volume with 'warren volume move', or give the path up with 'warren volume release \(path.id)'")
     }
   }
 
@@ -138,16 +163,41 @@ extension DataPlan {
         "service \(service.spec.name) cannot be rolled back; volume \(name) has been deleted; "
           + "bring it back with 'warren volume undelete \(name)', or deploy its Compose file again")
     }
+    try requireCurrentSources(for: service.spec, in: transaction.view)
     var plan = self
     plan.remakesPaths = false
     return try plan.apply(to: [service.id], in: &transaction)
+  }
+
+  /// A template has the directory that a relative path was at the time. Its writers may have another one by now.
+  private func requireCurrentSources(for spec: ServiceSpec, in view: StoreView) throws(WarrenError) {
+    guard spec.task.placement.constraints.contains(where: { $0.hasPrefix(RelativePaths.constraint) }) else { return }
+    let users = view.volumeUsers()
+    for path in spec.task.container.mounts.filter(\.readOnly).compactMap(\.dataPath) {
+      for record in view.volumes.sorted(on: \.name) where users[record.id]?.contains { $0 != spec.name } == true {
+        guard let origin = record.origin, origin.project == spec.project, origin.path.hasPrefix("./"),
+          path.hasSuffix(origin.path.dropFirst()), record.path != path || !spec.allows(record.nodeID ?? "", in: view)
+        else { continue }
+        throw WarrenError(
+          .failedPrecondition,
+          "service \(spec.name) cannot be rolled back; it would read \(path), but \(origin.path) is now "
+            + "\(record.placeText); deploy the earlier Compose file instead")
+      }
+    }
   }
 
   /// Gives up a volume or a path, so that its users start on another node. The files stay where they are.
   package func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
     if record.isPath { return try release(path: record, in: &transaction) }
     let ids = DataGraph(transaction.view).services(using: [record]).map(\.id).distinct(by: \.self)
-    let findings = try VolumeRecords.release(record, now: now, in: &transaction)
+    var findings = try VolumeRecords.release(record, now: now, in: &transaction)
+    // As after the release of a path, its users follow a machine that has another name now.
+    if record.hostPath != nil {
+      findings += try RecordRepair(survey: survey, now: now).repairVolumes(of: ids, in: &transaction)
+      for service in ids.compactMap(transaction.view.service) where service.spec.mode != .global {
+        findings += try PathPlacement(plan: self).followRemovedNodes(of: service, in: &transaction)
+      }
+    }
     return findings + sharing(of: ids, in: transaction)
   }
 
@@ -170,15 +220,12 @@ extension DataPlan {
     try transaction.remove(record)
     var ids: [ServiceID] = []
     for var service in users.compactMap(transaction.view.service(named:)) where !service.deleting {
+      ids.append(service.id)
+      // A reader keeps what it writes to on that node.
+      guard service.spec.task.writtenPaths.contains(record.path) else { continue }
       service.pins = service.pins.filter { $0.value != record.nodeID }
       try transaction.put(service)
-      // Its other paths there would hold it on that node.
-      for var other in transaction.view.volumes where other.isPath && other.nodeID == record.nodeID {
-        guard other.kind == .absolutePath, service.spec.mode != .global else { continue }
-        other.removeUser(service.spec.name)
-        try transaction.put(other)
-      }
-      ids.append(service.id)
+      try PathClaims.releasePaths(of: service, beside: record, in: &transaction)
     }
     var plan = self
     plan.abandoned = Set([record.nodeID].compactMap(\.self))

@@ -200,7 +200,7 @@ struct DataReport {
     let created = services.filter { base.service($0.id) == nil }.map(\.spec.name)
     let isOfCreated = { (record: ClusterVolume) in created.contains { record.hasUser($0) } }
     var candidates = before.map { (record: $0.record, mount: Optional($0.mountText)) }
-    candidates += mountedByReplacedTasks().map { ($0, nil) }
+    candidates += (mountedByReplacedTasks() + replacedPaths()).map { ($0, nil) }
     candidates += dormant().filter { isAnyNew || isAnyCreated && ($0.kind == .anonymous || isOfCreated($0)) }.map {
       ($0, nil)
     }
@@ -231,6 +231,12 @@ struct DataReport {
     return records.filter { $0.owner?.isCurrent == true }.sorted(on: \.name)
   }
 
+  /// The directories that no longer stand for their relative path, also if no service mounted that just now.
+  private func replacedPaths() -> [ClusterVolume] {
+    base.volumes.filter { $0.kind == .relativePath && !$0.lastUsers.isEmpty && view.volume($0.id)?.origin == nil }
+      .sorted(on: \.name)
+  }
+
   /// What these services or their stack used before they were deleted.
   private func dormant() -> [ClusterVolume] {
     let names = Set(services.map { $0.spec.name.lowercased() })
@@ -251,9 +257,7 @@ struct DataReport {
     let writers =
       others.filter(\.isWritten)
       + undeclared.sorted(on: \.spec.name).flatMap(resolver.unplacedWrites)
-    // A further replica may come to a node that no earlier one could.
-    let steady = declared.compactMap(base.service).filter { $0.spec.mode == view.service($0.id)?.spec.mode }
-    let earlier = before.filter(\.isWritten) + steady.flatMap(MountResolver(base).unplacedWrites)
+    let earlier = earlierWrites()
     return own.flatMap { own in
       let met = writers.filter { other in
         other.record.overlaps(own.record)
@@ -261,6 +265,21 @@ struct DataReport {
       }
       return met.map { (own, $0) }
     }
+  }
+
+  /// The writes whose sharing is not new. A claim that no task has used does not count: it may be from `volume adopt`,
+  /// which warns of nothing.
+  private func earlierWrites() -> [MountedData] {
+    let bound = before.filter { data in
+      let tasks = base.service(named: data.service).map { base.tasks(ofService: $0.id) } ?? []
+      return data.isWritten && (!data.record.isPath || tasks.contains { $0.volumeIDs.contains(data.record.id) })
+    }
+    // A further replica may come to a node that no earlier one could, and so may one that waited for a removed node.
+    let waiting = before.filter { $0.record.nodeID.map { base.node($0) == nil } == true }.map(\.service)
+    let steady = services.compactMap { base.service($0.id) }.filter {
+      $0.spec.mode == view.service($0.id)?.spec.mode && !waiting.contains($0.spec.name)
+    }
+    return bound + steady.flatMap(MountResolver(base).unplacedWrites)
   }
 
   func sharing() -> [Finding] {

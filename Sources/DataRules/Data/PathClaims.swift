@@ -61,6 +61,29 @@ enum PathClaims {
     }
   }
 
+  /// Gives up the claims that would hold the service on the node of a released path. A path that it does not mount
+  /// now, or a slot that is scaled away, holds nothing, and gets its data back later.
+  static func releasePaths(
+    of service: ClusterService, beside released: ClusterVolume, in transaction: inout StoreTransaction
+  ) throws {
+    let spec = service.spec
+    guard spec.mode != .global else { return }
+    let mounted = Set(spec.task.container.mounts.compactMap(\.dataPath))
+    let staying = spec.stack.map(transaction.view.services(ofStack:))?.filter {
+      !$0.deleting && $0.spec.mode != .global && !released.hasUser($0.spec.name)
+    }
+    for var record in transaction.view.volumes where record.kind == .absolutePath && record.nodeID == released.nodeID {
+      guard mounted.contains(record.path) else { continue }
+      // Nothing would be reported as left behind, and the stack's writers would get a directory each.
+      let isShared = staying?.contains {
+        record.hasUser($0.spec.name) && $0.spec.task.writtenPaths.contains(record.path)
+      }
+      if isShared == true, !record.hasData { continue }
+      for slot in 0...service.dataSlots.upperBound { record.removeUser(spec.name, slot: slot) }
+      try transaction.put(record)
+    }
+  }
+
   /// Gives up the service's claims on nodes that are down, draining or removed, and stops its tasks there.
   /// - Returns: all such nodes.
   static func releasePaths(of id: ServiceID, now: Timestamp, in transaction: inout StoreTransaction) throws -> Set<

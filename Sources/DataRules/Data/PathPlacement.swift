@@ -61,9 +61,7 @@ struct PathPlacement {
   }
 
   /// Follows a machine that has another name now, and forgets the paths of a removed node that never had data.
-  private func followRemovedNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws
-    -> [Finding]
-  {
+  func followRemovedNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     let spec = service.spec
     let records = PathRecords(transaction.view.volumes)
     let paths = spec.task.container.mounts.compactMap(\.dataPath).flatMap(records.overlapping)
@@ -280,7 +278,10 @@ struct PathPlacement {
       // Nor does it say which of the remaining replicas had a directory.
       let isOpen = known.isEmpty ? !unasked.isEmpty : (1..<claimant.service.dataSlots.count).contains(claimant.slot)
       let answering = isOpen ? survey.nodes.keys.filter(isUsable) : known.prefix(1) + filled
-      try requireOne(of: answering + unasked, path, for: claimant)
+      // Replicas may have shared a directory, so another slot's is a possible answer too.
+      let taken = PathRecords(view.volumes)[path].filter { $0.hasUser(claimant.spec.name) }.compactMap(\.nodeID)
+      let isChoice = Set(answering + unasked).count > 1
+      try requireOne(of: answering + unasked + (isChoice ? taken : []), path, for: claimant)
     } else if claimant.isAlone {
       // Replicas that spread take one each. Among the others, a directory in the cluster's use goes before the rest.
       let recorded = PathRecords(view.volumes).overlapping(path).compactMap(\.nodeID).filter(filled.contains)

@@ -27,6 +27,7 @@ struct PathReaders {
         try PathClaims.claim(path, on: node, for: ClusterVolume.User(spec), plan.survey, in: &transaction)
       }
       if !claimed.isEmpty { possible = Set(claimed) }
+      findings += excludedWriter(of: path, for: spec, in: transaction.view)
       guard let source = sources.first else { continue }
       let running = transaction.view.tasks(ofService: service.id).filter {
         $0.isMeantToRun && $0.revision == service.revision && $0.isPlaced
@@ -43,6 +44,21 @@ struct PathReaders {
       findings.append(ClusterVolume(id: "", path: path, on: source).finding(.dataMissing, text))
     }
     return findings
+  }
+
+  /// Warns if its project writes to the path only on nodes that the reader may not use.
+  private func excludedWriter(of path: String, for spec: ServiceSpec, in view: StoreView) -> [Finding] {
+    let written = PathRecords(view.volumes).overlapping(path).filter { record in
+      record.lastUsers.compactMap { view.service(named: $0.service) }.contains {
+        !$0.deleting && $0.spec.project == spec.project && $0.spec.task.writtenPaths.contains(record.path)
+      }
+    }
+    let nodes = written.compactMap(\.nodeID)
+    guard spec.project != nil, let node = nodes.first, !nodes.contains(where: { spec.allows($0, in: view) }) else {
+      return []
+    }
+    let text = "\(spec.name) reads \(path), which is on node \(node), but its constraints exclude that node"
+    return [ClusterVolume(id: "", path: path, on: node).finding(.dataMissing, text)]
   }
 
   /// The nodes that its volumes and written paths keep it on; nil for any.

@@ -83,7 +83,7 @@ extension DataCluster {
   func release(_ volume: ClusterVolume) throws -> [Finding] {
     guard let node = volume.nodeID else { throw WarrenError(.failedPrecondition, "it is on no node") }
     try StandbyGuards.requireNoStandby(toRelease: volume, in: view)
-    let plan = DataPlan(survey: ask(volume.isPath ? [volume.path] : nil), now: now)
+    let plan = DataPlan(survey: ask(volume.hostPath.map { [$0] }), now: now)
     return try change(volume.hostPath != nil ? view.volumeUsers()[volume.id] ?? [] : [], givesUp: true) {
       let before = view
       let findings = try update { try plan.release(volume, in: &$0) }

@@ -1,0 +1,59 @@
+import ClusterModel
+import Testing
+
+@testable import ClusterStore
+@testable import DataRules
+
+/// A release gives up no more than it must, and says what it does.
+@Suite struct ReleaseTests {
+  let cluster: DataCluster
+
+  init() throws { cluster = try DataCluster() }
+
+  @Test func aReaderOfThePathKeepsWhatItWrites() throws {
+    let db = DataService("db", .path("/srv/db"), .reads("/srv/www"))
+    try cluster.up(DataFile(db, DataService("web", .path("/srv/www"))), from: .on(1))
+    try cluster.release(cluster.volume("/srv/www"))
+    #expect(try cluster.volume("/srv/db").nodeID == "n1")
+    #expect(try cluster.volume("/srv/db").hasUser("shop_db"))
+  }
+
+  @Test func aPathThatIsNotMountedKeepsItsClaim() throws {
+    try cluster.up(DataFile(DataService("db", .path("/srv/www"))), from: .on(1))
+    try cluster.up(DataFile(DataService("db", .path("/srv/db"))))
+    try cluster.release(cluster.volume("/srv/db"))
+    #expect(try cluster.volume("/srv/www").hasUser("shop_db"))
+  }
+
+  @Test func aSlotThatIsScaledAwayKeepsItsOtherPaths() throws {
+    let file = DataFile(DataService("db", .path("/srv/db"), .path("/srv/www"), replicas: 2), stack: nil)
+    try cluster.up(file, from: .on(1))
+    try cluster.scale("db", to: 1)
+    try cluster.settle()
+    try cluster.release(cluster.volume("n2:/srv/db"))
+    #expect(try cluster.volume("n2:/srv/www").hasUser("db", slot: 2))
+  }
+
+  @Test func writersThatHaveNotStartedAreNotParted() throws {
+    let db = DataService("db", .path("/srv/db"), .path("/srv/www"))
+    try cluster.deploy(DataFile(db, DataService("job", .path("/srv/db"))), from: .on(1))
+    #expect(try cluster.refusal { try cluster.release(cluster.volume("/srv/www")) }.contains("cannot be released"))
+  }
+
+  @Test func theUsersOfABindVolumeFollowTheirMachine() throws {
+    try cluster.choose(PathChoice(path: DataMount.device, user: "shop_db"), on: 1)
+    try cluster.up(DataFile(DataService("db", .bindVolume("device"), .volume("data"))))
+    try cluster.rejoin(1)
+    try cluster.release(cluster.volume("shop_device"))
+    try cluster.settle()
+    #expect(cluster.nodes(of: "shop_db") == ["n1r1"])
+  }
+
+  @Test func aWriterThatWaitedForARemovedNodeIsWarnedOfOthers() throws {
+    try cluster.deploy(DataFile(DataService("one", .path("/srv/db")), stack: nil), from: .on(2))
+    try cluster.deploy(DataFile(DataService("db", .path("/srv/db")), machine: 1))
+    try cluster.rejoin(2)
+    try cluster.tick()
+    #expect(try cluster.release(cluster.volume("n2:/srv/db")).text(.dataShared).contains("shop_db"))
+  }
+}

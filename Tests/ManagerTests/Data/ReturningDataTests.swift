@@ -1,0 +1,74 @@
+import ClusterModel
+import Testing
+
+@testable import ClusterStore
+@testable import DataRules
+
+/// Data that a service or a node comes back to.
+@Suite struct ReturningDataTests {
+  let cluster: DataCluster
+
+  init() throws { cluster = try DataCluster() }
+
+  @Test func aHoldOnAPathThatNoTaskHasMountedEndsWhenItsNodeReturns() throws {
+    try cluster.up(DataFile(DataService("db", .volume("data"))))
+    cluster.backUpVolumes()
+    try cluster.cutOff(1)
+    try cluster.up(DataFile(DataService("db", .volume("data"), .path("/srv/db"))))
+    try cluster.restore(volume: cluster.volume("shop_data"))
+    #expect(try cluster.volume("/srv/db").hold == .lost)
+    try cluster.reconnect(1)
+    #expect(try cluster.volume("/srv/db").hold == nil)
+  }
+
+  @Test func anAdoptedDirectoryFollowsItsMachineThoughAnotherWasMountedLater() throws {
+    let file = DataFile(DataService("db", .volume("data")), machine: 1)
+    try cluster.up(file)
+    let data = cluster.data(of: "shop_db")
+    try cluster.release(cluster.volume("shop_data"))
+    try cluster.settle()
+    try cluster.down()
+    try cluster.adopt(try #require(cluster.unknownVolumes.first))
+    try cluster.rejoin(1)
+    try cluster.up(file)
+    #expect(cluster.data(of: "shop_db") == data)
+  }
+
+  @Test func aGlobalServicesAnonymousVolumeDoesNotReplaceThatOfAnotherNode() throws {
+    try cluster.up(DataFile(DataService("agent", .anonymous, replicas: nil)))
+    cluster.backUpVolumes()
+    try cluster.rejoin(1)
+    try cluster.settle()
+    try cluster.down()
+    let volume = try #require(cluster.records.first { $0.nodeID == "n1" })
+    #expect(try cluster.refusal { try cluster.restore(volume: volume) }.contains("has its own volume on node"))
+  }
+
+  @Test func aReturnToAPathApartFromTheAnonymousVolumeIsRefused() throws {
+    try cluster.up(DataFile(DataService("db", .existingPath, image: "db:1")), from: .on(1))
+    try cluster.up(DataFile(DataService("db", image: "db:1")))
+    try cluster.move(try #require(cluster.records.first { !$0.isPath }), to: 2)
+    try cluster.settle()
+    let refusal = try cluster.refusal { try cluster.up(DataFile(DataService("db", .existingPath, image: "db:2"))) }
+    #expect(refusal.hasPrefix("shop_db.1 has had /opt/existing on node n1, but has volume"))
+  }
+
+  @Test func aReaderIsNotRolledBackToADirectoryThatItsWriterHasLeft() throws {
+    let file = DataFile(DataService("db", .path("./data")), DataService("job", .reads("./data")))
+    try cluster.up(file, from: .on(1))
+    try cluster.deploy(file, from: .on(2), usesLocal: true)
+    try cluster.settle()
+    let refusal = try cluster.refusal { try cluster.rollBack(service: "shop_job") }
+    #expect(refusal.contains("./data is now /home/a/shop/data on node n2"))
+  }
+
+  @Test func useLocalNamesADirectoryThatOnlyAnEarlierTemplateHad() throws {
+    let file = DataFile(DataService("db", .path("./data")))
+    try cluster.up(file, from: .on(1))
+    try cluster.deploy(file, from: .on(1, "/mnt/b"), usesLocal: true)
+    try cluster.settle()
+    try cluster.up(DataFile(DataService("db")))
+    let findings = try cluster.deploy(file, from: .on(1), usesLocal: true)
+    #expect(findings.text(.dataLeftBehind).contains("/mnt/b/shop/data on node n1 is left behind"))
+  }
+}
