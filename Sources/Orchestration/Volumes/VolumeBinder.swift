@@ -184,13 +184,22 @@ package struct VolumeBinder {
     let home = VolumeHome(volumes: holding, pin: pin)
     if case .node(let node, _) = home {
       // Only its own earlier template ties them, so its new constraints win.
-      let isOwn = group.users.allSatisfy { $0.service.id == task.serviceID }
-      let isFree = isOwn && !task.spec.placement.constraints.isEmpty
+      let others = group.users.filter { $0.service.id != task.serviceID }
+      let isFree = !task.spec.placement.constraints.isEmpty && !others.contains { mayShareData(task, with: $0) }
       demand.records += holding
       if isFree { demand.preferred = node } else { demand.home = home }
     }
     demand.preferred = demand.preferred ?? tied.first { $0.kind == .anonymous }?.nodeID
     demand.followers = Array(Set(group.users.map(\.service.spec.task.placement)))
+  }
+
+  /// By the task's own template, whereas the graph also has the one that a rollout may return to.
+  private func mayShareData(_ task: ClusterTask, with user: DataGraph.User) -> Bool {
+    let template = TaskTemplate(service: task.serviceID, name: task.serviceName, slot: task.slot)
+    let names = task.spec.namedVolumes.compactMap { template.resolve($0.source)?.lowercased() }
+    return user.service.volumeNames(ofSlot: user.slot).contains(where: names.contains)
+      || task.spec.container.mounts.contains { $0.dataPath != nil } || !anonymousVolumes(of: task).isEmpty
+      || !task.spec.networkOf.isEmpty || networkOwners.contains(task.serviceName.lowercased())
   }
 
   /// Gives the task its volumes and paths, and those that have no node yet this one.
