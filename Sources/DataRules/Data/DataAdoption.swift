@@ -9,6 +9,8 @@ package enum DataAdoption {
   package static func adoptData(of id: ServiceID, in transaction: inout StoreTransaction) throws {
     guard let service = transaction.view.service(id), transaction.view.supports(.dataRecords) else { return }
     let tasks = transaction.view.tasks(ofService: id).filter { $0.isMeantToRun && $0.isPlaced }
+    // If the service has claims, this version has made its pins, and they say nothing of data.
+    let claimed = Set(transaction.view.volumes.filter { $0.hasUser(service.spec.name) }.map(\.path))
     for task in tasks.sorted(on: \.slot) where task.paths.isEmpty {
       try adoptPaths(of: task, service.spec, in: &transaction)
     }
@@ -16,7 +18,7 @@ package enum DataAdoption {
     for (slot, node) in service.pins.sorted(on: \.key) where !tasks.contains(where: { $0.slot == slot }) {
       for path in service.spec.task.writtenPaths
       where PathRecords(transaction.view.volumes).claims(of: service.spec.name, slot: slot, on: path).isEmpty {
-        try adopt(path, on: node, slot: slot, service.spec, hasData: true, in: &transaction)
+        try adopt(path, on: node, slot: slot, service.spec, hasData: !claimed.contains(path), in: &transaction)
       }
     }
     for data in MountResolver(transaction.view).data(of: service) {

@@ -60,3 +60,17 @@ struct ForgottenPaths {
     Set(spec.task.container.mounts.filter { $0.createsSource && !$0.readOnly }.compactMap(\.dataPath)).sorted()
   }
 }
+
+extension DataSurvey {
+  /// Where a service that the backup has without pins may have run since, by the notes of the paths that it claims.
+  func nodes(
+    withForgottenUseOf claims: [ClusterVolume], by service: ClusterService, in transaction: StoreTransaction
+  ) -> [NodeID] {
+    guard let restoration = transaction.view.cluster?.restoration, let old = transaction.base.service(service.id),
+      old.pins.isEmpty, old.meta.createdAt < restoration.at
+    else { return [] }
+    return claims.filter { old.spec.task.writtenPaths.contains($0.path) }.filter {
+      copy(of: $0)?.usedAt.map(restoration.hasForgotten) ?? silent.contains($0.nodeID ?? "")
+    }.compactMap(\.nodeID)
+  }
+}

@@ -100,7 +100,8 @@ struct PathPlacement {
       let filled = survey.nodes(where: record.path, is: .hasContent).filter(isUsable)
       return record.hasData && (filled.isEmpty || filled.contains(where: recorded.contains))
     }
-    let held = Set(uncopied.compactMap(\.nodeID)).intersection(pins.values)
+    let held = Set(uncopied.compactMap(\.nodeID)).intersection(
+      pins.values + survey.nodes(withForgottenUseOf: claimed, by: service, in: transaction))
     for var record in claimed {
       let view = transaction.view
       guard let node = record.nodeID else { continue }
@@ -114,8 +115,11 @@ struct PathPlacement {
       } else if !record.hasData, record.origin == nil, survey.state(of: record.path, on: node) == .missing,
         records[record.path].contains(where: \.hasData) || !survey.nodes(thatHaveUsed: record.path, in: view).isEmpty
       {
-        // No task has used this claim, and the path has had data on another node since.
-        record.removeUser(name)
+        // No task has used this claim, and the path has had data on another node since. One that stays is about to.
+        let isPlaced = view.tasks(using: [record]).contains {
+          $0.isMeantToRun && $0.serviceID == service.id && $0.revision == service.revision
+        }
+        if !isPlaced { record.removeUser(name) }
       } else if isSpread, record.hasUser(name, slot: 0), service.spec.task.writtenPaths.contains(record.path) {
         record.removeUser(name, slot: 0)
         record.addUser(ClusterVolume.User(service.spec, slot: 1))
@@ -143,7 +147,7 @@ struct PathPlacement {
       let own = PathRecords(view.volumes).claims(of: spec.name, slot: claimant.firstSlot, on: path)
       // A global service of that name has had one on each node.
       try requireOne(of: own.compactMap(\.nodeID), path, for: claimant)
-      guard let node = try own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: view) else {
+      guard let node = try own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: transaction) else {
         findings += unusedData(in: path, besides: nil, of: claimant, in: transaction)
         continue
       }
@@ -187,8 +191,9 @@ struct PathPlacement {
 
   /// - Returns: nil leaves it to the scheduler.
   private func node(
-    of path: String, for claimant: Claimant, among services: [ClusterService], in view: StoreView
+    of path: String, for claimant: Claimant, among services: [ClusterService], in transaction: StoreTransaction
   ) throws -> NodeID? {
+    let view = transaction.view
     let resolver = MountResolver(view)
     var service = view.service(claimant.service.id) ?? claimant.service
     let pin = service.pins[claimant.firstSlot]
@@ -212,10 +217,13 @@ struct PathPlacement {
     }
     // Further slots were asked to spread, so they only take what a slot has had.
     if claimant.slot > 1 { return try home ?? pin ?? ofStack.first ?? evidentNode(of: path, for: claimant, in: view) }
+    // A record loses a writer that has only read it since, but the service's templates remember the path.
+    let templates = transaction.base.service(service.id)?.revisions.map(\.task) ?? []
+    let hasWritten = claimant.createsSource(path) && templates.contains { $0.writtenPaths.contains(path) }
     // The directory of a further replica is not the one that the stack shares.
     let shared = recordedNodes(of: path, for: claimant, in: view) { record in
-      record.path == path && record.hasData
-        && record.lastUsers.contains { $0.stack == service.spec.stack && $0.slot <= 1 }
+      let isOfStack = record.lastUsers.contains { $0.stack == service.spec.stack && $0.slot <= 1 }
+      return record.path == path && record.hasData && (isOfStack || hasWritten && record.lastUsers.isEmpty)
     }
     if let home, let first = shared.first, !shared.contains(home) { return first }
     if let home, ofStack.isEmpty || ofStack.contains(home) { return home }

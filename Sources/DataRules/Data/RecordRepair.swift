@@ -264,12 +264,12 @@ struct RecordRepair {
     guard record.hasData, let node = record.nodeID else { return true }
     let wasRestored = view.cluster?.restoration != nil || occasion == .restore
     // A task that waits for a directory in the trash has made the record's time later, but has not used it.
-    let recorded = survey.copy(of: record)?.usedAt ?? record.usedAt ?? .epoch
+    let recorded = survey.copy(of: record).map { $0.usedAt ?? .epoch } ?? record.usedAt ?? .epoch
     // The machine has joined again under another name. A clone of its disk looks the same, so only a deploy takes it.
     if found.copy.dataID == record.dataID { return view.node(node) == nil && occasion == .deploy }
     // A spare copy of an interrupted move is as old as the record. It counts only if the original is known to be gone,
     // or if the slot would start empty instead of waiting for it.
-    let isLeft = occasion != .deploy && record.kind == .anonymous && record.standby == nil
+    let isLeft = occasion == .restore && record.kind == .anonymous && record.standby == nil
     return wasRestored && (survey.lacks(record) || isLeft ? found.usedAt >= recorded : found.usedAt > recorded)
   }
 

@@ -35,7 +35,11 @@ package enum VolumeRecords {
   /// - Throws: `failedPrecondition` naming the services that use it.
   package static func delete(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {
     try volume.requireUnlocked()
-    if let users = transaction.view.volumeUsers()[volume.id] {
+    let all = transaction.view.volumeUsers()
+    // A relative path stands for those inside it too.
+    let inner = transaction.view.volumes.filter { volume.kind == .relativePath && $0.isInside(volume) }
+    let users = Set(([volume] + inner).flatMap { all[$0.id] ?? [] }).sorted()
+    if !users.isEmpty {
       throw WarrenError(
         .failedPrecondition,
         "volume \(volume.name) is in use by \(users.count == 1 ? "service" : "services") "

@@ -21,9 +21,14 @@ struct FailoverSwitch {
     var replaced: [DataLocation] = []
     for data in promoted {
       var record = transaction.view.volume(data.old.id) ?? data.old
-      record.owner?.isSuperseded = false
-      record.usedAt = max(now, record.usedAt ?? now)
-      try VolumeRecords.makeCurrent(record, data: data.dataID, on: target, now: now, in: &transaction)
+      if record.owner?.isSuperseded == true, record.standby == nil {
+        // It only comes along with other data, and its slot has written to another volume since.
+        try VolumeRecords.repoint(record, to: data.dataID, on: target, now: now, in: &transaction)
+      } else {
+        record.owner?.isSuperseded = false
+        record.usedAt = max(now, record.usedAt ?? now)
+        try VolumeRecords.makeCurrent(record, data: data.dataID, on: target, now: now, in: &transaction)
+      }
       findings += describe(data, after: request)
       if let dataTime {
         findings.append(try supersede(data.old, dataTime: dataTime, in: &transaction))

@@ -75,4 +75,13 @@ import Testing
     try cluster.restore()
     #expect(cluster.records.map(\.nodeID) == ["n2"])
   }
+
+  @Test func aConstraintDoesNotTakeAServiceFromWhatItHasWrittenSince() throws {
+    let db = DataService("db", .path("/srv/db"))
+    try cluster.deploy(DataFile(db), from: .on(1))
+    cluster.backUp()
+    try cluster.settle()
+    try cluster.restore(try #require(cluster.backups.last))
+    #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
+  }
 }

@@ -56,4 +56,11 @@ import Testing
     try cluster.tick()
     #expect(try cluster.release(cluster.volume("n2:/srv/db")).text(.dataShared).contains("shop_db"))
   }
+
+  @Test func aRelativePathIsNotDeletedWhileOneInsideItIsMounted() throws {
+    try cluster.up(DataFile(DataService("db", .path("./data"))), from: .on(1))
+    try cluster.up(DataFile(DataService("db", .path("./data/db"))), from: .on(1))
+    let refusal = try cluster.refusal { try cluster.delete(volume: cluster.volume("./data")) }
+    #expect(refusal.contains("is in use by service shop_db"))
+  }
 }

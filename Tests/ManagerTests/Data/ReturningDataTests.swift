@@ -71,4 +71,12 @@ import Testing
     let findings = try cluster.deploy(file, from: .on(1), usesLocal: true)
     #expect(findings.text(.dataLeftBehind).contains("/mnt/b/shop/data on node n1 is left behind"))
   }
+
+  @Test func thePinOfASlotThatWasScaledAwayIsNotTakenForData() throws {
+    try cluster.up(DataFile(DataService("db", .anonymous, replicas: 2), stack: nil))
+    try cluster.up(DataFile(DataService("db", .path("/srv/db")), stack: nil))
+    let id = try cluster.find("db").id
+    try cluster.update { try DataAdoption.adoptData(of: id, in: &$0) }
+    #expect(cluster.records.filter { $0.isPath && $0.hasData }.map(\.nodeID) == cluster.nodes(of: "db"))
+  }
 }
