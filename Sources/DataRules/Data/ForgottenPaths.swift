@@ -55,6 +55,27 @@ struct ForgottenPaths {
     return findings.distinct(by: \.self)
   }
 
+  /// Marks a path as having data if its node has noted it. So is a relative path that has got another directory since
+  /// the backup: its node then holds the task instead of making the old one, until a deploy takes the new one.
+  func noteData(of id: VolumeID, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let view = transaction.view
+    guard var record = view.volume(id), !record.hasData else { return [] }
+    var findings: [Finding] = []
+    if survey.copy(of: record) == nil {
+      guard record.kind == .relativePath, let restoration = view.cluster?.restoration,
+        record.meta.createdAt < restoration.at, survey.state(of: record.path, on: record.nodeID) == .missing,
+        let other = survey.strays(in: view, where: { $0.name == record.name }).first,
+        restoration.hasForgotten(other.usedAt)
+      else { return [] }
+      try VolumeRecords.stopUsers(of: [record], now: now, in: &transaction)
+      let text = "node \(other.node) has the data that \(record.placeText) stands for; deploy its Compose file again"
+      findings.append(record.finding(.dataMissing, text))
+    }
+    record.hasData = true
+    try transaction.put(record)
+    return findings
+  }
+
   /// The written paths that a node would make, empty, if it lacked them.
   private static func createdPaths(of spec: ServiceSpec) -> [String] {
     Set(spec.task.container.mounts.filter { $0.createsSource && !$0.readOnly }.compactMap(\.dataPath)).sorted()

@@ -80,7 +80,19 @@ enum PathClaims {
       }
       if isShared == true, !record.hasData { continue }
       for slot in 0...service.dataSlots.upperBound { record.removeUser(spec.name, slot: slot) }
+      if isShared == false { dropDormantUsers(of: &record, leftBy: spec, in: transaction.view) }
       try transaction.put(record)
+    }
+  }
+
+  /// When a stack leaves a directory, its services that are deleted or have other mounts must not return there alone.
+  static func dropDormantUsers(of record: inout ClusterVolume, leftBy writer: ServiceSpec, in view: StoreView) {
+    let path = record.path
+    guard writer.task.writtenPaths.contains(path) else { return }
+    record.lastUsers.removeAll { user in
+      let service = view.service(named: user.service).flatMap { $0.deleting ? nil : $0 }
+      let isMounted = service?.spec.task.container.mounts.contains { $0.dataPath == path } == true
+      return user.stack == writer.stack && user.slot <= 1 && !isMounted
     }
   }
 

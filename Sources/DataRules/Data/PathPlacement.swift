@@ -111,6 +111,7 @@ struct PathPlacement {
           findings.append(record.leftBehind(by: name))
         }
         record.removeUser(name)
+        PathClaims.dropDormantUsers(of: &record, leftBy: service.spec, in: view)
         try PathClaims.unpin([name], from: node, in: &transaction)
       } else if !record.hasData, record.origin == nil, survey.state(of: record.path, on: node) == .missing,
         records[record.path].contains(where: \.hasData) || !survey.nodes(thatHaveUsed: record.path, in: view).isEmpty
@@ -225,7 +226,7 @@ struct PathPlacement {
       let isOfStack = record.lastUsers.contains { $0.stack == service.spec.stack && $0.slot <= 1 }
       return record.path == path && record.hasData && (isOfStack || hasWritten && record.lastUsers.isEmpty)
     }
-    if let home, let first = shared.first, !shared.contains(home) { return first }
+    if let first = shared.first, home.map({ !shared.contains($0) }) ?? ofStack.isEmpty { return first }
     if let home, ofStack.isEmpty || ofStack.contains(home) { return home }
     if let first = ofStack.first {
       // Paths above or below it on several nodes do not say which of those it belongs to.

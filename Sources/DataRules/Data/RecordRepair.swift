@@ -33,16 +33,9 @@ struct RecordRepair {
     switch subject {
     case .volume(let id): try transaction.view.volume(id).map { try repair($0, in: &transaction) } ?? []
     case .service(let id): try repairVolumes(of: [id], in: &transaction)
-    case .path(let id): try noteData(ofPath: id, in: &transaction)
+    case .path(let id): try ForgottenPaths(survey: survey, now: now).noteData(of: id, in: &transaction)
     case .rest: unknownData(in: transaction.view)
     }
-  }
-
-  private func noteData(ofPath id: VolumeID, in transaction: inout StoreTransaction) throws -> [Finding] {
-    guard var record = transaction.view.volume(id), survey.copy(of: record) != nil else { return [] }
-    record.hasData = true
-    try transaction.put(record)
-    return []
   }
 
   private func unknownData(in view: StoreView) -> [Finding] {

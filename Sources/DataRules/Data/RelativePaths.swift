@@ -152,7 +152,8 @@ package struct RelativePaths {
 
   /// Whether a restored record names a directory that was never used, while a node has data of that relative path.
   private func isOutdated(_ record: ClusterVolume, for use: Use, in view: StoreView) -> Bool {
-    guard record.isPath, !record.hasData, !use.mount.usesLocal, plan.survey.copy(of: record) == nil,
+    let isUnused = !record.hasData || plan.survey.state(of: record.path, on: record.nodeID) == .missing
+    guard record.isPath, isUnused, !use.mount.usesLocal, plan.survey.copy(of: record) == nil,
       let restoration = view.cluster?.restoration, record.meta.version != 0, record.meta.createdAt < restoration.at
     else { return false }
     return stray(of: use, in: view).map { restoration.hasForgotten($0.usedAt) } ?? false

@@ -53,6 +53,8 @@ package enum VolumeRecords {
     try transaction.remove(volume)
     // Those of one-off commands would crowd out the names that matter, and no service would take them.
     if volume.disposal != nil, volume.owner?.isRenewed == false { return }
+    // It stood for no data, so a directory that a restored store has forgotten is not given up with it.
+    if volume.kind == .relativeCopy, volume.nodeID == nil { return }
     try noteDiscard(of: volume, now: now, in: &transaction)
   }
 

@@ -84,4 +84,16 @@ import Testing
     try cluster.restore(try #require(cluster.backups.last))
     #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
   }
+
+  @Test func aRelativePathThatHasGotAnotherDirectoryWaitsForADeploy() throws {
+    let file = DataFile(DataService("db", .path("./data")))
+    try cluster.deploy(file, from: .on(1, "/mnt/b"))
+    cluster.backUp()
+    try cluster.up(file, from: .on(1))
+    let data = cluster.data(of: "shop_db")
+    try cluster.restore()
+    #expect(cluster.nodes(of: "shop_db").isEmpty)
+    try cluster.up(file)
+    #expect(cluster.data(of: "shop_db") == data)
+  }
 }

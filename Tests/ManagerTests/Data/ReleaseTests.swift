@@ -63,4 +63,14 @@ import Testing
     let refusal = try cluster.refusal { try cluster.delete(volume: cluster.volume("./data")) }
     #expect(refusal.contains("is in use by service shop_db"))
   }
+
+  @Test func aDeletedServiceReturnsToWhereItsStackHasGone() throws {
+    let db = DataService("db", .path("/srv/db"), .path("/srv/www"))
+    let file = DataFile(db, DataService("job", .path("/srv/db")))
+    try cluster.up(file, from: .on(1))
+    try cluster.up(DataFile(db), prunes: true)
+    try cluster.release(cluster.volume("/srv/www"))
+    try cluster.up(file)
+    #expect(cluster.nodes(of: "shop_db") + cluster.nodes(of: "shop_job") == ["n2", "n2"])
+  }
 }

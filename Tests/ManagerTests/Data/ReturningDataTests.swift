@@ -79,4 +79,12 @@ import Testing
     try cluster.update { try DataAdoption.adoptData(of: id, in: &$0) }
     #expect(cluster.records.filter { $0.isPath && $0.hasData }.map(\.nodeID) == cluster.nodes(of: "db"))
   }
+
+  @Test func aWriterThatHasOnlyReadItsPathSinceWaitsForIt() throws {
+    let writer = DataFile(DataService("one", .path("/srv/db")), stack: nil)
+    try cluster.up(writer, from: .on(1))
+    try cluster.up(DataFile(DataService("one", .reads("/srv/db")), stack: nil, machine: 2))
+    try cluster.cutOff(1)
+    #expect(try cluster.up(writer).text(.dataMissing).contains("/srv/db on node n1, which is down"))
+  }
 }
