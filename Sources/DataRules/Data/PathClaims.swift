@@ -85,6 +85,21 @@ enum PathClaims {
     }
   }
 
+  /// Where the slot has data above or below the path, also if another slot of the service has the path there.
+  static func node(ofTreeAround path: String, for spec: ServiceSpec, slot: Int, in view: StoreView) -> NodeID? {
+    let own = PathRecords(view.volumes).overlapping(path).filter { $0.hasData && $0.hasUser(spec.name, slot: slot) }
+    return own.compactMap(\.nodeID).first { view.node($0) != nil && spec.allows($0, in: view) }
+  }
+
+  /// For a writer that gets its path anew: its stack leaves the directories that its constraints exclude.
+  static func leaveExcluded(_ path: String, for spec: ServiceSpec, in transaction: inout StoreTransaction) throws {
+    for var record in PathRecords(transaction.view.volumes)[path] where record.kind == .absolutePath {
+      guard let node = record.nodeID, !spec.allows(node, in: transaction.view) else { continue }
+      dropDormantUsers(of: &record, leftBy: spec, in: transaction.view)
+      try transaction.put(record)
+    }
+  }
+
   /// When a stack leaves a directory, its services that are deleted or have other mounts must not return there alone.
   static func dropDormantUsers(of record: inout ClusterVolume, leftBy writer: ServiceSpec, in view: StoreView) {
     let path = record.path

@@ -161,6 +161,7 @@ struct PathPlacement {
       if own.count != 1 || mayHaveForgottenData(in: path, claimant, in: transaction) {
         findings += unusedData(in: path, besides: record, of: claimant, in: transaction)
       }
+      if own.isEmpty, claimant.slot <= 1 { try PathClaims.leaveExcluded(path, for: spec, in: &transaction) }
     }
     return findings
   }
@@ -215,6 +216,8 @@ struct PathPlacement {
       }
       // If its other data is elsewhere, this makes the conflict show.
       if let home, let first = own.first, !own.contains(home) { return first }
+      let tree = PathClaims.node(ofTreeAround: path, for: service.spec, slot: claimant.slot, in: view)
+      if home == nil, own.isEmpty, let tree, !plan.abandoned.contains(tree) { return tree }
     }
     // Further slots were asked to spread, so they only take what a slot has had.
     if claimant.slot > 1 { return try home ?? pin ?? ofStack.first ?? evidentNode(of: path, for: claimant, in: view) }

@@ -87,4 +87,12 @@ import Testing
     try cluster.cutOff(1)
     #expect(try cluster.up(writer).text(.dataMissing).contains("/srv/db on node n1, which is down"))
   }
+
+  @Test func aRollbackGetsTheDirectoryThatItsStackHasGoneTo() throws {
+    try cluster.up(DataFile(DataService("db", .path("/srv/db"))), from: .on(1))
+    try cluster.up(DataFile(DataService("web", .path("/srv/db")), machine: 2), prunes: true)
+    try cluster.rollBack(stack: "shop")
+    try cluster.settle()
+    #expect(cluster.nodes(of: "shop_db") == ["n2"])
+  }
 }
