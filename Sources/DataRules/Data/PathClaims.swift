@@ -61,6 +61,56 @@ enum PathClaims {
     }
   }
 
+  /// Gives up the claims that would hold the service on the node of a released path. A path that it does not mount
+  /// now, or a slot that is scaled away, holds nothing, and gets its data back later.
+  static func releasePaths(
+    of service: ClusterService, beside released: ClusterVolume, in transaction: inout StoreTransaction
+  ) throws {
+    let spec = service.spec
+    guard spec.mode != .global else { return }
+    let mounted = Set(spec.task.container.mounts.compactMap(\.dataPath))
+    let staying = spec.stack.map(transaction.view.services(ofStack:))?.filter {
+      !$0.deleting && $0.spec.mode != .global && !released.hasUser($0.spec.name)
+    }
+    for var record in transaction.view.volumes where record.kind == .absolutePath && record.nodeID == released.nodeID {
+      guard mounted.contains(record.path) else { continue }
+      // Nothing would be reported as left behind, and the stack's writers would get a directory each.
+      let isShared = staying?.contains {
+        record.hasUser($0.spec.name) && $0.spec.task.writtenPaths.contains(record.path)
+      }
+      if isShared == true, !record.hasData { continue }
+      for slot in 0...service.dataSlots.upperBound { record.removeUser(spec.name, slot: slot) }
+      if isShared == false { dropDormantUsers(of: &record, leftBy: spec, in: transaction.view) }
+      try transaction.put(record)
+    }
+  }
+
+  /// Where the slot has data above or below the path, also if another slot of the service has the path there.
+  static func node(ofTreeAround path: String, for spec: ServiceSpec, slot: Int, in view: StoreView) -> NodeID? {
+    let own = PathRecords(view.volumes).overlapping(path).filter { $0.hasData && $0.hasUser(spec.name, slot: slot) }
+    return own.compactMap(\.nodeID).first { view.node($0) != nil && spec.allows($0, in: view) }
+  }
+
+  /// For a writer that gets its path anew: its stack leaves the directories that its constraints exclude.
+  static func leaveExcluded(_ path: String, for spec: ServiceSpec, in transaction: inout StoreTransaction) throws {
+    for var record in PathRecords(transaction.view.volumes)[path] where record.kind == .absolutePath {
+      guard let node = record.nodeID, !spec.allows(node, in: transaction.view) else { continue }
+      dropDormantUsers(of: &record, leftBy: spec, in: transaction.view)
+      try transaction.put(record)
+    }
+  }
+
+  /// When a stack leaves a directory, its services that are deleted or have other mounts must not return there alone.
+  static func dropDormantUsers(of record: inout ClusterVolume, leftBy writer: ServiceSpec, in view: StoreView) {
+    let path = record.path
+    guard writer.task.writtenPaths.contains(path) else { return }
+    record.lastUsers.removeAll { user in
+      let service = view.service(named: user.service).flatMap { $0.deleting ? nil : $0 }
+      let isMounted = service?.spec.task.container.mounts.contains { $0.dataPath == path } == true
+      return user.stack == writer.stack && user.slot <= 1 && !isMounted
+    }
+  }
+
   /// Gives up the service's claims on nodes that are down, draining or removed, and stops its tasks there.
   /// - Returns: all such nodes.
   static func releasePaths(of id: ServiceID, now: Timestamp, in transaction: inout StoreTransaction) throws -> Set<

@@ -61,9 +61,7 @@ struct PathPlacement {
   }
 
   /// Follows a machine that has another name now, and forgets the paths of a removed node that never had data.
-  private func followRemovedNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws
-    -> [Finding]
-  {
+  func followRemovedNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     let spec = service.spec
     let records = PathRecords(transaction.view.volumes)
     let paths = spec.task.container.mounts.compactMap(\.dataPath).flatMap(records.overlapping)
@@ -102,7 +100,8 @@ struct PathPlacement {
       let filled = survey.nodes(where: record.path, is: .hasContent).filter(isUsable)
       return record.hasData && (filled.isEmpty || filled.contains(where: recorded.contains))
     }
-    let held = Set(uncopied.compactMap(\.nodeID)).intersection(pins.values)
+    let held = Set(uncopied.compactMap(\.nodeID)).intersection(
+      pins.values + survey.nodes(withForgottenUseOf: claimed, by: service, in: transaction))
     for var record in claimed {
       let view = transaction.view
       guard let node = record.nodeID else { continue }
@@ -112,12 +111,16 @@ struct PathPlacement {
           findings.append(record.leftBehind(by: name))
         }
         record.removeUser(name)
+        PathClaims.dropDormantUsers(of: &record, leftBy: service.spec, in: view)
         try PathClaims.unpin([name], from: node, in: &transaction)
       } else if !record.hasData, record.origin == nil, survey.state(of: record.path, on: node) == .missing,
         records[record.path].contains(where: \.hasData) || !survey.nodes(thatHaveUsed: record.path, in: view).isEmpty
       {
-        // No task has used this claim, and the path has had data on another node since.
-        record.removeUser(name)
+        // No task has used this claim, and the path has had data on another node since. One that stays is about to.
+        let isPlaced = view.tasks(using: [record]).contains {
+          $0.isMeantToRun && $0.serviceID == service.id && $0.revision == service.revision
+        }
+        if !isPlaced { record.removeUser(name) }
       } else if isSpread, record.hasUser(name, slot: 0), service.spec.task.writtenPaths.contains(record.path) {
         record.removeUser(name, slot: 0)
         record.addUser(ClusterVolume.User(service.spec, slot: 1))
@@ -145,7 +148,7 @@ struct PathPlacement {
       let own = PathRecords(view.volumes).claims(of: spec.name, slot: claimant.firstSlot, on: path)
       // A global service of that name has had one on each node.
       try requireOne(of: own.compactMap(\.nodeID), path, for: claimant)
-      guard let node = try own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: view) else {
+      guard let node = try own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: transaction) else {
         findings += unusedData(in: path, besides: nil, of: claimant, in: transaction)
         continue
       }
@@ -158,6 +161,7 @@ struct PathPlacement {
       if own.count != 1 || mayHaveForgottenData(in: path, claimant, in: transaction) {
         findings += unusedData(in: path, besides: record, of: claimant, in: transaction)
       }
+      if own.isEmpty, claimant.slot <= 1 { try PathClaims.leaveExcluded(path, for: spec, in: &transaction) }
     }
     return findings
   }
@@ -189,8 +193,9 @@ struct PathPlacement {
 
   /// - Returns: nil leaves it to the scheduler.
   private func node(
-    of path: String, for claimant: Claimant, among services: [ClusterService], in view: StoreView
+    of path: String, for claimant: Claimant, among services: [ClusterService], in transaction: StoreTransaction
   ) throws -> NodeID? {
+    let view = transaction.view
     let resolver = MountResolver(view)
     var service = view.service(claimant.service.id) ?? claimant.service
     let pin = service.pins[claimant.firstSlot]
@@ -211,15 +216,20 @@ struct PathPlacement {
       }
       // If its other data is elsewhere, this makes the conflict show.
       if let home, let first = own.first, !own.contains(home) { return first }
+      let tree = PathClaims.node(ofTreeAround: path, for: service.spec, slot: claimant.slot, in: view)
+      if home == nil, own.isEmpty, let tree, !plan.abandoned.contains(tree) { return tree }
     }
     // Further slots were asked to spread, so they only take what a slot has had.
     if claimant.slot > 1 { return try home ?? pin ?? ofStack.first ?? evidentNode(of: path, for: claimant, in: view) }
+    // A record loses a writer that has only read it since, but the service's templates remember the path.
+    let templates = transaction.base.service(service.id)?.revisions.map(\.task) ?? []
+    let hasWritten = claimant.createsSource(path) && templates.contains { $0.writtenPaths.contains(path) }
     // The directory of a further replica is not the one that the stack shares.
     let shared = recordedNodes(of: path, for: claimant, in: view) { record in
-      record.path == path && record.hasData
-        && record.lastUsers.contains { $0.stack == service.spec.stack && $0.slot <= 1 }
+      let isOfStack = record.lastUsers.contains { $0.stack == service.spec.stack && $0.slot <= 1 }
+      return record.path == path && record.hasData && (isOfStack || hasWritten && record.lastUsers.isEmpty)
     }
-    if let home, let first = shared.first, !shared.contains(home) { return first }
+    if let first = shared.first, home.map({ !shared.contains($0) }) ?? ofStack.isEmpty { return first }
     if let home, ofStack.isEmpty || ofStack.contains(home) { return home }
     if let first = ofStack.first {
       // Paths above or below it on several nodes do not say which of those it belongs to.
@@ -280,7 +290,10 @@ struct PathPlacement {
       // Nor does it say which of the remaining replicas had a directory.
       let isOpen = known.isEmpty ? !unasked.isEmpty : (1..<claimant.service.dataSlots.count).contains(claimant.slot)
       let answering = isOpen ? survey.nodes.keys.filter(isUsable) : known.prefix(1) + filled
-      try requireOne(of: answering + unasked, path, for: claimant)
+      // Replicas may have shared a directory, so another slot's is a possible answer too.
+      let taken = PathRecords(view.volumes)[path].filter { $0.hasUser(claimant.spec.name) }.compactMap(\.nodeID)
+      let isChoice = Set(answering + unasked).count > 1
+      try requireOne(of: answering + unasked + (isChoice ? taken : []), path, for: claimant)
     } else if claimant.isAlone {
       // Replicas that spread take one each. Among the others, a directory in the cluster's use goes before the rest.
       let recorded = PathRecords(view.volumes).overlapping(path).compactMap(\.nodeID).filter(filled.contains)
