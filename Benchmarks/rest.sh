@@ -37,8 +37,10 @@ table inet bench {
   counter session {}
   counter other {}
   chain count {
-    tcp sport 7946 counter name raft return; tcp dport 7946 counter name raft return
-    tcp sport 8080 counter name session return; tcp dport 8080 counter name session return
+    tcp sport { 7946, 24782 } counter name raft return
+    tcp dport { 7946, 24782 } counter name raft return
+    tcp sport { 8080, 24781 } counter name session return
+    tcp dport { 8080, 24781 } counter name session return
     counter name other
   }
   $rules
