@@ -174,7 +174,8 @@ extension DataPlan {
     guard spec.task.placement.constraints.contains(where: { $0.hasPrefix(RelativePaths.constraint) }) else { return }
     let users = view.volumeUsers()
     for path in spec.task.container.mounts.filter(\.readOnly).compactMap(\.dataPath) {
-      for record in view.volumes.sorted(on: \.name) where users[record.id]?.contains { $0 != spec.name } == true {
+      for record in view.volumes.sorted(on: \.name)
+      where users[record.id]?.contains(where: { $0 != spec.name }) == true {
         guard let origin = record.origin, origin.project == spec.project, origin.path.hasPrefix("./"),
           path.hasSuffix(origin.path.dropFirst()), record.path != path || !spec.allows(record.nodeID ?? "", in: view)
         else { continue }

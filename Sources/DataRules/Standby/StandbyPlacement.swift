@@ -142,7 +142,7 @@ package struct StandbyPlacement {
     let homes = primary.map { [$0] } ?? workers.map(\.id).filter { lastingObstacle(on: $0) == nil }
     guard let home = homes.first, !homes.contains(where: view.quorumSurvives) else { return nil }
     return "it needs a quorum of managers that survives node \(home); "
-      + "run three managers, or keep the data on a node that is no manager"
+      + "run three managers, or keep the data on a node that is not a manager"
   }
 
   /// A task of an earlier revision, or a one-off command, that no fence would stop.
