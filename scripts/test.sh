@@ -50,9 +50,11 @@ await build-tests
 stop_if_failed
 
 if wants unit; then
-  step unit swift_tests --skip 'IntegrationTests|WorkerTests'
+  step unit swift_tests --skip 'IntegrationTests|WorkerTests|DataModelTests'
   # Separately, because each waits for a whole agent and the other unit tests keep every core busy.
   step unit-worker swift_tests --filter WorkerTests
+  # It keeps one core busy for minutes and has no deadlines, so it takes the time that the next steps leave.
+  start_idle data-model "$products/warrenPackageTests.xctest" --testing-library swift-testing --filter DataModelTests
 fi
 
 # The simulators use virtual time, so load cannot change their result. The seeds are fixed.
@@ -63,4 +65,5 @@ fi
 if wants integration; then step integration swift_tests --filter IntegrationTests --no-parallel; fi
 if wants e2e; then step e2e test/e2e/run.sh "$staged/warren"; fi
 await simulators
+await data-model
 conclude
