@@ -73,7 +73,7 @@ import Testing
   ]) func `Filters select`(filters: String, isSelected: Bool) { #expect((value("/tasks", "0.ID", ["filters": filters]) != nil) == isSelected) }
 
   @Test func `Everything else is refused with a reason`() {
-    for path in ["/secrets", "/configs", "/containers/t1/logs", "/images/json", "/"] { #expect(answer(path, in: catalog).status == 403) }
+    for path in ["/secrets", "/configs", "/containers/t1/top", "/images/json", "/"] { #expect(answer(path, in: catalog).status == 403) }
     #expect(
       answer("/services/create", method: "POST", in: catalog).body as? String
         == "Warren's Docker API is read-only; make changes with the warren command")

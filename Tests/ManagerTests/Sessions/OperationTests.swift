@@ -91,8 +91,11 @@ import Worker
       for try await step in try await remote.pullImage("redis", login: nil) { progress.append(step) }
       #expect(progress.map(\.message) == ["pulling", "done"])
       #expect(progress.last?.image?.reference == "redis")
+      node.state.withLockedValue {
+        $0.images.append(NodeImage(reference: "old", digest: "sha256:3", sizeBytes: 1, createdAt: .epoch))
+      }
       let pruned = try await remote.pruneImages(only: [])
-      #expect(pruned.references == ["b:1", "a:1"] && pruned.freedBytes == 42)
+      #expect(pruned.references == ["old"] && pruned.freedBytes == 42)
       #expect(try await remote.listPeers() == [MeshPeerStatus(peer: "edge-2", path: .relayed)])
       #expect(try await remote.usage().map { "\($0.owner?.stack ?? "machine") \($0.memoryBytes)" } == ["machine 0", "shop 4096"])
     }

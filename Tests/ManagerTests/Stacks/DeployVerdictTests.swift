@@ -171,7 +171,7 @@ import WarrenProto
     try report("db") { $0.state = .shutdown }
     try crash("db", times: 5)
     let failure = try #require(verdict().failures.first)
-    #expect(failure.message.hasPrefix("the update of db is paused") && failure.message.hasSuffix("back with 'undo'"))
+    #expect(failure.message.hasPrefix("the update of db is paused") && failure.message.hasSuffix("undo with 'undo'"))
     #expect(failure.name == "db.1" && failure.lastLines == ["no password"])
     watch = nil
     #expect(outcome == "waits", "an older client judges the rollout itself")
