@@ -46,7 +46,7 @@ extension ManagerAPI {
     let named = Set(request.references.compactMap { try? ImageReference($0) }.flatMap(\.storedNames))
     var chosen = unused.filter { named.contains($0.reference) }
     if request.references.isEmpty {
-      // Whoever names a node needs room there, so a copy on another node is enough.
+      // A prune of one node is meant to free space there, so a copy on another node is enough.
       let spare = request.allNodes ? [] : await recordedImages(onNodesOtherThan: node)
       let uses = ImageUses(store.view)
       chosen = unused.filter { uses.user(of: $0.reference) == nil || spare.contains($0.reference) }
