@@ -54,20 +54,19 @@ actor LogCursor {
     }
   }
 
+  /// Without a position, `openNext` begins with the oldest file.
   private func start() {
-    let position = query.tail.map { LogTail.position(directory: directory, lines: $0) } ?? LogTail.oldest(directory)
-    guard let position else { return }
-    open(position.index)
-    if descriptor >= 0 { lseek(descriptor, off_t(position.offset), SEEK_SET) }
+    guard let lines = query.tail, let position = LogTail.position(directory: directory, lines: lines) else { return }
+    if open(position.inode) { lseek(descriptor, off_t(position.offset), SEEK_SET) }
   }
 
-  private func open(_ index: Int) {
+  private func open(_ file: UInt64) -> Bool {
+    guard let opened = LogTail.open(directory, inode: file) else { return false }
     if descriptor >= 0 { close(descriptor) }
+    descriptor = opened
+    inode = file
     unparsed = []
-    descriptor = Glibc.open(LogFile.path(directory, index), O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { return }
-    var file = clinux_file()
-    if clinux_fstat(descriptor, &file) { inode = file.inode }
+    return true
   }
 
   /// - Returns: whether there was something to read.
@@ -90,11 +89,8 @@ actor LogCursor {
     if descriptor >= 0, newest.inode == inode { return false }
     // Rotation may have come between the last read and now.
     if readChunk() { return true }
-    let position = files.firstIndex { $0.inode == inode }
-    let next = descriptor >= 0 ? position.map { files[$0 + 1] } ?? files[0] : files[0]
-    let before = inode
-    open(next.index)
-    return descriptor >= 0 && inode != before
+    let next = files.firstIndex { descriptor >= 0 && $0.inode == inode }.map { $0 + 1 } ?? 0
+    return files[next...].contains { open($0.inode) }
   }
 
   private func join(_ record: LogRecord) -> LogLine? {

@@ -3,37 +3,55 @@ import Glibc
 
 /// Where to start reading a container's log files.
 enum LogTail {
-  struct File {
-    /// 0 is the current one.
+  struct File: Equatable {
+    /// 0 is the current one. A rotation changes it, so a file is identified by its inode.
     var index: Int
     var inode: UInt64
-    var size: Int
   }
 
   struct Position: Equatable {
-    var index: Int
+    var inode: UInt64
     var offset: Int
   }
 
   private static let chunk = 64 << 10
 
-  /// What there is, oldest first.
+  /// The files as they were at one moment, oldest first.
   static func files(_ directory: String) -> [File] {
-    var result: [File] = []
-    for index in 0... {
-      var file = clinux_file()
-      guard clinux_stat(LogFile.path(directory, index), &file) else {
-        // In the middle of a rotation there is no current file.
-        if index == 0 { continue }
-        break
-      }
-      result.append(File(index: index, inode: file.inode, size: Int(file.size)))
+    // A rotation can rename a file during a scan. Indexes only grow, so two equal scans saw no rename.
+    var previous = scan(directory)
+    while true {
+      let current = scan(directory)
+      if current == previous { return current.reversed() }
+      previous = current
     }
-    return result.reversed()
   }
 
-  static func oldest(_ directory: String) -> Position? {
-    files(directory).first.map { Position(index: $0.index, offset: 0) }
+  private static func scan(_ directory: String) -> [File] {
+    var result: [File] = []
+    var index = 0
+    // One index is unused while a rotation renames the files.
+    while index <= (result.last?.index ?? -1) + 2 {
+      var file = clinux_file()
+      if clinux_stat(LogFile.path(directory, index), &file) { result.append(File(index: index, inode: file.inode)) }
+      index += 1
+    }
+    return result
+  }
+
+  /// Opens a file under its current name. Returns nil if a rotation has removed it.
+  static func open(_ directory: String, inode: UInt64) -> Int32? {
+    while let file = files(directory).first(where: { $0.inode == inode }) {
+      let descriptor = Glibc.open(LogFile.path(directory, file.index), O_RDONLY | O_CLOEXEC)
+      guard descriptor >= 0 else {
+        if errno == ENOENT { continue }
+        return nil
+      }
+      var opened = clinux_file()
+      if !clinux_fstat(descriptor, &opened) || opened.inode == inode { return descriptor }
+      close(descriptor)
+    }
+    return nil
   }
 
   /// Where the last `lines` lines start. A line cut into several records counts once.
@@ -41,11 +59,10 @@ enum LogTail {
     var missing = lines
     var result: Position?
     for file in files(directory).reversed() {
-      let descriptor = open(LogFile.path(directory, file.index), O_RDONLY | O_CLOEXEC)
-      guard descriptor >= 0 else { continue }
+      guard let descriptor = open(directory, inode: file.inode) else { continue }
       defer { close(descriptor) }
-      let (offset, isEnough) = offset(descriptor, size: file.size, missing: &missing)
-      result = Position(index: file.index, offset: offset)
+      let (offset, isEnough) = offset(descriptor, size: Int(lseek(descriptor, 0, SEEK_END)), missing: &missing)
+      result = Position(inode: file.inode, offset: offset)
       if isEnough { break }
     }
     return result

@@ -123,6 +123,34 @@ import Testing
     }
   }
 
+  @Test(arguments: 0...3) func aRotationInProgressHidesNoFile(unusedIndex: Int) async throws {
+    try await withDirectory { () async throws in
+      var file = LogFile(directory: directory, limits: limits(bytes: 1, files: 10))
+      for line in ["a", "b", "c", "d"] { file.append(record(line)) }
+      file.close()
+      for index in (unusedIndex...3).reversed() {
+        #expect(rename(LogFile.path(directory, index), LogFile.path(directory, index + 1)) == 0)
+      }
+      #expect(try await read() == ["a", "b", "c", "d"])
+      #expect(try await read(LogQuery(tail: 3)) == ["b", "c", "d"])
+    }
+  }
+
+  @Test func aListedFileIsOpenedUnderItsNewName() async throws {
+    try await withDirectory { () async throws in
+      var file = LogFile(directory: directory, limits: limits(bytes: 1, files: 2))
+      defer { file.close() }
+      file.append(record("first"))
+      let listed = try #require(LogTail.files(directory).first)
+      file.append(record("the second"))
+      let descriptor = try #require(LogTail.open(directory, inode: listed.inode))
+      defer { close(descriptor) }
+      #expect(Int(lseek(descriptor, 0, SEEK_END)) == record("first").count)
+      file.append(record("third"))
+      #expect(LogTail.open(directory, inode: listed.inode) == nil)
+    }
+  }
+
   @Test func followGoesAcrossRotations() async throws {
     try await withDirectory { () async throws in
       let directory = directory
