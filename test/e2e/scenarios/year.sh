@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: soak
-# time limit: 21600
+# time limit: 14400
 # A year's work on three managers, week by week. Nothing may grow between the second quarter and the last.
 # Only h3 is rebooted, so that a leak of memory on the others adds up. YEAR_WEEKS (52) shortens the year.
 weeks=${YEAR_WEEKS:-52}
@@ -23,12 +23,15 @@ services:
     stop_grace_period: 0s
     volumes: [rows:/rows]
     deploy: {placement: {constraints: [node.id==h1]}}
-  job: {image: web:demo, command: [echo, done], x-warren: {schedule: "0 0 29 2 *"}}
+  job1: &job {image: web:demo, command: [echo, done], x-warren: {schedule: "0 0 29 2 *"}}
+  job2: *job
+  job3: *job
+  job4: *job
 volumes: {rows: {}}
 YAML
 echo 'services: {web: {image: web:demo, stop_grace_period: 0s, ports: ["8099:80"]}}' >"$MACHINE/preview.yaml"
 echo secret >"$MACHINE/password"
-# The repository is not measured: it keeps each image for a day, which is longer than this year.
+# The repository and restic's cache of it are not measured: they keep each image for a day, longer than this year.
 check "backups have a destination" \
   api backup add nightly "$MACHINE/repository" --password-file "$MACHINE/password" --schedule '0 0 29 2 *' --keep 7
 
@@ -37,29 +40,34 @@ deploy() {
   on h1 env "PATH=$project.bin" "$WARREN" stack deploy --build -c "$project/compose.yaml" app
 }
 back_up() { api service exec app_db -- sh -c 'busybox date >/rows/today' </dev/null && api backup run; }
-run_job() { api service run app_job </dev/null; }
+run_job() { api service run "app_$1" </dev/null; }
 preview() { api stack deploy -c "$MACHINE/preview.yaml" "preview$week" && api stack delete "preview$week"; }
 reboot() { fleet_power_off h3 && fleet_boot h3 && starts h3 start && eventually 60 says h3 is_ready h3; }
 is_ready() { api node list -o json | jq -r '.[] | select(.state == "NODE_STATE_READY") | .id'; }
-# this_week YEARLY COMMAND: runs this week's share.
+# this_week YEARLY COMMAND [ARGUMENT]: runs this week's share.
 this_week() {
+  local output=$log/$2${3:-}.out
   for _ in $(seq $(($1 * week / 52 - $1 * (week - 1) / 52))); do
-    "$2" >"$log/$2.out" 2>&1 || { cat "$log/$2.out" && return 1; }
+    "${@:2}" >"$output" 2>&1 || { cat "$output" && return 1; }
   done
 }
-# A job runs once at a time, so the kinds of work run side by side instead.
+# A job has one run at a time, so four jobs share the 10,000 runs.
 work() {
-  local pid pids=() status=0
+  local pid job pids=() status=0
   this_week 1000 deploy &
   pids+=($!)
   this_week 365 back_up &
   pids+=($!)
-  this_week 10000 run_job || status=1
+  for job in job1 job2 job3 job4; do
+    this_week 2500 run_job $job &
+    pids+=($!)
+  done
   for pid in "${pids[@]}"; do wait "$pid" || status=1; done
   preview && this_week 50 reboot && return $status
 }
 has_renewed() { [ "$(issued)" -gt $((24 * week / 52)) ]; }
 
+disk_usage() { on "$1" du -sxkc --exclude backup-cache /var/lib/warren /run 2>/dev/null | awk 'END { print $1 }'; }
 # Prints "WHAT AMOUNT" for each host. Memory is the daemon's own, without the pages of its program.
 measure() {
   local host pid
@@ -67,7 +75,7 @@ measure() {
     pid=$(daemons $host)
     echo "$host.memory $(on $host awk '$1 == "RssAnon:" { print $2 }' "/proc/$pid/status")"
     echo "$host.descriptors $(on $host ls "/proc/$pid/fd" | wc -l)"
-    echo "$host.disk $(on $host du -sxk /var/lib/warren /run 2>/dev/null | awk '{ n += $1 } END { print n }')"
+    echo "$host.disk $(disk_usage $host)"
     echo "$host.routes $(on $host ip route show table all | wc -l)"
     echo "$host.rules $(on $host nft -j list ruleset | jq '[.. | (.rule?, .elem?[]?) // empty] | length')"
   done
