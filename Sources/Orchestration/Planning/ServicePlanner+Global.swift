@@ -26,7 +26,9 @@ extension ServicePlanner {
     }
     // Of nodes that match and are drained, one may be back soon.
     let isStranded = slots.isEmpty && moving.contains { $0.isMeantToRun }
-    if isStranded, !nodes.nodes.values.contains(where: rules.match) { try? service.pauseRollout(because: "no node matches its constraints") }
+    let noMatch = "no node matches its constraints"
+    if isStranded, !nodes.nodes.values.contains(where: rules.match) { try? service.pauseRollout(because: noMatch) }
+    if !slots.isEmpty, service.rollout?.message == noMatch { try? service.resumeRollout() }
     if !isStranded { advanceRollout(of: slots) }
     if !service.isRolling || service.rollout?.state == .promoted { for task in moving { retire(task, as: .shutdown) } }
     for slot in slots { fill(slot) }
