@@ -139,6 +139,8 @@ extension DataUpkeep {
   static func subjectsOfRepair(in view: StoreView) -> [RecordRepair.Subject] {
     var subjects = view.volumes.map(\.id).sorted().map(RecordRepair.Subject.volume)
     subjects += view.services.map(\.id).sorted().map(RecordRepair.Subject.service)
+    let owners = Set(view.volumes.compactMap { $0.owner?.serviceName.lowercased() })
+    subjects += owners.filter { view.service(named: $0) == nil }.sorted().map(RecordRepair.Subject.deletedService)
     subjects += view.volumes.filter(\.isPath).map(\.id).sorted().map(RecordRepair.Subject.path)
     return subjects + [.rest]
   }

@@ -40,7 +40,9 @@ struct ForgottenPaths {
         // A further slot may have shared another's directory, but must not be given that without a choice.
         let isFurther = own.isEmpty && slot > 1
         let candidates = isFurther ? nodes + taken.distinct(by: \.self) : nodes
-        if own.contains(where: \.hasData) || isFurther && (spec.sharesPaths || candidates.count == 1) { continue }
+        // The data of a claim that the slot has never been placed on may be another service's.
+        let hasData = own.contains { $0.hasData && (service.pins[slot] != nil || $0.lastUsers.count == 1) }
+        if hasData || isFurther && (spec.sharesPaths || candidates.count == 1) { continue }
         let isShared = own.isEmpty ? spec.sharesPaths : !own.contains { $0.hasUser(spec.name, slot: slot) }
         let user = ClusterVolume.User(spec, slot: isShared ? 0 : slot)
         let placed = transaction.view.tasks(using: own).filter { $0.serviceID == service.id && $0.slot == slot }

@@ -19,6 +19,8 @@ struct RecordRepair {
     case volume(VolumeID)
     /// Its volumes that have no record.
     case service(ServiceID)
+    /// The anonymous volumes of a service that is deleted, by its name in lower case.
+    case deletedService(String)
     /// Whether a path has data. It comes after the services, which go by what the backup said of that.
     case path(VolumeID)
     /// What no record names after the other repairs.
@@ -33,6 +35,7 @@ struct RecordRepair {
     switch subject {
     case .volume(let id): try transaction.view.volume(id).map { try repair($0, in: &transaction) } ?? []
     case .service(let id): try repairVolumes(of: [id], in: &transaction)
+    case .deletedService(let name): try adoptAnonymousVolumes(ofDeleted: name, in: &transaction)
     case .path(let id): try ForgottenPaths(survey: survey, now: now).noteData(of: id, in: &transaction)
     case .rest: unknownData(in: transaction.view)
     }
@@ -99,7 +102,7 @@ struct RecordRepair {
         // A deploy can refuse instead, which `PathPlacement` does.
         findings += try forgotten.claim(forSlotsOf: service, in: &transaction)
       }
-      findings += try adoptAnonymousVolumes(of: service, in: &transaction)
+      findings += try adoptAnonymousVolumes(of: service.id, ClusterVolume.User(service.spec), in: &transaction)
       if occasion == .restore { try noteResumedUse(by: service, in: &transaction) }
       try forgetDeletedVolumes(of: service, in: &transaction)
       findings += volumesOfFormerNames(of: service, in: transaction.view)
@@ -225,7 +228,8 @@ struct RecordRepair {
     let paths = strays.isEmpty ? [] : view.volumes.filter { $0.isPath && $0.nodeID == source }
     let newer = paths.compactMap { record -> PromotedData? in
       // After `--use-local` a directory is named by its absolute path.
-      guard let found = strays.first(where: { [record.name, record.path].contains($0.copy.name) }),
+      let named = strays.filter { [record.name, record.path].contains($0.copy.name) }
+      guard let found = named.first(where: { isSource(record, of: $0.copy, in: view) }),
         found.usedAt > lastUse(of: record), occasion == .restore || survey.copy(of: record) == nil
       else { return nil }
       let isFile = found.copy.labels[RelativePaths.fileLabel] != nil
@@ -235,6 +239,15 @@ struct RecordRepair {
     return newer.map {
       $0.record.finding(.dataFound, "\($0.old.placeText) has failed over to \($0.record.placeText); that is used")
     }
+  }
+
+  /// Whether the copy was made of this directory, and not of one that `--use-local` has given the same name.
+  private func isSource(_ record: ClusterVolume, of copy: VolumeCopy, in view: StoreView) -> Bool {
+    let source = copy.labels[RelativePaths.promotedLabel] ?? ""
+    let node = NodeID(String(source.prefix { $0 != ":" }))
+    // The machine may have got another name since the backup, and the checkout another path.
+    guard node == record.nodeID else { return view.node(node) == nil }
+    return source == record.nodeAndPath || survey.state(of: record.path, on: node) == .missing
   }
 
   /// `backup restore` takes a path to another node with its `dataID`, so that node's note shows where it has gone.
@@ -313,11 +326,22 @@ struct RecordRepair {
     return findings
   }
 
-  /// Records the anonymous volumes that the service's slots got after the store's state, and makes them current.
-  private func adoptAnonymousVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws
+  /// Until its next deploy, a failover or an undelete would otherwise act on an outdated volume.
+  private func adoptAnonymousVolumes(ofDeleted name: String, in transaction: inout StoreTransaction) throws
     -> [Finding]
   {
-    let name = service.spec.name.lowercased()
+    let records = transaction.view.volumes.filter { $0.owner?.serviceName.lowercased() == name }.sorted(on: \.name)
+    guard let owner = records.first?.owner,
+      let user = records.flatMap(\.lastUsers).first(where: { $0.service == owner.serviceName })
+    else { return [] }
+    return try adoptAnonymousVolumes(of: owner.serviceID, user, in: &transaction)
+  }
+
+  /// Records the anonymous volumes that the service's slots got after the store's state, and makes them current.
+  private func adoptAnonymousVolumes(
+    of service: ServiceID, _ user: ClusterVolume.User, in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    let name = user.service.lowercased()
     var findings: [Finding] = []
     // A task of the backup that a repair has stopped will not report the volumes that it made.
     let strays = survey.strays(in: transaction.view, countsStoppingTasks: occasion != .restore) {
@@ -333,13 +357,12 @@ struct RecordRepair {
       if occasion != .restore, !transaction.view.tasks(using: rivals).isEmpty { continue }
       guard rivals.allSatisfy({ lastUse(of: $0) < found.usedAt }) else { continue }
       var record = ClusterVolume(id: .random(), name: found.copy.name)
-      record.owner = .init(
-        serviceID: service.id, serviceName: service.spec.name, slot: owner.slot, target: owner.target)
+      record.owner = .init(serviceID: service, serviceName: user.service, slot: owner.slot, target: owner.target)
       record.usedAt = found.copy.usedAt
-      record.addUser(ClusterVolume.User(service.spec))
+      record.addUser(user)
       try VolumeRecords.makeCurrent(record, data: found.copy.dataID, on: found.node, now: now, in: &transaction)
       record.nodeID = found.node
-      let text = "node \(found.node) has the newest data of \(owner.target) of \(service.spec.name); it is used"
+      let text = "node \(found.node) has the newest data of \(owner.target) of \(user.service); it is used"
       findings.append(record.finding(.dataFound, text))
     }
     return findings
