@@ -84,7 +84,7 @@ package struct RelativePaths {
       return (try create(for: use, of: spec, in: &transaction), "")
     }
     if subpath.isEmpty, isOutdated(record, for: use, in: transaction.view) {
-      try retire(record, in: &transaction)
+      try retire(record, from: use.origin, in: &transaction)
       return (try create(for: use, of: spec, in: &transaction), "")
     }
     if isReplaced(record, subpath: subpath, by: use, in: transaction.view) {
@@ -96,7 +96,7 @@ package struct RelativePaths {
         // So it is not reported as left behind, too.
         record.hasData = false
       }
-      try retire(record, in: &transaction)
+      try retire(record, from: use.origin, in: &transaction)
       // The client has sent its files under another name, because the directory's record still had this one.
       let copy = transaction.view.volumes.first { $0.origin == use.origin && !$0.isPath && $0.hasData }
       if let copy { return (copy, "") }
@@ -175,7 +175,10 @@ package struct RelativePaths {
   }
 
   /// The directory stays known as an absolute path, which the plan then reports as left behind.
-  private mutating func retire(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
+  /// - Parameter origin: what it stood for, which a record of 0.2.0 does not say.
+  private mutating func retire(
+    _ record: ClusterVolume, from origin: ClusterVolume.Origin, in transaction: inout StoreTransaction
+  ) throws {
     guard record.isPath, let node = record.nodeID else { return try transaction.remove(record) }
     let users = record.lastUsers.map(\.service)
     // The plan knows only what a service has a claim on.
@@ -186,7 +189,7 @@ package struct RelativePaths {
     guard twins.isEmpty else { return try transaction.remove(record) }
     var record = record
     record.name = record.path
-    record.labels[Self.formerLabel] = record.origin?.path
+    record.labels[Self.formerLabel] = origin.path
     record.origin = nil
     try transaction.put(record)
   }
@@ -201,9 +204,11 @@ package struct RelativePaths {
     if let stray, use.mount.usesLocal, !stray.copy.path.isEmpty,
       stray.node != plan.localNode || stray.copy.path != use.source
     {
-      findings.append(directory(stray.copy.path, on: stray.node, in: view).replacedFinding)
+      findings.append(stray.replacedFinding)
       return try create(for: use, of: spec, in: &transaction, isFresh: true)
     }
+    let unrecorded = unrecordedData(of: use, in: view)
+    if use.mount.usesLocal { findings += unrecorded.map(\.replacedFinding) }
     let inner = lookup.copies(inside: use, in: view)
     if let stray, !stray.copy.path.isEmpty {
       record = directory(stray.copy.path, on: stray.node, in: view)
@@ -212,7 +217,7 @@ package struct RelativePaths {
         record.finding(.dataFound, "node \(stray.node) has had \(use.text) in \(record.path); it is used"))
     } else if !isFresh, stray == nil, let (path, node) = lookup.parentOfRecord(use, in: view) {
       record = directory(path, on: node, in: view)
-    } else if !isFresh, stray == nil, let other = unrecordedData(of: use, in: view) {
+    } else if !isFresh, stray == nil, !use.mount.usesLocal, let other = unrecorded.first {
       let place = other.copy.path.isEmpty ? "in volume \(other.copy.name)" : other.copy.path
       let way = other.copy.path.isEmpty ? "run 'warren volume adopt \(other.copy.dataID)'" : "deploy from there"
       throw WarrenError(
@@ -252,16 +257,16 @@ package struct RelativePaths {
   }
 
   /// A node notes a path inside a relative one by its absolute name only, and one inside a copy not at all.
-  private func unrecordedData(of use: Use, in view: StoreView) -> DataSurvey.Found? {
+  private func unrecordedData(of use: Use, in view: StoreView) -> [DataSurvey.Found] {
     let path = use.origin.path
-    guard view.cluster?.restoration != nil, !use.mount.usesLocal, path.hasPrefix("./") else { return nil }
+    guard view.cluster?.restoration != nil, path.hasPrefix("./") else { return [] }
     let outer = path.indices.filter { path[$0] == "/" }.map {
       ClusterVolume.Origin(project: use.origin.project, path: String(path[..<$0])).name
     }
     let strays = plan.survey.strays(in: view) {
       $0.path.isEmpty ? outer.contains($0.name) : $0.name == $0.path && $0.path.hasSuffix(path.dropFirst())
     }
-    return strays.contains { $0.node == plan.localNode && $0.copy.path == use.source } ? nil : strays.first
+    return strays.contains { $0.node == plan.localNode && $0.copy.path == use.source } ? [] : strays
   }
 
   /// The record that the path has as an absolute one, or a new one.
@@ -343,5 +348,14 @@ extension ClusterVolume {
   /// For the directory of a relative path that another one takes the place of.
   fileprivate var replacedFinding: Finding {
     finding(.dataLeftBehind, "\(placeText) is left behind; to get it back, mount it on that node again")
+  }
+}
+
+extension DataSurvey.Found {
+  fileprivate var replacedFinding: Finding {
+    guard copy.path.isEmpty else { return ClusterVolume(id: "", path: copy.path, on: node).replacedFinding }
+    let advice = "to get it back: warren volume adopt \(copy.dataID)"
+    let text = "volume \(copy.name) on node \(node) is left behind; \(advice)"
+    return Finding(.dataLeftBehind, ObjectName(.volume, copy.name), on: node, text: text)
   }
 }
