@@ -173,15 +173,20 @@ extension DataPlan {
   private func requireCurrentSources(for spec: ServiceSpec, in view: StoreView) throws(WarrenError) {
     guard spec.task.placement.constraints.contains(where: { $0.hasPrefix(RelativePaths.constraint) }) else { return }
     let users = view.volumeUsers()
-    for path in spec.task.container.mounts.filter(\.readOnly).compactMap(\.dataPath) {
-      for record in view.volumes.sorted(on: \.name)
-      where users[record.id]?.contains(where: { $0 != spec.name }) == true {
+    for mount in spec.task.container.mounts {
+      guard let path = mount.dataPath else { continue }
+      for record in view.volumes.sorted(on: \.name) {
         guard let origin = record.origin, origin.project == spec.project, origin.path.hasPrefix("./"),
-          path.hasSuffix(origin.path.dropFirst()), record.path != path || !spec.allows(record.nodeID ?? "", in: view)
+          path.hasSuffix(origin.path.dropFirst())
         else { continue }
+        let isExcluded = !spec.allows(record.nodeID ?? "", in: view)
+        let hasOtherUser = users[record.id]?.contains(where: { $0 != spec.name }) == true
+        // A writer returns to its earlier directory, unless it has data in the same path on another node.
+        let isHeld = record.path == path && isExcluded && record.hasData && record.hasUser(spec.name)
+        guard mount.readOnly ? hasOtherUser && (record.path != path || isExcluded) : isHeld else { continue }
         throw WarrenError(
           .failedPrecondition,
-          "service \(spec.name) cannot be rolled back; it would read \(path), but \(origin.path) is now "
+          "service \(spec.name) cannot be rolled back; it would mount \(path), but \(origin.path) is now "
             + "\(record.placeText); deploy the earlier Compose file instead")
       }
     }
@@ -231,8 +236,14 @@ extension DataPlan {
     var plan = self
     plan.abandoned = Set([record.nodeID].compactMap(\.self))
     plan.remakesPaths = false
-    let findings = try plan.apply(to: ids, in: &transaction)
+    var findings = try plan.apply(to: ids, in: &transaction)
     for service in ids.compactMap(transaction.view.service) {
+      // The plan does not report a directory that another service goes on using.
+      for left in PathClaims.dropped(by: service.spec, in: transaction)
+      where !findings.contains(where: { $0.kind == .dataLeftBehind && $0.node == left.nodeID && $0.path == left.path })
+      {
+        findings.append(left.leftBehind(by: service.spec.name))
+      }
       try VolumeUsage.checkVolumes(of: service, in: transaction.view)
       let again = PathRecords(transaction.view.volumes)[record.path].first { $0.nodeID == record.nodeID }
       guard again?.hasUser(service.spec.name) == true else { continue }

@@ -85,6 +85,24 @@ enum PathClaims {
     }
   }
 
+  /// The written paths with data on which the transaction has ended the service's claims.
+  static func dropped(by spec: ServiceSpec, in transaction: StoreTransaction) -> [ClusterVolume] {
+    let records = PathRecords(transaction.base.volumes)
+    return Set(spec.task.writtenPaths).sorted().flatMap { records[$0] }.filter {
+      $0.hasData && $0.hasUser(spec.name) && transaction.view.volume($0.id)?.hasUser(spec.name) != true
+    }
+  }
+
+  /// Where a service has written paths whose slot is pinned. A restore of its volumes may have moved the pin away.
+  static func nodes(ofStranded claims: [ClusterVolume], of id: ServiceID, in transaction: StoreTransaction) -> [NodeID]
+  {
+    guard let old = transaction.base.service(id)?.spec, let pins = transaction.view.service(id)?.pins else { return [] }
+    let records = PathRecords(claims.filter { $0.kind == .absolutePath })
+    return old.task.writtenPaths.flatMap { path in
+      pins.keys.flatMap { records.claims(of: old.name, slot: $0, on: path) }.compactMap(\.nodeID)
+    }
+  }
+
   /// Where the slot has data above or below the path, also if another slot of the service has the path there.
   static func node(ofTreeAround path: String, for spec: ServiceSpec, slot: Int, in view: StoreView) -> NodeID? {
     let own = PathRecords(view.volumes).overlapping(path).filter { $0.hasData && $0.hasUser(spec.name, slot: slot) }

@@ -101,7 +101,8 @@ struct PathPlacement {
       return record.hasData && (filled.isEmpty || filled.contains(where: recorded.contains))
     }
     let held = Set(uncopied.compactMap(\.nodeID)).intersection(
-      pins.values + survey.nodes(withForgottenUseOf: claimed, by: service, in: transaction))
+      pins.values + PathClaims.nodes(ofStranded: claimed, of: service.id, in: transaction)
+        + survey.nodes(withForgottenUseOf: claimed, by: service, in: transaction))
     for var record in claimed {
       let view = transaction.view
       guard let node = record.nodeID else { continue }
@@ -364,9 +365,8 @@ struct PathPlacement {
     if wasRestored || claimant.isAlone && record?.bindings == 0 { others += survey.nodes(where: path, is: .hasContent) }
     // A note outlasts a disk that is not mounted.
     if wasRestored { others = (others + survey.copies { $0.path == path }.map(\.node)).distinct(by: \.self) }
-    others.removeAll {
-      $0 == record?.nodeID || !wasRestored && (!spec.allows($0, in: view) || plan.abandoned.contains($0))
-    }
+    let isUsable = usableNodes(for: claimant, path, in: view)
+    others.removeAll { $0 == record?.nodeID || !wasRestored && !isUsable($0) }
     return excludedData(in: path, of: spec, in: transaction)
       + others.prefix(5).map { node in
         let use = survey.state(of: path, on: node) == .hasContent ? "has files in" : "has used"
