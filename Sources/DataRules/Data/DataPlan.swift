@@ -240,8 +240,7 @@ extension DataPlan {
     for service in ids.compactMap(transaction.view.service) {
       // The plan does not report a directory that another service goes on using.
       for left in PathClaims.dropped(by: service.spec, in: transaction)
-      where !findings.contains(where: { $0.kind == .dataLeftBehind && $0.node == left.nodeID && $0.path == left.path })
-      {
+      where !findings.contains(where: { $0.kind == .dataLeftBehind && $0.node == left.nodeID && $0.path == left.path }) {
         findings.append(left.leftBehind(by: service.spec.name))
       }
       try VolumeUsage.checkVolumes(of: service, in: transaction.view)

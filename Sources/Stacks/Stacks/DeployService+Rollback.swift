@@ -20,7 +20,8 @@ extension Deploy.Service {
   mutating func followReplacedPaths(ofStack stack: String, in view: StoreView) {
     let constraints = spec.task.placement.constraints
     let former = view.volumes.filter { record in
-      record.labels[RelativePaths.formerLabel] != nil && record.kind == .absolutePath
+      // 0.3.0 stored an empty label for a directory of 0.2.0.
+      record.labels[RelativePaths.formerLabel]?.isEmpty == false && record.kind == .absolutePath
         && record.lastUsers.contains { $0.stack == stack }
         && constraints.contains(RelativePaths.constraint + (record.nodeID?.rawValue ?? ""))
     }
