@@ -22,6 +22,8 @@ for part in "${parts[@]}"; do
       need_tests
       step data-model env WARREN_DATA_SEEDS="$seed-$((seed + 1999))" "$products/warrenPackageTests.xctest" \
         --testing-library swift-testing --filter DataModelTests
+      step standby-model env WARREN_STANDBY_SEEDS=16 "$products/warrenPackageTests.xctest" \
+        --testing-library swift-testing --filter StandbyModelTests
       ;;
     leases) step leases scripts/sim.sh leases --runs 50000 ;;
     chaos)

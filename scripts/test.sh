@@ -32,6 +32,10 @@ reference_is_current() {
 begin test
 required dependencies scripts/dependencies.sh build run test lima lint
 
+# The simulators use virtual time and fixed seeds, so they can take whatever time the other steps leave.
+if wants simulators; then
+  start_idle simulators bash -ec 'scripts/sim.sh run --runs 200; scripts/sim.sh rollouts --runs 200'
+fi
 # The build uses only one core while it resolves packages, so the linters run beside it.
 if wants lima compatibility unit integration e2e; then start build "${swift_build[@]}" --product warren; fi
 if wants lint; then required lint scripts/lint.sh; fi
@@ -57,10 +61,6 @@ if wants unit; then
   start_idle data-model "$products/warrenPackageTests.xctest" --testing-library swift-testing --filter DataModelTests
 fi
 
-# The simulators use virtual time, so load cannot change their result. The seeds are fixed.
-if wants simulators; then
-  start_idle simulators bash -ec 'scripts/sim.sh run --runs 200; scripts/sim.sh rollouts --runs 200'
-fi
 # One at a time, because each starts its own containerd.
 if wants integration; then step integration swift_tests --filter IntegrationTests --no-parallel; fi
 if wants e2e; then step e2e test/e2e/run.sh "$staged/warren"; fi

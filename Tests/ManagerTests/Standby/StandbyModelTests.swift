@@ -1,4 +1,5 @@
 import ClusterModel
+import Foundation
 import TestKit
 import Testing
 
@@ -10,7 +11,10 @@ import Testing
 /// Random changes and faults around one standby. After each step, a copy of the store loses the volume's node.
 /// One seed at a time, because two would take both threads of a small machine from the tests that have deadlines.
 @Suite(.serialized) struct StandbyModelTests {
-  @Test(arguments: 1...16 as ClosedRange<UInt64>)
+  /// A seed takes about 20 s in a debug build, so `make soak` asks for more.
+  private static let lastSeed = ProcessInfo.processInfo.environment["WARREN_STANDBY_SEEDS"].flatMap { UInt64($0) } ?? 6
+
+  @Test(arguments: 1...max(lastSeed, 1))
   func whileStatusListsNothingTheLossOfTheNodeIsSurvived(seed: UInt64) throws {
     var random = SeededGenerator(seed: seed)
     let world = try StandbyWorld()
