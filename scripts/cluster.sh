@@ -22,7 +22,7 @@ up() {
     say "Forming a cluster"
     form_cluster >/dev/null
   fi
-  healthy >/dev/null || healthy || fail "the cluster is not as it should be (see above); begin anew with: make cluster-down cluster"
+  healthy >/dev/null || healthy || fail "the cluster is not as it should be (see above); start again with: make cluster-down cluster"
   guest warren-manager-1 w node list
   cat <<TXT
 

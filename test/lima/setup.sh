@@ -48,7 +48,7 @@ wanted=
 for number in $(seq "$manager_count"); do wanted="$wanted warren-manager-$number"; done
 for number in $(seq "$worker_count"); do wanted="$wanted warren-worker-$number"; done
 for vm in $(vms); do
-  case " $wanted " in *" $vm "*) ;; *) fail "there is also $vm, which was not asked for; begin anew with --clean" ;; esac
+  case " $wanted " in *" $vm "*) ;; *) fail "there is also $vm, which was not asked for; start again with --clean" ;; esac
 done
 
 work=$(scratch setup)
@@ -69,7 +69,7 @@ for vm in $wanted; do
       ;;
     Running) continue ;;
     Stopped) ;;
-    *) fail "$vm is $(status_of "$vm"); begin anew with --clean" ;;
+    *) fail "$vm is $(status_of "$vm"); start again with --clean" ;;
   esac
   # Two at once, because each takes two processors. The first alone: it starts the network's daemon, which two would both start.
   start "$vm" &
