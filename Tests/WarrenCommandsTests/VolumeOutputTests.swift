@@ -46,6 +46,7 @@ import WarrenProto
     let kept = [volume { $0.path = "/srv" }, volume { $0.origin.project = "shop" }, volume { $0.services = ["db"] }]
     #expect(prune.takes(volume()) && kept.filter(prune.takes).isEmpty)
     #expect(!prune.takes(volume { $0.superseded = .init() }))
+    #expect(!prune.takes(volume { $0.labels[ClusterVolume.promotedLabel] = "n1:/srv/shop/data" }))
   }
 
   @Test(arguments: [

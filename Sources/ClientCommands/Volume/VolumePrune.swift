@@ -19,7 +19,7 @@ struct VolumePrune: AsyncParsableCommand {
 
   func takes(_ volume: Warren_V1_Volume) -> Bool {
     volume.services.isEmpty && volume.path.isEmpty && !volume.hasOrigin && (all || volume.hasOwner)
-      && !volume.hasSuperseded
+      && !volume.hasSuperseded && volume.labels[ClusterVolume.promotedLabel] == nil
   }
 
   func run() async throws {

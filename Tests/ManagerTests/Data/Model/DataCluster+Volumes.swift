@@ -27,7 +27,8 @@ extension DataCluster {
   func prune(all: Bool) throws -> [String] {
     let keepers = bug == .prunesByUsers ? view.volumeUsers() : VolumeUsage.volumeKeepers(in: view)
     let unused = records.filter {
-      keepers[$0.id] == nil && ($0.kind == .anonymous || all && [.named, .mount].contains($0.kind))
+      keepers[$0.id] == nil && $0.labels[ClusterVolume.promotedLabel] == nil
+        && ($0.kind == .anonymous || all && [.named, .mount].contains($0.kind))
     }
     judge.notePrune(all: all, view)
     var deleted: [String] = []
