@@ -107,7 +107,9 @@ struct PathPlacement {
       let view = transaction.view
       guard let node = record.nodeID else { continue }
       if !service.spec.allows(node, in: view) {
-        if held.contains(node) || record.hold == .lost { continue }
+        // The claim of a slot that is scaled away is reviewed by the command that adds the slot again.
+        let isInUse = (0...service.dataSlots.upperBound).contains { record.hasUser(name, slot: $0) }
+        if held.contains(node) || record.hold == .lost || !isInUse { continue }
         if record.hasData, service.spec.task.writtenPaths.contains(record.path) {
           findings.append(record.leftBehind(by: name))
         }
