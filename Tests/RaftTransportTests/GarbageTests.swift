@@ -24,6 +24,7 @@ import Testing
   }
 
   @Test func aMemberWithGarbage() async throws {
+    let start = ContinuousClock.now
     let members = [try await TestMember.listen(1, nil), try await TestMember.listen(2, nil)]
     try await TestMember.with(members) { members in
       // 3 has no listener: nobody is found there.
@@ -43,7 +44,9 @@ import Testing
       }
       try await members[1].reach(members[0])
       #expect(members[0].user[\.received].allSatisfy { $0.from == 2 }, "none of them was from 3 to 1")
-      #expect(members[0].events.withLockedValue { $0.count } < 30, "few lines for many faults")
+      // Each kind of fault may be logged again every 10 s, and a busy machine takes longer than that.
+      let periods = 1 + Int((.now - start) / .seconds(10))
+      #expect(members[0].events.withLockedValue { $0.count } < 30 * periods, "few lines for many faults")
     }
   }
 
