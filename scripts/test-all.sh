@@ -68,7 +68,7 @@ for part in $all; do
       need_release
       required browser scripts/dependencies.sh browser
       need_build build-earlier
-      start e2e test/e2e/run.sh --test-all bin/warren
+      start e2e env E2E_RUNNERS="${E2E_RUNNERS:-4}" test/e2e/run.sh --test-all bin/warren
       ;;
     compose)
       need_release

@@ -9,7 +9,7 @@
 #   # suite: test-all
 #   # suite: soak
 #
-# With --test-all or --soak it runs only those. E2E_RUNNERS scenarios (4 by default) run at a time. They are taken from
+# With --test-all or --soak it runs only those. E2E_RUNNERS scenarios (3 by default) run at a time. They are taken from
 # one queue, longest first according to durations.txt.
 set -euo pipefail
 E2E=$(cd "$(dirname "$0")" && pwd)
@@ -29,7 +29,7 @@ case ${1:-} in --test-all | --soak) suite=${1#--} && shift ;; esac
 WARREN=$(readlink -f "$1")
 SEED=${2:-$((RANDOM * 32768 + RANDOM))}
 [[ $SEED =~ ^(0|[1-9][0-9]*)$ ]] || usage_error "the seed must be a number, not '$SEED'"
-runners=${E2E_RUNNERS:-4}
+runners=${E2E_RUNNERS:-3}
 [[ $runners =~ ^[1-9][0-9]*$ ]] || usage_error "E2E_RUNNERS must be a positive number, not '$runners'"
 shift $(($# > 2 ? 2 : $#))
 for name in "$@"; do
