@@ -239,9 +239,9 @@ extension DataPlan {
     var findings = try plan.apply(to: ids, in: &transaction)
     for service in ids.compactMap(transaction.view.service) {
       // The plan does not report a directory that another service goes on using.
-      for left in PathClaims.dropped(by: service.spec, in: transaction)
-      where !findings.contains(where: { $0.kind == .dataLeftBehind && $0.node == left.nodeID && $0.path == left.path }) {
-        findings.append(left.leftBehind(by: service.spec.name))
+      for left in PathClaims.dropped(by: service.spec, in: transaction) {
+        let isSaid = findings.contains { $0.kind == .dataLeftBehind && $0.node == left.nodeID && $0.path == left.path }
+        if !isSaid { findings.append(left.leftBehind(by: service.spec.name)) }
       }
       try VolumeUsage.checkVolumes(of: service, in: transaction.view)
       let again = PathRecords(transaction.view.volumes)[record.path].first { $0.nodeID == record.nodeID }

@@ -94,7 +94,9 @@ enum PathClaims {
   }
 
   /// Where a service has written paths whose slot is pinned. A restore of its volumes may have moved the pin away.
-  static func nodes(ofStranded claims: [ClusterVolume], of id: ServiceID, in transaction: StoreTransaction) -> [NodeID] {
+  static func nodes(
+    ofStranded claims: [ClusterVolume], of id: ServiceID, in transaction: StoreTransaction
+  ) -> [NodeID] {
     guard let old = transaction.base.service(id)?.spec, let pins = transaction.view.service(id)?.pins else { return [] }
     let records = PathRecords(claims.filter { $0.kind == .absolutePath })
     return old.task.writtenPaths.flatMap { path in
