@@ -61,6 +61,19 @@ enum PathClaims {
     }
   }
 
+  /// A user that has data in another written path on that node stays pinned, so that it waits for that data.
+  static func unpinUsers(ofEmpty record: ClusterVolume, from node: NodeID, in transaction: inout StoreTransaction)
+    throws
+  {
+    let view = transaction.view
+    let filled = view.volumes.filter { $0.isPath && $0.nodeID == node && $0.hasData }
+    let free = record.lastUsers.map(\.service).filter { name in
+      let written = view.service(named: name)?.spec.task.writtenPaths ?? []
+      return !filled.contains { $0.hasUser(name) && written.contains($0.path) }
+    }
+    try unpin(free, from: node, in: &transaction)
+  }
+
   /// Gives up the claims that would hold the service on the node of a released path. A path that it does not mount
   /// now, or a slot that is scaled away, holds nothing, and gets its data back later.
   static func releasePaths(

@@ -75,7 +75,7 @@ struct PathPlacement {
       } else if !record.hasData, record.origin == nil {
         // It is part of a tree that has data, and waits with that.
         if record.isPath, view.volumes.contains(where: { $0.hasData && $0.overlaps(record) }) { continue }
-        try PathClaims.unpin(record.lastUsers.map(\.service), from: node, in: &transaction)
+        try PathClaims.unpinUsers(ofEmpty: record, from: node, in: &transaction)
         record.nodeID = nil
         if record.isPath { try transaction.remove(record) } else { try transaction.put(record) }
       }
