@@ -163,6 +163,11 @@ struct RecordRepair {
     if record.isPath {
       return try followFailover(of: record, in: &transaction) + followRestore(of: record.id, in: &transaction)
     }
+    if occasion == .restore, mayBeUndeleted(record, in: transaction.view) {
+      record.disposal = nil
+      try transaction.put(record)
+      return []
+    }
     guard record.options.isEmpty, record.transfer == nil, record.disposal == nil else { return [] }
     let view = transaction.view
     let own = survey.lacks(record) ? nil : survey.copy(of: record)
@@ -193,6 +198,12 @@ struct RecordRepair {
     let text =
       "node \(found.node) has the newest data of volume \(record.name), which the cluster did not know; it is used"
     return [record.finding(.dataFound, text)]
+  }
+
+  /// A node does not note an undelete, so a renewed volume that is not in its trash may have been there and come back.
+  private func mayBeUndeleted(_ record: ClusterVolume, in view: StoreView) -> Bool {
+    record.disposal == .trash && record.owner?.isRenewed == true && !survey.lacks(record)
+      && !view.tasks(using: [record]).contains(where: \.isMeantToRun)
   }
 
   /// Whether a node that was taken for lost has come back with this data. It has no note of a path that no task has

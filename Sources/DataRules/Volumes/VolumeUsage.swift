@@ -91,7 +91,9 @@ package enum VolumeUsage {
       var names = templated.filter { service in
         slots.contains { service.volumeNames(ofSlot: $0).contains(volume.name.lowercased()) }
       }.map(\.spec.name)
-      if let owner = volume.owner, !owner.isRenewed, let service = view.service(named: owner.serviceName) {
+      // A restore cancels the disposal of a renewed volume that may have been undeleted since the backup.
+      let isSpared = volume.disposal == nil && view.cluster?.restoration != nil
+      if let owner = volume.owner, !owner.isRenewed || isSpared, let service = view.service(named: owner.serviceName) {
         names.append(service.spec.name)
       }
       if !names.isEmpty { keepers[volume.id] = Set(names + (keepers[volume.id] ?? [])).sorted() }
