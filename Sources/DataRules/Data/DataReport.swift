@@ -154,7 +154,7 @@ struct DataReport {
       let isEmpty = record.isPath && survey.state(of: record.path, on: record.nodeID) == .empty
       return record.finding(.dataKept, "\(start), \(isEmpty ? "which is empty" : "with its data")")
     }
-    let waits = record.kind != .anonymous || survey.lacks(record)
+    let waits = record.kind != .anonymous || record.standby != nil || survey.lacks(record)
     let text = "\(start), \(problem); its task \(waits ? "waits" : "may start without it")"
     guard isExcluded else {
       guard waits, record.nodeID.flatMap(view.node)?.state != .ready else { return record.finding(.dataMissing, text) }

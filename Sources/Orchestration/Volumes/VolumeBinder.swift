@@ -183,8 +183,9 @@ package struct VolumeBinder {
     let holding = tied.filter { $0.kind != .anonymous || $0.standby != nil } + anchors
     let home = VolumeHome(volumes: holding, pin: pin)
     if case .node(let node, _) = home {
-      // Only its own earlier template ties them, so its new constraints win.
-      let others = group.users.filter { $0.service.id != task.serviceID }
+      // Its new constraints win if only its earlier template ties them, and no standby holds another of its slots.
+      let isHeld = holding.contains { $0.owner?.serviceID == task.serviceID && $0.standby != nil }
+      let others = group.users.filter { $0.service.id != task.serviceID || isHeld && $0.slot != task.slot }
       let isFree = !task.spec.placement.constraints.isEmpty && !others.contains { mayShareData(task, with: $0) }
       demand.records += holding
       if isFree { demand.preferred = node } else { demand.home = home }
