@@ -222,8 +222,12 @@ extension DataPlan {
           + "to give it up, deploy from the machine that has what it should hold, with --use-local \(path)")
     }
     let users = transaction.view.volumeUsers()[record.id] ?? []
+    try PathClaims.requireNoSharedPath(inside: record, usedBy: users, in: transaction.view)
     try VolumeRecords.stopUsers(of: [record], now: now, in: &transaction)
     try transaction.remove(record)
+    if users.isEmpty, record.hasData {
+      return [record.finding(.dataLeftBehind, "no service uses \(record.placeText); its files stay there")]
+    }
     var ids: [ServiceID] = []
     for var service in users.compactMap(transaction.view.service(named:)) where !service.deleting {
       ids.append(service.id)

@@ -98,6 +98,22 @@ enum PathClaims {
     }
   }
 
+  /// Refuses a release that would give two writers of a stack a directory each for a path inside the released one.
+  static func requireNoSharedPath(inside released: ClusterVolume, usedBy users: [String], in view: StoreView) throws {
+    for inner in view.volumes where inner.isPath && inner.hasData && inner.isInside(released) {
+      let writers = view.services.filter { !$0.deleting && $0.spec.mode != .global }.map(\.spec).filter {
+        inner.hasUser($0.name) && $0.task.writtenPaths.contains(inner.path)
+      }
+      let stacks = writers.filter { users.contains($0.name) }.compactMap(\.stack)
+      let staying = writers.filter { !users.contains($0.name) && $0.stack.map(stacks.contains) == true }
+      guard let name = staying.map(\.name).min() else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "\(released.placeText) cannot be released; \(name) also writes to \(inner.path); nothing was changed; "
+          + "to give up both, run: warren volume release \(inner.id)")
+    }
+  }
+
   /// The written paths with data on which the transaction has ended the service's claims.
   static func dropped(by spec: ServiceSpec, in transaction: StoreTransaction) -> [ClusterVolume] {
     let records = PathRecords(transaction.base.volumes)

@@ -40,6 +40,25 @@ import Testing
     #expect(try cluster.refusal { try cluster.release(cluster.volume("/srv/www")) }.contains("cannot be released"))
   }
 
+  @Test func writersOfAnInnerPathAreReleasedTogether() throws {
+    let db = DataService("db", .path("/srv/db"), .path("/srv/db/wal"))
+    try cluster.up(DataFile(db, DataService("job", .path("/srv/db/wal"))), from: .on(1))
+    let inner = try cluster.volume("/srv/db/wal")
+    let refusal = try cluster.refusal { try cluster.release(cluster.volume("/srv/db")) }
+    #expect(refusal.hasSuffix("warren volume release \(inner.id)"))
+    try cluster.release(inner)
+    try cluster.settle()
+    #expect(cluster.nodes(of: "shop_db") == cluster.nodes(of: "shop_job"))
+    #expect(cluster.nodes(of: "shop_db").count == 1 && cluster.nodes(of: "shop_db") != ["n1"])
+  }
+
+  @Test func theFilesOfAnUnusedPathAreNamed() throws {
+    try cluster.up(DataFile(DataService("db", .path("/srv/www"))), from: .on(1))
+    try cluster.up(DataFile(DataService("db", .path("/srv/db"))))
+    let findings = try cluster.release(cluster.volume("/srv/www"))
+    #expect(findings.map(\.text) == ["no service uses /srv/www on node n1; its files stay there"])
+  }
+
   @Test func theUsersOfABindVolumeFollowTheirMachine() throws {
     try cluster.choose(PathChoice(path: DataMount.device, user: "shop_db"), on: 1)
     try cluster.up(DataFile(DataService("db", .bindVolume("device"), .volume("data"))))
