@@ -64,6 +64,9 @@ struct DataAccount {
   /// Paths whose missing directory a command has made again, and has said so. They stay their slot's own.
   var remadePaths: Set<DataName> = []
 
+  /// Paths that a deploy has given to spread replicas, with data on several nodes. They stay their slot's own, too.
+  var inheritedPaths: Set<DataName> = []
+
   /// - Parameter node: where a global service's task is.
   func uses(of task: TaskSpec, service: String, slot: Int, node: NodeID?) -> [DataUse] {
     let own = slot > 0 ? "\(service).\(slot)" : "\(service).\(node ?? "")"
@@ -79,7 +82,7 @@ struct DataAccount {
       }
       var name = DataName(kind: .path, scope: own, text: mount.source)
       // The replicas of a Compose service share a path, unless they were asked to spread or have had their own.
-      let hasOwn = entries[name] != nil || remadePaths.contains(name)
+      let hasOwn = entries[name] != nil || remadePaths.contains(name) || inheritedPaths.contains(name)
       let isShared = slot == 1 || slot > 1 && (mount.readOnly || !task.spreads && !hasOwn)
       let ofStack = task.variable("stack").map { DataName(kind: .path, scope: $0, text: mount.source) }
       if let ofStack, isShared, !splitPaths.contains(where: ofStack.overlaps) { name = ofStack }

@@ -111,6 +111,8 @@ extension DataJudge {
     let findings = change.findings
     let written = change.before.service(service.id).map { uses(of: $0).filter(\.isWritten).map(\.name) } ?? []
     for use in uses(of: service) {
+      let given = findings.filter { [.dataKept, .dataMissing].contains($0.kind) && $0.path == use.name.text }
+      if service.spec.task.spreads, Set(given.map(\.node)).count > 1 { account.inheritedPaths.insert(use.name) }
       let related = account.entries.filter { use.name.overlaps($0.key) }
       let sharing = others.filter { uses(of: $0).contains { $0.isWritten && $0.name.overlaps(use.name) } }
       let isConstrainedApart = sharing.contains {

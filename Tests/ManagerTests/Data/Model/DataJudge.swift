@@ -111,6 +111,7 @@ final class DataJudge {
         account.entries[use.name]?.isUnknownToStore = entry?.isUnknownToStore == true
       }
       account.remadePaths.remove(use.name)
+      account.inheritedPaths.remove(use.name)
       names[marker, default: []].insert(use.name)
       users[use.name, default: []].insert(task.serviceID)
     }
