@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/test-steps.sh
 source scripts/test-steps.sh
 
-all="lint lima compatibility unit integration simulators e2e"
+all="lint lima compatibility e2e unit integration simulators"
 check_names step "$all" "$@"
 chosen=" ${*:-$all} "
 # wants STEP...: whether any of them is to run.
@@ -43,13 +43,14 @@ await build
 stop_if_failed
 if wants lima compatibility e2e; then stage_binary; fi
 
-# The next two steps mostly wait, so the tests compile meanwhile.
+# The next three steps often wait, so the tests compile meanwhile.
 if wants unit integration; then start_idle build-tests scripts/build-tests.sh "${build_flags[@]}"; fi
 if wants lima; then step lima lima_with_debug_binary --only cluster,failover; fi
 if wants compatibility; then
   step compatibility test/compatibility/run.sh "$staged/warren"
   step reference reference_is_current
 fi
+if wants e2e; then step e2e test/e2e/run.sh "$staged/warren"; fi
 await build-tests
 stop_if_failed
 
@@ -57,13 +58,12 @@ if wants unit; then
   step unit swift_tests --skip 'IntegrationTests|WorkerTests|DataModelTests'
   # Separately, because each waits for a whole agent and the other unit tests keep every core busy.
   step unit-worker swift_tests --filter WorkerTests
-  # It keeps one core busy for minutes and has no deadlines, so it takes the time that the next steps leave.
+  # It keeps one core busy for minutes and has no deadlines, so it takes the time that the next step leaves.
   start_idle data-model "$products/warrenPackageTests.xctest" --testing-library swift-testing --filter DataModelTests
 fi
 
 # One at a time, because each starts its own containerd.
 if wants integration; then step integration swift_tests --filter IntegrationTests --no-parallel; fi
-if wants e2e; then step e2e test/e2e/run.sh "$staged/warren"; fi
 await simulators
 await data-model
 conclude
