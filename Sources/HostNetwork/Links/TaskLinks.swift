@@ -40,7 +40,10 @@ struct TaskLinks: Sendable {
   func allowFragments(from address: IPv4Address, to range: IPv4Subnet, in namespace: String) throws {
     let container = try RoutingSocket(in: namespace)
     let gateway = IPv4Subnet(address: address, prefixLength: 24).gateway
-    try container.add(.init(destination: range, link: try container.bringUp("eth0"), gateway: gateway, locksMTU: true))
+    let link = try container.bringUp("eth0")
+    // A locked route with a gateway and no MTU of its own gets 576; see ip_dst_mtu_maybe_forward in Linux.
+    let mtu = HostRoutes.defaultMTU() ?? 1500
+    try container.add(.init(destination: range, link: link, gateway: gateway, mtu: mtu, locksMTU: true))
   }
 
   /// Leaves the container's side alone if the link still exists: a VPN container has routes of its own.

@@ -39,6 +39,7 @@ check "the service grows" api service scale web --replicas 3
 check "each task has its own address" equal "$(addresses web | xargs -n1 | sort -u | wc -l)" 3
 check "the virtual IP leads to all" eventually 20 answered_by h1 client web "web-1 web-2 web-3"
 check "the path is direct" eventually 10 has_path h1 h2 DIRECT '.mtu == 1420 and .lastHandshake and .roundTrip'
+check "tasks send packets of full size" grep 'mtu lock 1500' <(inside h1 client ip route get "$(virtual_ip web)")
 check "the private key is in no answer" not grep -F "$(on h2 base64 /var/lib/warren/security/mesh-key)" <(api node list -o json)
 
 echo "  -- names"
