@@ -107,8 +107,9 @@ import Worker
       let reader = Task {
         for try await _ in assignments {}
       }
-      let passed = try await fixture.passTime(until: "the session is over") { await session.isOver }
-      #expect(passed <= .seconds(2))
+      try await fixture.passTime(until: "the session is over") { await session.isOver }
+      // From the last message: on a busy machine, those that follow the opening arrive after the first ticks.
+      #expect((Duration.seconds(1)...Duration.seconds(2)).contains(await session.silence))
       await #expect(throws: WarrenError.self) { try await reader.value }
       _ = try await session.open(SessionFixture.node)
       #expect(await session.manager != first)
