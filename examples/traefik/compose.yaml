@@ -7,8 +7,9 @@ services:
     command:
       - --providers.swarm.exposedByDefault=false
       - --providers.swarm.network=proxy
-      # A task that stops serves on for 5 s. The default of 15 s would be too late.
+      # A task that stops serves on for 5 s. By default Traefik asks every 15 s, and waits 2 s between changes.
       - --providers.swarm.refreshSeconds=1
+      - --providers.providersThrottleDuration=500ms
       - --entrypoints.web.address=:80
       - --entrypoints.web.http.redirections.entrypoint.to=websecure
       - --entrypoints.websecure.address=:443

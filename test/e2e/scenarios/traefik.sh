@@ -80,13 +80,19 @@ check "with the certificate from its volume" equal "$(orders)" 1
 echo "  -- other providers, without retries"
 check "a service with labels" service plain --network proxy --replicas 2 --stop-timeout 0s --readiness tcp://:80 --label traefik.enable=true \
   --label 'traefik.http.routers.plain.rule=Host(`plain.test`)' --label traefik.http.services.plain.loadbalancer.server.port=80
+# Without a default certificate Traefik makes an RSA key at each change, which takes up to 4 s on a busy machine.
+jq -n --rawfile certFile "$MACHINE/pebble.crt" --rawfile keyFile "$MACHINE/pebble.key" \
+  '{tls: {stores: {default: {defaultCertificate: {$certFile, $keyFile}}}}}' >"$MACHINE/tls.yaml"
+check "a default certificate" api config create tls "$MACHINE/tls.yaml"
 port=8000
 http() { on h1 curl -fsS -m 5 -H 'Host: plain.test' "http://h2:$port/cgi-bin/whoami"; }
 for provider in 'v3 swarm.refreshSeconds=1' 'v3 docker' 'v2 docker.swarmMode --providers.docker.swarmModeRefreshSeconds=1' 'v2 docker'; do
   port=$((port + 1))
   # shellcheck disable=SC2086 # the provider is several words
   api service create other --image "traefik:${provider%% *}" --docker-api --network proxy --constraint node.id==h2 --publish $port:80 \
-    --stop-timeout 0s -- --entrypoints.web.address=:80 --providers.${provider#* } >/dev/null 2>&1
+    --stop-timeout 0s --config tls,target=/tls.yaml -- --entrypoints.web.address=:80 \
+    --providers.file.filename=/tls.yaml --providers.providersThrottleDuration=500ms \
+    --providers.${provider#* } >/dev/null 2>&1
   check "$provider reaches both replicas" eventually 30 reaches_both http
   check "and loses no request in an update" loses_nothing plain http
   api service delete other >/dev/null 2>&1
