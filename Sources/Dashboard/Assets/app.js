@@ -36,7 +36,7 @@ function route() {
 function outage() {
   if (!state.isConnected && state.wasConnected) return "'warren dashboard' has stopped. Start it again and open its new URL.";
   const failure = clusterFailure();
-  return failure && `Quorum unreachable. ${failure}`;
+  return failure && `No quorum is reachable. ${failure}`;
 }
 
 function draw() {

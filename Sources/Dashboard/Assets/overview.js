@@ -39,7 +39,7 @@ function managers(isStale) {
   };
   return h('div.card.managers', null,
     servers.map((server) => h('div', null, h('strong', null, server.id), badge(role(server)))),
-    h('small', null, isStale ? 'Quorum unreachable.' : voters.length > 0 && `Quorum: ${healthy} of ${plural(voters.length, 'voter')} up, ${needed} needed.`));
+    h('small', null, isStale ? 'No quorum is reachable.' : voters.length > 0 && `Quorum: ${healthy} of ${plural(voters.length, 'voter')} up, ${needed} needed.`));
 }
 
 const meter = (name, value, max, text) =>
