@@ -19,15 +19,22 @@ enum DockerGuard {
         "the takeover of \(name) from Docker has not finished, and its volumes may be incomplete; nothing was changed; "
           + "run 'warren compose up -d --from-docker' again, which resumes, and returns to Docker on Ctrl-C")
     }
-    guard !request.ignoresDocker, let docker = DockerInstallation.find(),
+    let installations = DockerInstallation.all()
+    guard !request.ignoresDocker, !installations.isEmpty,
       try await !client.allServices(options.callOptions).contains(where: { $0.stack == name })
     else { return }
-    guard let (containers, volumes) = await contents(of: docker) else {
-      return Terminal.warn("this user cannot see whether Docker has project \(name) too; root can")
+    var projects: [DockerProject] = []
+    for docker in installations {
+      guard let (containers, volumes) = await contents(of: docker) else { continue }
+      projects.append(
+        DockerProject(name: name, documents: request.documents, allContainers: containers, allVolumes: volumes))
     }
-    let project = DockerProject(
-      name: name, documents: request.documents, allContainers: containers, allVolumes: volumes)
-    let conflicts = project.conflicts(with: try await volumesWithData(on: node, client, options))
+    if projects.count < installations.count {
+      Terminal.warn("this user cannot see whether Docker has project \(name) too; root can")
+    }
+    if projects.isEmpty { return }
+    let own = try await volumesWithData(on: node, client, options)
+    let conflicts = projects.flatMap { $0.conflicts(with: own) }
     if conflicts.isEmpty { return }
     throw WarrenError(
       .failedPrecondition,
@@ -38,15 +45,19 @@ enum DockerGuard {
   /// For `docker run`, which would make an empty volume under the name of Docker's.
   static func check(_ spec: ServiceSpec, _ index: ContainerIndex) async throws {
     let names = spec.task.namedVolumes.map(\.source)
-    guard !names.isEmpty, index.nodes.localNode != nil, let docker = DockerInstallation.find() else { return }
+    let installations = DockerInstallation.all()
+    guard !names.isEmpty, index.nodes.localNode != nil, !installations.isEmpty else { return }
     let missing = Set(names).subtracting(try await index.client.volumesIfAny(index.options.callOptions).map(\.name))
-    guard !missing.isEmpty, let (_, volumes) = await contents(of: docker),
-      let name = volumes.first(where: { missing.contains($0.name) && $0.mayHaveData })?.name
-    else { return }
-    throw WarrenError(
-      .failedPrecondition,
-      "volume \(name) is Docker's, and would be empty here; nothing was run; take its project over with "
-        + "'warren compose up -d --from-docker', or start empty with 'warren volume create \(name)'")
+    if missing.isEmpty { return }
+    for docker in installations {
+      guard let (_, volumes) = await contents(of: docker),
+        let name = volumes.first(where: { missing.contains($0.name) && $0.mayHaveData })?.name
+      else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "volume \(name) is Docker's, and would be empty here; nothing was run; take its project over with "
+          + "'warren compose up -d --from-docker', or start empty with 'warren volume create \(name)'")
+    }
   }
 
   /// Without those whose directory on this machine is empty.

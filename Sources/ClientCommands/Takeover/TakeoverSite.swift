@@ -26,7 +26,7 @@ struct TakeoverSite: Sendable {
     nodes = try await client.clusterNodes(options.callOptions)
     guard let node = nodes.readyWorkers.first(where: \.runsTasksOnThisMachine), !node.description.dataDirectory.isEmpty
     else { throw refusal("needs a ready node of this version on this machine; see 'warren node list'") }
-    guard let socket = DockerInstallation.find()?.socket else {
+    guard let socket = DockerInstallation.all().compactMap(\.socket).first else {
       throw refusal("needs Docker's daemon, and none runs as root on this machine; start it")
     }
     if let missing = ["docker", "rsync"].first(where: { !LocalProgram.isInstalled($0) }) {

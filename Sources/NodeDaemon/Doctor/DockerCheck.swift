@@ -14,8 +14,11 @@ enum DockerCheck {
       let detail = "the takeover of \(project) has not finished, so it may run neither in Docker nor in Warren"
       return [.warning("docker", detail, fix: "run 'warren compose up -d --from-docker' again")]
     }
-    guard let docker = DockerInstallation.find(), docker.isReadable else { return [] }
-    let containers = docker.storedContainers.filter { $0.startsAtBoot || $0.isRunning && docker.socket != nil }
+    let installations = DockerInstallation.all().filter(\.isReadable)
+    if installations.isEmpty { return [] }
+    let containers = installations.flatMap { docker in
+      docker.storedContainers.filter { $0.startsAtBoot || $0.isRunning && docker.socket != nil }
+    }
     if containers.isEmpty { return [check([], beside: [])] }
     // Without a containerd no task runs.
     let memos = try? await withDeadline(.seconds(5)) { try await ContainerdProbe.memos(containerdSocket) }

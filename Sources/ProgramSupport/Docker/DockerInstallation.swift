@@ -10,8 +10,8 @@ package struct DockerInstallation: Sendable {
   /// `DockerRootDir`.
   package let root: String
 
-  /// Nil if there is neither a daemon nor its data.
-  package static func find() -> DockerInstallation? {
+  /// Each that has a running daemon or a data directory. A machine can have Debian's, the snap and a rootless one.
+  package static func all() -> [DockerInstallation] {
     let environment = ProcessInfo.processInfo.environment
     let snap = "/var/snap/docker"
     var places: [(run: String, socket: String, config: String, root: String)] = [
@@ -27,7 +27,7 @@ package struct DockerInstallation: Sendable {
       let root = value(of: "--data-root", in: arguments) ?? dataRoot(inConfig: config) ?? place.root
       return DockerInstallation(socket: arguments.isEmpty ? nil : place.socket, root: root)
     }
-    return found.first { $0.socket != nil } ?? found.first { access($0.root, F_OK) == 0 }
+    return found.filter { $0.socket != nil || access($0.root, F_OK) == 0 }
   }
 
   /// Whether this user can read the daemon's files. Usually only root can.

@@ -100,3 +100,6 @@ mkdir -p "$MACHINE/.local/share"
 ln -s "$MACHINE/disk/docker" "$MACHINE/.local/share"
 check "with its daemon stopped, Docker's data is still found" prints 1 'has data in the volume shop_rows' \
   in_project XDG_RUNTIME_DIR=/run/user/0 "$WARREN" compose up -d
+check "also beside the empty directory of another Docker" prints 1 'has data in the volume shop_rows' \
+  in_project XDG_RUNTIME_DIR=/run/user/0 unshare --mount sh -ec \
+  'mount -t tmpfs none /var/lib; mkdir /var/lib/docker; exec "$0" compose up -d' "$WARREN"
