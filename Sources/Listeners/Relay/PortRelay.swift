@@ -22,24 +22,29 @@ package enum PortRelay {
     signal(SIGPIPE, SIG_IGN)
     let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
     var channels: [Listener: any Channel] = [:]
+    var served: (text: String, own: [SocketAddress])?
     while let text = try? String(contentsOfFile: arguments[2], encoding: .utf8) {
-      let wanted = Set(text.split(separator: "\n").compactMap { RelayedPort(line: $0) }.flatMap(listeners))
+      defer { usleep(500_000) }
+      let own = ((try? System.enumerateDevices()) ?? []).compactMap(\.address).filter { $0.protocol == .inet6 }
+      if let served, served == (text, own) { continue }
+      let ports = text.split(separator: "\n").compactMap { RelayedPort(line: $0) }
+      let wanted = Set(ports.flatMap { listeners(for: $0, own: own) })
       for listener in Set(channels.keys).subtracting(wanted) {
         try? channels.removeValue(forKey: listener)?.close().wait()
       }
-      // A port that another program has is tried again each time.
       for listener in wanted where channels[listener] == nil {
         channels[listener] = try? bind(listener, on: loop).wait()
       }
-      usleep(500_000)
+      // A port that another program has is tried again each time.
+      served = channels.count == wanted.count ? (text, own) : nil
     }
     return 0
   }
 
   /// A UDP socket for each address, because an answer must come from the address that the client has sent to.
-  private static func listeners(for port: RelayedPort) -> [Listener] {
+  private static func listeners(for port: RelayedPort, own: [SocketAddress]) -> [Listener] {
     var addresses = [try? SocketAddress(ipAddress: port.address, port: 0)]
-    if port.isUDP, port.address == "::" { addresses = ((try? System.enumerateDevices()) ?? []).map(\.address) }
+    if port.isUDP, port.address == "::" { addresses = own }
     return addresses.compactMap { address in
       guard var address, case .v6 = address else { return nil }
       address.port = Int(port.port)

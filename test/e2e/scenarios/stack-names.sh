@@ -135,6 +135,13 @@ check "the last UDP port receives" inside h2 media_rtp timeout 20 python3 -c '
 import socket
 s = socket.socket(type=socket.SOCK_DGRAM); s.bind(("", 18999)); s.sendto(b"answer", s.recvfrom(9)[1])'
 check "and answers" eventually 10 grep -q answer "$log/udp.out"
+relay_ticks() { on h2 awk '{ print $14 + $15 }' "/proc/$(on h2 pgrep -f 'warren.* relay ')/stat"; }
+# Less than a tenth of a core.
+relay_is_idle() {
+  local before
+  before=$(relay_ticks) && sleep 3 && [ $(($(relay_ticks) - before)) -lt 30 ]
+}
+check "the IPv6 relay is idle" eventually 60 relay_is_idle
 check "the service is updated" api service update media_rtp --env-add VERSION=2 --timeout 60s
 
 echo "  -- a reboot without managers"
