@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/test-steps.sh
 source scripts/test-steps.sh
 
-all="test generated mutants standin faults release vm containerd e2e compose upgrade lima package clone"
+all="test generated mutants release vm standin faults containerd e2e upgrade lima package clone compose"
 read -ra parts <<<"$(tr , ' ' <<<"${*:-$all}")"
 check_names part "$all" "${parts[@]}"
 seed=$(commit_seed)
@@ -68,6 +68,8 @@ for part in $all; do
       need_release
       required browser scripts/dependencies.sh browser
       need_build build-earlier
+      # An emulated machine misses its deadlines beside the scenarios.
+      await vm
       start e2e env E2E_RUNNERS="${E2E_RUNNERS:-4}" test/e2e/run.sh --test-all bin/warren
       ;;
     compose)
