@@ -46,6 +46,8 @@ struct AgentEngineTests {
           return told?.runtimeProblem == Self.silence.message && b?.state == .preparing && b?.message == Self.silence.message
         }
         #expect(await node.manager.node?.description.runtimeVersion == "fake 1.0", "what it was is still known")
+        // A task reports that it prepares before it calls the engine. Healed before that call, b would start.
+        try await eventually("the pull of b hangs") { await node.engine.reached.contains(.fetching) }
         await node.engine.heal()
         try await eventually("it is well again") {
           if let delay = node.clock.nextWakeup { node.clock.advance(by: delay) }
