@@ -31,6 +31,8 @@ reference_is_current() {
 
 begin test
 required dependencies scripts/dependencies.sh build run test lima lint
+# shellcheck source=scripts/clean-build.sh
+[ -z "${CLEAN_BUILD:-}" ] || source scripts/clean-build.sh
 
 # The simulators use virtual time and fixed seeds, so they can take whatever time the other steps leave.
 if wants simulators; then

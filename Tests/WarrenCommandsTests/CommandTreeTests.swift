@@ -9,7 +9,7 @@ import Testing
 @testable import WarrenCommands
 
 @Suite struct CommandTreeTests {
-  private static func commands(under command: any ParsableCommand.Type) -> [any ParsableCommand.Type] {
+  static func commands(under command: any ParsableCommand.Type) -> [any ParsableCommand.Type] {
     let configuration = command.configuration
     let children = configuration.subcommands + configuration.groupedSubcommands.flatMap(\.subcommands)
     return [command] + children.flatMap { commands(under: $0) }
