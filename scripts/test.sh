@@ -35,9 +35,7 @@ required dependencies scripts/dependencies.sh build run test lima lint
 [ -z "${CLEAN_BUILD:-}" ] || source scripts/clean-build.sh
 
 # The simulators use virtual time and fixed seeds, so they can take whatever time the other steps leave.
-if wants simulators; then
-  start_idle simulators bash -ec 'scripts/sim.sh run --runs 200; scripts/sim.sh rollouts --runs 200'
-fi
+if wants simulators; then start_idle raft-simulator scripts/sim.sh run --runs 200; fi
 # The build uses only one core while it resolves packages, so the linters run beside it.
 if wants lima compatibility unit integration e2e; then start build "${swift_build[@]}" --product warren; fi
 if wants lint; then required lint scripts/lint.sh; fi
@@ -53,19 +51,22 @@ if wants compatibility; then
   step reference reference_is_current
 fi
 if wants e2e; then step e2e test/e2e/run.sh "$staged/warren"; fi
+# The last module of the tests compiles on one core, and this takes the other.
+if wants simulators; then start_idle rollout-simulator scripts/sim.sh rollouts --runs 200; fi
 await build-tests
 stop_if_failed
 
 if wants unit; then
+  # It keeps one core busy for minutes and has no deadlines, so it takes the time that the next steps leave.
+  start_idle data-model "$products/warrenPackageTests.xctest" --testing-library swift-testing --filter DataModelTests
   step unit swift_tests --skip 'IntegrationTests|WorkerTests|DataModelTests'
   # Separately, because each waits for a whole agent and the other unit tests keep every core busy.
   step unit-worker swift_tests --filter WorkerTests
-  # It keeps one core busy for minutes and has no deadlines, so it takes the time that the next step leaves.
-  start_idle data-model "$products/warrenPackageTests.xctest" --testing-library swift-testing --filter DataModelTests
 fi
 
 # One at a time, because each starts its own containerd.
 if wants integration; then step integration swift_tests --filter IntegrationTests --no-parallel; fi
-await simulators
+await raft-simulator
+await rollout-simulator
 await data-model
 conclude
