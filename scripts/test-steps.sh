@@ -41,11 +41,16 @@ begin() {
   if [[ ${build_flags[*]} == *--disable-index-store* && ! -e Tests/XCTMain.swift ]]; then
     entry_point=Tests/XCTMain.swift
     cat >"$entry_point" <<'SWIFT'
+import Glibc
 import Testing
 
 @main
 struct AllTests {
-  static func main() async { await Testing.__swiftPMEntryPoint() as Never }
+  static func main() async {
+    // The runtime has already read it, so this reaches only the programs that the tests start.
+    setenv("SWIFT_BACKTRACE", "enable=no", 1)
+    await Testing.__swiftPMEntryPoint() as Never
+  }
 }
 SWIFT
   fi
@@ -142,7 +147,9 @@ finish() {
   [ -z "$entry_point" ] || rm -f "$entry_point"
   for name in "${failed_steps[@]}"; do
     printf '\n== %s failed; from %s:\n' "$name" "$logs/$name.log"
-    { grep -aE '^  FAIL |✘|error:' "$logs/$name.log" || tail -n 20 "$logs/$name.log"; } | tail -n 20
+    # A crash shows its innermost frames.
+    grep -a -m 1 -A 24 'Program crashed' "$logs/$name.log" ||
+      { grep -aE '^  FAIL |✘|error:' "$logs/$name.log" || tail -n 20 "$logs/$name.log"; } | tail -n 20
   done
   printf '\n== summary\n'
   printf '%s\n' "${rows[@]}"

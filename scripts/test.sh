@@ -16,12 +16,12 @@ wants() {
   return 1
 }
 
-# Runs the test binary directly, because SwiftPM would wait for other builds. Eight tests run at a time: when all
-# start together, those that wait for another process time out.
-swift_tests() {
-  SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=8 "$products/warrenPackageTests.xctest" \
-    --testing-library swift-testing "$@"
-}
+# The test binary is run directly, because SwiftPM would wait for other builds. If it crashes, it prints a backtrace.
+# Eight tests run at a time: when all start together, those that wait for another process time out.
+swift_tests=(
+  env "SWIFT_BACKTRACE=enable=yes,interactive=no,threads=crashed,registers=none,images=none,symbolicate=fast"
+  SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=8 "$products/warrenPackageTests.xctest" --testing-library swift-testing
+)
 
 reference_is_current() {
   scripts/manual.py "$staged/warren" --markdown | diff docs/reference/cli.md - && return
@@ -58,14 +58,14 @@ stop_if_failed
 
 if wants unit; then
   # It keeps one core busy for minutes and has no deadlines, so it takes the time that the next steps leave.
-  start_idle data-model "$products/warrenPackageTests.xctest" --testing-library swift-testing --filter DataModelTests
-  step unit swift_tests --skip 'IntegrationTests|WorkerTests|DataModelTests'
+  start_idle data-model "${swift_tests[@]}" --filter DataModelTests
+  step unit "${swift_tests[@]}" --skip 'IntegrationTests|WorkerTests|DataModelTests'
   # Separately, because each waits for a whole agent and the other unit tests keep every core busy.
-  step unit-worker swift_tests --filter WorkerTests
+  step unit-worker "${swift_tests[@]}" --filter WorkerTests
 fi
 
 # One at a time, because each starts its own containerd.
-if wants integration; then step integration swift_tests --filter IntegrationTests --no-parallel; fi
+if wants integration; then step integration "${swift_tests[@]}" --filter IntegrationTests --no-parallel; fi
 await raft-simulator
 await rollout-simulator
 await data-model
