@@ -48,6 +48,8 @@ package struct NodeDeparture: Sendable {
       console.note("Note: the cluster is unchanged: \(error); remove the node there: warren node remove \(own.identity.node) --force")
     }
     if isServed {
+      // The drain has trapped these. After a failure they stay so, or a second Ctrl-C would leave the node drained.
+      if !force { for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_DFL) } }
       try await untilGone(directory, own)
     } else {
       try directory.depart()
@@ -94,8 +96,9 @@ package struct NodeDeparture: Sendable {
         $0.requestID = newRequestID()
       }
       let before = try await client.node(node).availability
+      let drains = mayDrain && !force
       do {
-        if mayDrain, !force { try await drain(node, client) }
+        if drains { try await drain(node, client) }
         let answer = try await client.call { try await $0.removeNode(request) }
         for note in answer.notes { console.note("Note: \(note)") }
       } catch let error as WarrenError where error.reason == .nodeRemoved {
@@ -103,10 +106,13 @@ package struct NodeDeparture: Sendable {
         return
       } catch {
         // Nothing is to be changed by what was refused. With a certificate of now: the daemon may have renewed it meanwhile.
-        if before == .active {
-          try? await WarrenClient.connected(to: ManagerReach(managers), tls: tls(credentials(directory))) { client in
+        guard drains, before == .active else { throw error }
+        do {
+          try await WarrenClient.connected(to: ManagerReach(managers), tls: tls(credentials(directory))) { client in
             _ = try await client.setAvailability(.active, of: node)
           }
+        } catch {
+          console.note("Note: node \(node) may still be drained; on a manager, run: warren node activate \(node)")
         }
         throw error
       }
@@ -115,8 +121,6 @@ package struct NodeDeparture: Sendable {
 
   private func drain(_ node: String, _ client: WarrenClient) async throws {
     let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm, .sighup)
-    // Nothing waits for them afterwards.
-    defer { for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_DFL) } }
     try await client.setAvailability(.drain, of: node)
     do {
       try await firstToEnd(

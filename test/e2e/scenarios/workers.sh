@@ -157,7 +157,12 @@ check "with the container that ran all the while" equal "$(runs h3)" "$kept"
 ended() { ! w h1 node drain w3 --timeout 60s 2>"$log/ended" && grep -q 'it was activated' "$log/ended"; }
 check "a drain that somebody else ends is not waited for" ended
 wait $!
-interrupted() { ! on h3 timeout -s INT 3 "$WARREN" leave 2>"$log/left" && grep -q 'node w3 stays' "$log/left"; }
+# Ctrl-C again and again, so that one arrives while the drain is undone.
+interrupted() {
+  # shellcheck disable=SC2016 # expanded by the inner shell
+  local script='"$0" leave & sleep 3; while kill -INT $! 2>/dev/null; do sleep 0.005; done; wait $!'
+  ! on h3 timeout 60 bash -c "$script" "$WARREN" 2>"$log/left" && grep -q 'node w3 stays' "$log/left"
+}
 check "it does not leave when that is interrupted" interrupted
 check "and takes tasks as before" availability ACTIVE
 signals TERM h3
