@@ -69,6 +69,17 @@ is_refused() {
   [ $status != 0 ] && [ $status != 124 ] && grep -q '^error: ' "$log/refusal"
 }
 
+# call_api HOST PROTO_DIRECTORY METHOD <REQUEST: calls the host's daemon. The request is in protobuf's text format.
+call_api() {
+  protoc --proto_path "$2" --encode "warren.v1.$3Request" warren.proto >"$log/request" || return 1
+  # A gRPC frame: the compression flag, then the length.
+  python3 -c 'import sys; data = sys.stdin.buffer.read(); sys.stdout.buffer.write(len(data).to_bytes(5) + data)' \
+    <"$log/request" >"$log/frame"
+  on "$1" curl -fsS --noproxy '*' --http2-prior-knowledge --unix-socket /run/warren/warren.sock -o /dev/null \
+    -D "$log/headers" -H 'content-type: application/grpc' -H 'te: trailers' --data-binary "@$log/frame" \
+    "http://localhost/warren.v1.WarrenAPI/$3" && cat "$log/headers" && grep -q '^grpc-status: 0\b' "$log/headers"
+}
+
 # lacks_nothing EXPECTED ACTUAL: each line of the first file is in the second.
 lacks_nothing() {
   awk 'FILENAME == ARGV[1] { present[$0]; next }

@@ -10,8 +10,10 @@ released=$("$COMPATIBILITY/released-binary.sh" "$version")
 source "$COMPATIBILITY/harness.sh"
 # shellcheck source=test/compatibility/standbys.sh
 source "$COMPATIBILITY/standbys.sh"
-# A release's file may change this.
+# A release's file may change these.
 has_standbys=false
+# Whether the release's managers lack a feature that new deploys need. A cluster that uses it admits no such manager.
+limits_features=true
 # It defines the before_upgrade, with_* and after_upgrade functions: the checks of what this release lacks.
 # shellcheck source=/dev/null
 source "$COMPATIBILITY/releases/$version/upgrade.sh"
@@ -121,6 +123,20 @@ echo 'services: {app: {image: "web:demo", scale: 0}}' >"$MACHINE/idle.yaml"
 # applies_file CLI
 applies_file() { "$1" h1 apply -f - <<<'{"name": "idle", "image": "web:demo", "replicas": 0}'; }
 
+# check_deploys_with_old_managers LABEL
+check_deploys_with_old_managers() {
+  local file=$MACHINE/idle.yaml
+  if $limits_features; then
+    check_deploys_need_new_managers "$1"
+    return
+  fi
+  check "$1: the new CLI applies a file" eventually 10 applies_file new_cli
+  check "$1: deploys a stack" new_cli h1 stack deploy -c "$file" idle
+  check "$1: and runs compose up" new_cli h1 compose -f "$file" -p idle up -d
+  check "$1: so does the old CLI" old_cli h1 compose -f "$file" -p idle up -d
+  check "$1: both store the same template" holds '.revision == "1"' new_cli h1 service inspect idle_app
+}
+
 # check_deploys_need_new_managers LABEL
 check_deploys_need_new_managers() {
   local refused=(eventually 10 is_refused_for_old_managers new_cli h1) file=$MACHINE/idle.yaml
@@ -139,12 +155,22 @@ check_old_managers_are_refused() {
   check "the old worker cannot be promoted" is_refused new_cli h1 node promote w5 --detach
 }
 
+check_old_manager_is_admitted() {
+  require "an old manager joins" \
+    starts h7 manager join --leader h1:8080 --node-id m7 --manager-only --node-down 2m --token "$manager_token"
+  check "and votes" eventually 60 has_voters h1 4
+  check "it has every write" eventually 60 has_every_write h7
+  require "it leaves" old_cli h7 leave
+  require "and is gone" eventually 60 holds 'all(.id != "m7")' new_cli h1 node list
+  require "three managers vote" eventually 60 has_voters h1 3
+}
+
 section "a cluster of release $version"
 mkdir "$MACHINE/bin"
 cp "$released" "$MACHINE/bin/warren-old"
 cp "$WARREN" "$MACHINE/bin/warren-new"
-fleet_up h1 h2 h3 h4 h5 h6
-for host in h1 h2 h3 h4 h5 h6; do install_on "$host" old; done
+fleet_up h1 h2 h3 h4 h5 h6 h7
+for host in h1 h2 h3 h4 h5 h6 h7; do install_on "$host" old; done
 # A debug build on a busy machine can take longer to restart than the default --node-down allows.
 require "m1 starts" starts h1 cluster init --node-id m1 --manager-only --node-down 2m
 manager_token=$(old_cli h1 cluster join-token manager -q)
@@ -171,7 +197,7 @@ section "a new worker with old managers"
 upgrade_worker w4
 check "it runs a new task" runs_new_task old_cli h1 w4
 check "the new CLI works against an old daemon" runs_new_task new_cli h1 w4
-check_deploys_need_new_managers "old managers"
+check_deploys_with_old_managers "old managers"
 with_old_managers
 
 section "the managers, the leader last"
@@ -184,7 +210,7 @@ for host in "${followers[@]}"; do
   with_mixed_managers "old leader"
 done
 require "an upgraded manager leads" move_leadership_to "${followers[@]}"
-check_deploys_need_new_managers "new leader"
+check_deploys_with_old_managers "new leader"
 with_mixed_managers "new leader"
 check "no container was restarted" eventually 30 nothing_restarted
 require "$last is upgraded" upgrade "$last"
@@ -195,7 +221,7 @@ check "the old CLI works against a new daemon" runs_new_task old_cli h1 w4
 check "the new CLI deploys" eventually 10 applies_file new_cli
 check "and so does the old one" applies_file old_cli
 with_old_worker
-check_old_managers_are_refused
+if $limits_features; then check_old_managers_are_refused; else check_old_manager_is_admitted; fi
 check "no old node is a manager" \
   holds 'map(select(.roles | index("ROLE_MANAGER")).id) | sort == ["m1", "m2", "m3"]' new_cli h1 node list
 
