@@ -1,6 +1,9 @@
-# shellcheck shell=bash disable=SC2154 # fleet.sh sets log
+# shellcheck shell=bash disable=SC2154 # record.sh and run.sh set release, and fleet.sh sets log
 # What record.sh and run.sh must do in the same way: the clock, the worker's containerd and the recorded views.
 # Host h1 is manager m1, and host h2 is worker w2.
+
+# is_at_least VERSION: the release is that one or a later one.
+is_at_least() { printf '%s\n' "$1" "${release##*/}" | sort -CV; }
 
 # set_clock SECONDS: sets the clock of `warren_on` and of daemons to this Unix time. It runs on from there.
 set_clock() {

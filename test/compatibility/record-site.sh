@@ -18,6 +18,17 @@ import_certificate() {
     m1 certificate import --cert "$MACHINE/own.crt" --key "$MACHINE/own.key"
 }
 
+save_authority() { m1 certificate ca >"$MACHINE/authority.crt"; }
+
+# damage_pack REPOSITORY: flips a bit in its smallest pack, which has the content of one file and no tree.
+damage_pack() {
+  python3 -c 'import pathlib, sys
+pack = min(pathlib.Path(sys.argv[1]).glob("data/*/*"), key=lambda path: path.stat().st_size)
+data = bytearray(pack.read_bytes())
+data[20] ^= 1
+pack.write_bytes(data)' "$1"
+}
+
 # has_files HOST PATTERN...: each matches a path in the host's directory of volumes.
 has_files() {
   local pattern
@@ -58,9 +69,12 @@ create_site_data() {
   require "containerd starts again" start_containerd h3
   require "w3 returns" starts h3 start
   require "and gets the standby of ledger" eventually 90 has_standby ledger w3
-  require "orders gets a standby" m1 volume update orders --standby --standby-node w3 --every 1s --max-freeze 20s
+  require "orders gets a standby" m1 volume update orders --standby --standby-node w3 --every 1s --max-freeze 20s \
+    --bandwidth 10MiB
   require "whose replica has both trees" eventually 90 has_files h3 '*.replica/spare/*/data/latest'
   require "and is then copied hourly" m1 volume update orders --every 1h
+  require "ledger's standby is verified" m1 volume verify ledger
+  require "and that of orders" m1 volume verify orders
   require "drafts is imported" import_volume drafts w3
   require "its files" save expected/site/drafts.json view_exported drafts
   require "it goes to the trash" m1 volume delete drafts
@@ -73,17 +87,37 @@ create_site_ingress() {
   require "w3 gets a label" m1 node label w3 edge=yes
   require "the ingress is enabled" m1 ingress enable --email admin@example.com --acme-server "$ACME_SERVER" \
     --acme-ca "$MACHINE/pebble.crt" --image "$proxy_image" --constraint node.labels.edge==yes \
-    --address "$floating_address"
+    --address "$floating_address" --trusted-proxy 192.0.2.0/24
   require "it serves a certificate from Pebble" eventually 120 fetch h4 "$floating_address" acme.example.com
   require "and the imported one" fetch h4 "$floating_address" own.example.com / --cacert "$MACHINE/own.crt"
+  require "the cluster has a private authority" eventually 60 save_authority
+  require "whose certificate is served" \
+    eventually 60 fetch h4 "$floating_address" nas.lan / --cacert "$MACHINE/authority.crt"
 }
 
 create_site_alerts() {
   require "a receiver runs" start_receiver
   require "an alert is added" m1 alert add team http://team:letmein@127.0.0.1:8000/json/hook --after 0s
   require "and a heartbeat" m1 alert add alive http://127.0.0.1:8000/beat/site --heartbeat
-  require "and a silence" m1 alert silence stack/options --for 24h
+  require "a mail server runs" start_mail_receiver
+  require "and gets alerts" m1 alert add mail 'smtp://127.0.0.1:2525?from=warren@example.com&to=team@example.com' \
+    --after 0s
+  require "a stack is silenced" m1 alert silence stack/options --for 24h
   require "the failover is reported" eventually 60 alerted failed-over ledger firing
+}
+
+# `local` gets the later backup, so that restores choose it, and its copy of the cluster's state knows of the damage.
+create_site_backups() {
+  require "a destination is added" m1 backup add spare /srv/spare --password-file "$MACHINE/password" \
+    --schedule '0 4 1 7 *' --max-freeze 20s --verify-every 90d --drill '0 5 1 7 *' --bandwidth 50MiB
+  require "and gets a backup" m1 backup run
+  require "which passes a drill" m1 backup drill --stack site
+  require "one of its packs is damaged" damage_pack "$repository/spare/volumes"
+  require "a check finds that" is_refused m1 backup check spare --read-data
+  require "and it is reported" eventually 60 alerted backup-damaged spare firing
+  require "another destination is added" m1 backup add local /srv --password-file "$MACHINE/password" \
+    --schedule '0 3 1 7 *' --time-zone Europe/Berlin --keep 3d,2w --max-freeze 20s
+  require "and gets a backup" m1 backup run --destination local
 }
 
 record_site() {
@@ -94,9 +128,7 @@ record_site() {
   create_site_data
   create_site_ingress
   create_site_alerts
-  require "a destination is added" m1 backup add local /srv --password-file "$MACHINE/password" \
-    --schedule '0 3 1 7 *' --time-zone Europe/Berlin --keep 3d,2w --max-freeze 20s
-  require "and gets a backup" m1 backup run
+  create_site_backups
 
   section "recording the site"
   for name in ledger orders web; do
@@ -104,7 +136,7 @@ record_site() {
   done
   require "superseded files" save expected/site/superseded.json view_exported ledger-superseded-1
   require "they have the lost write" grep never-copied "$out/expected/site/superseded.json"
-  for view in "${site_views[@]}" silences trash snapshots https; do
+  for view in "${site_views[@]}" "${later_site_views[@]}" verification silences trash snapshots https; do
     require "$view" save "expected/site/$view.json" "view_$view" h1
   done
   require "metrics" save surface/site-metrics.txt metric_names h1 9090

@@ -11,6 +11,10 @@ source "$COMPATIBILITY/harness.sh"
 source "$COMPATIBILITY/fixtures.sh"
 # shellcheck source=test/compatibility/stacks.sh
 source "$COMPATIBILITY/stacks.sh"
+# shellcheck source=test/compatibility/access.sh
+source "$COMPATIBILITY/access.sh"
+# shellcheck source=test/compatibility/takeover.sh
+source "$COMPATIBILITY/takeover.sh"
 # shellcheck source=test/compatibility/site.sh
 source "$COMPATIBILITY/site.sh"
 # shellcheck source=test/compatibility/record-site.sh
@@ -29,20 +33,13 @@ hide_name_servers() {
 
 # The API can set container labels, but no command or file can.
 create_with_container_labels() {
-  protoc --proto_path "$MACHINE/api/proto" --encode warren.v1.CreateServiceRequest warren.proto >"$log/request" <<'TEXT'
+  call_api h1 "$MACHINE/api/proto" CreateService <<'TEXT'
 spec {
   name: "labelled"
   replicated {}
   task { container { image: "web:demo" labels { key: "owner" value: "shop" } } }
 }
 TEXT
-  # A gRPC frame: the compression flag, then the length.
-  python3 -c 'import sys; data = sys.stdin.buffer.read(); sys.stdout.buffer.write(len(data).to_bytes(5) + data)' \
-    <"$log/request" >"$log/frame"
-  on h1 curl -fsS --noproxy '*' --http2-prior-knowledge --unix-socket /run/warren/warren.sock -o /dev/null \
-    -H 'content-type: application/grpc' -H 'te: trailers' --data-binary "@$log/frame" \
-    http://localhost/warren.v1.WarrenAPI/CreateService
-  m1 service inspect labelled
 }
 
 # What the native file names, and what the stacks declare as external.
@@ -129,6 +126,8 @@ require "and revoked" m1 context revoke former
 require "a stack is deployed on the worker" deploy h2 /srv/shop --context shop
 require "and one on the manager" deploy h1 /srv/notes
 require "their tasks write files" write_files
+record_roles
+record_takeover
 
 # A change of membership forces a snapshot, and a peer makes the transport's metrics appear.
 require "a second manager joins" starts h3 manager join --leader h1:8181 --node-id m3 --manager-only \
@@ -151,7 +150,7 @@ require "containers" save expected/containers.json view_containers
 require "process" save expected/process.json view_process "$(container_of web)"
 require "files" save expected/files.json view_files
 require "the worker stops" ends TERM h2
-for view in services revisions tasks worker manager cluster contexts "${stack_views[@]}"; do
+for view in services revisions tasks worker manager cluster contexts "${stack_views[@]}" "${access_views[@]}" events; do
   require "$view" save "expected/$view.json" "view_$view" h1
 done
 for file in "$release"/files/*.yaml; do

@@ -10,6 +10,10 @@ source "$COMPATIBILITY/harness.sh"
 source "$COMPATIBILITY/fixtures.sh"
 # shellcheck source=test/compatibility/stacks.sh
 source "$COMPATIBILITY/stacks.sh"
+# shellcheck source=test/compatibility/access.sh
+source "$COMPATIBILITY/access.sh"
+# shellcheck source=test/compatibility/takeover.sh
+source "$COMPATIBILITY/takeover.sh"
 # shellcheck source=test/compatibility/site.sh
 source "$COMPATIBILITY/site.sh"
 # shellcheck source=test/compatibility/check-site.sh
@@ -106,6 +110,7 @@ check_offline_worker() {
   unpack worker "$(data_directory h2)"
   if has_stacks; then unpack srv "$(srv_directory h2)" && mount_srv h2; fi
   require "containerd starts" start_containerd h2
+  if has_takeover; then require "the image of the takeover is imported" import_wiki_image; fi
   launches h2 start
   check "the worker starts the tasks of its journal without a manager" eventually 60 matches containers view_containers
   check "a container has its recorded settings" matches process view_process "$(container_of web)"
@@ -123,6 +128,7 @@ check_manager() {
   for view in services revisions tasks worker manager cluster "${later_views[@]}"; do
     check "the manager has the recorded $view" matches "$view" "view_$view" h1
   done
+  if is_at_least 0.4.0; then check "its event log has the recorded events" matches events view_events h1; fi
   check "the manager keeps its settings" keeps_settings h1 manager
   for file in "$release"/files/*.yaml; do
     check "every key in ${file##*/} has its recorded effect" matches "$(basename "$file" .yaml)" view_file h1 "$file"
@@ -220,7 +226,8 @@ check_redeploys() {
 }
 
 check_stack_deletion() {
-  local noun
+  local noun kept='"archive", "media", "notes_pages-15718756"'
+  ! has_takeover || kept+=', "wiki_articles"'
   check "a new task gets a stored secret and config" delivers_stored_values
   check "a stack is deleted" warren_on h1 stack delete shop --volumes
   for noun in stack network secret config; do
@@ -228,7 +235,7 @@ check_stack_deletion() {
   done
   check "only its own volumes are gone, and the records of paths stay" \
     holds 'map(.path // .name) | sort ==
-      ('"$(path_records)"' | map(first)) + ["archive", "media", "notes_pages-15718756"]' warren_on h1 volume list
+      ('"$(path_records)"' | map(first)) + ['"$kept"']' warren_on h1 volume list
   check "its volume comes back from the trash" warren_on h1 volume undelete shop_data
   check "its path on the worker is kept" grep -x uploaded "$(srv_directory h2)/shop/uploads/second"
 }
@@ -250,6 +257,7 @@ for release in "$COMPATIBILITY"/releases/${2:-*}; do
     rm -rf "$MACHINE/checkout"
     copy_projects "$MACHINE/checkout"
   fi
+  if is_at_least 0.4.0; then later_views+=("${access_views[@]}"); fi
   check_surface
   fleet_up h1 h2 h3 h4 h5
   fleet_cut h2
@@ -267,6 +275,11 @@ for release in "$COMPATIBILITY"/releases/${2:-*}; do
     check_redeploys "$containers"
     check "every metric of the worker exists" eventually 20 still_offers worker-metrics metric_names h2 9090
     check_stack_deletion
+  fi
+  if has_takeover; then check_takeover; fi
+  if is_at_least 0.4.0; then
+    check_roles
+    check_later_records
   fi
   check_tokens_and_metrics
   fleet_down

@@ -1,0 +1,78 @@
+# shellcheck shell=bash disable=SC2154 # record.sh and run.sh set release, and fleet.sh sets log
+# The unfinished takeover in the fixtures of 0.4.0 and later. The project `wiki` was on its way from Docker to the
+# worker (h2): Docker's container was stopped, the volume was copied, and Warren's container has written to the copy.
+# Docker's own files are not in the fixtures, so all that a later run knows about Docker comes from the record.
+
+has_takeover() { [ -d "$release/files/stacks/wiki" ]; }
+
+wiki_up=(compose -f /srv/wiki/compose.yaml up -d)
+
+# with_docker COMMAND...: Debian's Docker comes first in the path, and Warren's client has the context `shop`.
+with_docker() { PATH=$docker_programs/bin:$docker_programs/sbin:$PATH WARREN_CONTEXT=shop "$@"; }
+dock() { with_docker on h2 docker --host unix:///run/docker.sock "$@"; }
+
+# It uses the host's containerd, and leaves the network alone. By default it would write its key to the real /etc.
+start_docker() {
+  docker_programs=$(program docker) || return 1
+  docker_programs=${docker_programs%/bin/docker}
+  jq -n --arg key "$MACHINE/docker-key.json" '{"deprecated-key-path": $key}' >"$MACHINE/docker.json"
+  with_docker on h2 setsid dockerd --config-file "$MACHINE/docker.json" --data-root "$(data_directory h2)/../docker" \
+    --storage-driver vfs --bridge none --iptables=false --ip-forward=false </dev/null >>"$log/docker.out" 2>&1 &
+  disown
+  eventually 60 dock version
+}
+
+# The cluster has another web:demo, so the takeover gives Docker's a new name.
+run_wiki_in_docker() {
+  install -D "$(command -v busybox)" "$MACHINE/wiki/bin/busybox" &&
+    ln -s busybox "$MACHINE/wiki/bin/sh" && ln -s busybox "$MACHINE/wiki/bin/cat" &&
+    tar -C "$MACHINE/wiki" -c . | dock import -c 'CMD ["/bin/busybox", "sleep", "1000000"]' - web:demo &&
+    dock run -d --name wiki --restart always --stop-timeout 0 --network none -v wiki_articles:/articles \
+      -l com.docker.compose.project=wiki -l com.docker.compose.service=app web:demo &&
+    dock exec wiki sh -c 'echo by-docker >/articles/first'
+}
+
+# The deploy waits for some seconds to see that the task stays up, and the record is removed only after that.
+kill_takeover() {
+  # shellcheck disable=SC2016,SC2046 # the inner shell expands it; words
+  with_docker on h2 sh -c 'echo $$ >"$0"; exec "$@"' "$MACHINE/takeover.pid" $(program_on h2) "${wiki_up[@]}" \
+    --from-docker >"$log/takeover.log" 2>&1 &
+  eventually 120 m1 service inspect wiki_app && on h2 kill -KILL "$(<"$MACHINE/takeover.pid")" && ! wait $! &&
+    jq -e '.stage == "deploying" and (.renamedImages | length) == 1' "$(data_directory h2)/takeovers/wiki.json"
+}
+
+record_takeover() {
+  require "Docker starts on the worker" start_docker
+  require "and runs a project" run_wiki_in_docker
+  require "its takeover is killed during the deploy" kill_takeover
+  require "Warren runs the project" eventually 60 holds '.tally.running == 1' m1 service inspect wiki_app
+  require "and writes to its copy of the volume" in_container wiki_app 'echo by-warren >/articles/second'
+}
+
+# containerd's store is not in the fixtures, so web:demo stands in for the image that came from Docker.
+import_wiki_image() {
+  c h2 images tag docker.io/library/web:demo \
+    "$(jq -er .wiki_app.spec.task.container.image "$release/expected/services.json")"
+}
+
+refuses_plain_deploy() {
+  is_refused with_docker warren_on h2 "${wiki_up[@]}" && grep 'takeover of wiki .*has not finished' "$log/refusal"
+}
+resumes_takeover() {
+  with_docker warren_on h2 "${wiki_up[@]}" --from-docker --wait-timeout 120 2>&1 | tee "$log/takeover.log" &&
+    grep 'resumes it' "$log/takeover.log"
+}
+
+check_takeover() {
+  local containers
+  containers=$(runs h2)
+  require "Docker starts on the worker" start_docker
+  check "an unfinished takeover stops a plain deploy" refuses_plain_deploy
+  check "it is resumed" resumes_takeover
+  check "it names Docker's container and its recorded restart policy as the way back" \
+    lacks_nothing <(printf '  %s\n' 'docker update --restart=always wiki' 'docker start wiki') "$log/takeover.log"
+  check "it keeps the image that it took, and so replaces no container" still_run h2 "$containers"
+  check "the volume has what Docker wrote, and what Warren wrote since" \
+    equal "$(in_container wiki_app 'cat /articles/first /articles/second')" $'by-docker\nby-warren'
+  check "a plain deploy is accepted again" deploy h2 /srv/wiki --context shop --dry-run
+}
