@@ -21,8 +21,10 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package static let availability = FeatureLevel(rawValue: 10)
   /// Warren 0.4.0.
   package static let verification = FeatureLevel(rawValue: 11)
+  /// Warren 0.5.0.
+  package static let resilience = FeatureLevel(rawValue: 12)
   /// The level of this version.
-  package static let current = verification
+  package static let current = resilience
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
@@ -40,6 +42,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
     case .safeguards: "image records, alerts and backups"
     case .availability: "standbys, the ingress and certificates"
     case .verification: "the features of Warren 0.4.0"
+    case .resilience: "the features of Warren 0.5.0"
     default: "the features of level \(rawValue)"
     }
   }
