@@ -362,6 +362,7 @@ let package = Package(
     tests("HealthProbesTests", ["HealthProbes", "CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix]),
     tests("HostNetworkTests", ["HostNetwork", "ClusterModel", "SimulationEngine", "TestKit"]),
     tests("DashboardTests", ["Dashboard", "WarrenAPI", "WarrenProto", .httpTypes, .hummingbird, .nioCore, .protobuf]),
+    tests("HTTPServingTests", ["HTTPServing", .hummingbird, .logging, .nioCore, .nioPosix]),
     tests("DockerAPITests", ["DockerAPI", "ClusterModel"]),
     tests("ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),
     tests(

@@ -37,12 +37,13 @@ package struct HTTPServer: Sendable {
         httpDecoderConfiguration: .init(maxHeaderFieldSize: Self.headerLimit, maxHeaderListSize: Self.headerLimit, maxHeaderFieldCount: 100)))
     let listener = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
       .childChannelOption(.allowRemoteHalfClosure, value: true)
-      .bind(descriptor) { http.setup(channel: $0, logger: logger) }
+      .bind(descriptor) { http.setup(channel: $0, logger: logger).map { AcceptedConnection($0) } }
     listening(listener.channel)
     let open = ConnectionCount()
     try await withThrowingDiscardingTaskGroup { group in
       try await listener.executeThenClose { connections in
-        for try await connection in connections {
+        for try await accepted in connections {
+          let connection = accepted.take()
           let isWelcome = open.value.add(1, ordering: .relaxed).newValue <= connectionLimit
           if !isWelcome { connection.channel.close(promise: nil) }
           group.addTask {

@@ -1,0 +1,25 @@
+import HummingbirdCore
+import NIOCore
+import Synchronization
+
+/// A connection on its way from the listener to the task that serves it.
+///
+/// A listener that closes drops the connections that it has accepted and not yet delivered. NIO ends the process when
+/// an `NIOAsyncChannel` is dropped without `executeThenClose`, so this closes the ones that nobody has taken.
+final class AcceptedConnection: Sendable {
+  private let connection: HTTP1Channel.Value
+  private let isTaken = Atomic(false)
+
+  init(_ connection: HTTP1Channel.Value) { self.connection = connection }
+
+  deinit {
+    if isTaken.load(ordering: .relaxed) { return }
+    Task { [connection] in try? await connection.executeThenClose { _, _ in } }
+  }
+
+  /// The caller must call `executeThenClose` on it.
+  func take() -> HTTP1Channel.Value {
+    isTaken.store(true, ordering: .relaxed)
+    return connection
+  }
+}
