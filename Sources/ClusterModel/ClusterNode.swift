@@ -19,6 +19,7 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   package var state = State.down
   /// Why the node is in its state.
   package var message = ""
+  package var orderedRestart: OrderedRestart?
   /// `host:port` of this node's listeners as others dial them; empty when it has none.
   package var apiAddress = ""
   package var raftAddress = ""

@@ -67,6 +67,7 @@ extension ManagerAPI {
       throw WarrenError(.invalidArgument, "the update of node \(request.id.quoted) is not valid; its role is neither manager nor worker")
     }
     let overview = try await attendance(for: request.id)
+    let now = store.now()
     let (node, notes) = try await store.update { transaction -> (ClusterNode, [String]) in
       let stored = try transaction.view.findNode(request.id)
       var node = stored
@@ -90,6 +91,7 @@ extension ManagerAPI {
           node.drainedByAdministrator = false
         }
       }
+      if node.isManager != stored.isManager { node.orderedRestart = OrderedRestart(.roleChange, orderedAt: now) }
       if node != stored { try transaction.put(node) }
       return (node, notes)
     }

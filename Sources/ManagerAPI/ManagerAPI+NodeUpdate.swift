@@ -27,11 +27,13 @@ extension ManagerAPI {
     }
     let own = try AuthorizedCall.ownNode()
     if let own {
-      guard own.rawValue == request.id, request.labels.isEmpty, request.removedLabels.isEmpty else {
+      guard own.rawValue == request.id, request.labels.isEmpty, request.removedLabels.isEmpty, !request.hasUpgrading
+      else {
         throw WarrenError(.permissionDenied, "node \(own) may drain itself only, and nothing else; ask as an administrator")
       }
     }
-    let deadline = store.now() + grace
+    let now = store.now()
+    let deadline = now + grace
     let id = try await store.update { transaction in
       let stored = try transaction.view.findNode(request.id)
       var node = stored
@@ -39,6 +41,9 @@ extension ManagerAPI {
       // A drain that is still moving volumes would otherwise drain the node later.
       let drain = transaction.view.unfinishedOperation(.drainNode, of: node.id.rawValue)
       if let drain, availability == .active, own == nil { try Operations.cancel(drain, in: &transaction) }
+      if request.hasUpgrading {
+        node.orderedRestart = request.upgrading ? OrderedRestart(.upgrade, orderedAt: now) : nil
+      }
       for key in request.removedLabels { node.labels[key] = nil }
       node.labels.merge(request.labels) { $1 }
       try LabelRules.validate(node.labels, of: "node")

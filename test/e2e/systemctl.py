@@ -31,6 +31,10 @@ def stop():
 def start():
     if daemon():
         return 0
+    # See held-restart.sh.
+    while Path("/run/hold-restart").exists():
+        Path("/run/restart-held").touch()
+        time.sleep(0.2)
     (RUN / "notify").unlink(missing_ok=True)
     (RUN / "status").write_text("")
     notices = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)

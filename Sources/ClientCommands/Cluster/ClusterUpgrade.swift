@@ -9,7 +9,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "upgrade", abstract: "Upgrade the nodes through SSH, one at a time.",
     discussion: example(
-      "warren cluster upgrade --package warren_0.4.0_amd64.deb", "warren cluster upgrade me@m1 me@m2 me@m3",
+      "warren cluster upgrade --package warren_0.5.0_amd64.deb", "warren cluster upgrade me@m1 me@m2 me@m3",
       note: "It first backs up the cluster's state. Containers keep running. If it is interrupted, run it again."))
 
   @Argument(help: "How SSH reaches nodes that the context does not know (default: at their addresses).")
@@ -77,12 +77,14 @@ struct ClusterUpgrade: AsyncParsableCommand {
   ) async throws -> UpgradeProgress {
     Terminal.note("Upgrading \(node.id)")
     let running = try await tasks(on: node, client).filter { $0.status.state == .running }
-    try await package.install(on: machine)
-    // The package only warns if the daemon does not start.
-    try await machine.run(
-      "systemctl is-active --quiet warren.service || { echo 'its daemon is not running' >&2; exit 1; }",
-      to: "restart Warren")
-    let after = try await awaitHealth(of: node.id, version: package.version, client)
+    let after = try await client.withOrderedRestart(of: node.id, options.callOptions) {
+      try await package.install(on: machine)
+      // The package only warns if the daemon does not start.
+      try await machine.run(
+        "systemctl is-active --quiet warren.service || { echo 'its daemon is not running' >&2; exit 1; }",
+        to: "restart Warren")
+      return try await awaitHealth(of: node.id, version: package.version, client)
+    }
     if let failover = after.failovers(since: before).first { throw WarrenError(.failedPrecondition, failover) }
     let now = Dictionary(try await tasks(on: node, client).map { ($0.id, $0.status) }) { $1 }
     for task in running where now[task.id].map({ $0.attempt != task.status.attempt }) == true {

@@ -51,7 +51,6 @@ extension Dispatcher {
         case .node(let old?, let new?) where old.isManager != new.isManager:
           // It opens another, and learns that its certificate is of the former role.
           if isNews(event, to: new.id) {
-            sessions[new.id]?.isRestarting = true
             sessions[new.id]?.end(
               WarrenError(.unavailable, "Node \(new.id) has another role now. Renew its certificate, and open a session with that."))
           }

@@ -21,6 +21,7 @@ extension Dispatcher {
   /// Marks the node down unless its worker returns in time.
   func waitForReturn(of node: NodeID, _ absence: Absence) async {
     guard absences[node]?.number == absence.number else { return }
+    await waitForOrderedRestart(of: node)
     try? await clock.sleep(for: absence.grace)
     await LeaderLoop("mark-node-down", of: node.rawValue, in: loops, retryDelay: .seconds(1)).run {
       // What was decided for another node may be about this one too; decided again, it would be stored after the first of them had returned.
@@ -28,12 +29,31 @@ extension Dispatcher {
       defer { turn.leave() }
       guard !Task.isCancelled, absences[node]?.number == absence.number else { return .done }
       // With no worker left it may be this manager that is cut off: none of those is a place for another one's tasks.
-      let missing = sessions.isEmpty ? absences.filter { $0.value.grace <= max(absence.grace, usualGrace) } : [node: absence]
+      var missing = [node: absence]
+      for (other, its) in absences where sessions.isEmpty && its.grace <= max(absence.grace, usualGrace) {
+        if !isRestarting(other) { missing[other] = its }
+      }
       try await markDown(missing.keys.sorted())
       for (node, absence) in missing where absences[node]?.number == absence.number { absences[node] = nil }
       // One of them may be ready again by now, with the first that returned, and still away.
       expectAll(store.view)
       return .done
+    }
+  }
+
+  func isRestarting(_ node: NodeID) -> Bool { restartTimeLeft(of: node) > .zero }
+
+  private func restartTimeLeft(of node: NodeID) -> Duration {
+    store.view.node(node)?.restartTimeLeft(at: store.now()) ?? .zero
+  }
+
+  /// Returns when the order ends or its time is up. Renewing the order does not extend a wait that has begun.
+  private func waitForOrderedRestart(of node: NodeID) async {
+    let timeLeft = restartTimeLeft(of: node)
+    guard timeLeft > .zero else { return }
+    logger.notice("node.restart-awaited", metadata: ["node": "\(node)", "for": "\(timeLeft)"])
+    _ = try? await withDeadline(timeLeft, clock: clock) { [store] in
+      await store.until([.node]) { $0.node(node)?.orderedRestart == nil }
     }
   }
 

@@ -88,7 +88,9 @@ package actor Dispatcher {
     silence: @escaping @Sendable () -> Duration = { .zero }
   ) async throws -> AsyncThrowingStream<Assignment, any Error> {
     // Marking the node down may have been decided before, and stored after the node was found ready here.
-    repeat { try await register(node, isHere: isHere) } while store.view.node(node.id)?.state == .down
+    repeat {
+      try await register(node, isHere: isHere, isManager: isManager)
+    } while store.view.node(node.id)?.state == .down
     try checkRunning()
     // The role may have changed since the certificate was checked. That change would not end this session, which is
     // how a node learns of it.
@@ -130,7 +132,7 @@ package actor Dispatcher {
     try await register(node, isHere: isHere)
   }
 
-  private func register(_ node: ClusterNode, isHere: Bool) async throws {
+  private func register(_ node: ClusterNode, isHere: Bool, isManager: Bool? = nil) async throws {
     try checkRunning()
     try node.validate()
     try await store.update { transaction in
@@ -145,7 +147,7 @@ package actor Dispatcher {
           .failedPrecondition,
           "node \(node.id) has the WireGuard key of node \(other.id); remove security/mesh-key from its data directory, and restart it")
       }
-      var registered = NodeRegistration.arrived(node, stored: stored)
+      var registered = NodeRegistration.arrived(node, stored: stored, hasManagerCertificate: isManager)
       registered.meta = stored?.meta ?? Meta()
       if registered != stored { try transaction.put(registered) }
       for other in NodeRegistration.expected(with: stored, in: transaction.view) { try transaction.put(other) }
@@ -206,7 +208,7 @@ extension Dispatcher: Service {
     sessions[node] = nil
     let silence = session.silence()
     logger.info("session.ended", metadata: ["node": "\(node)", "session": "\(number)", "silent_for": "\(silence)"])
-    noteAbsence(of: node, grace: session.isRestarting ? usualGrace : max(downAfter - silence, .zero))
+    noteAbsence(of: node, grace: isRestarting(node) ? usualGrace : max(downAfter - silence, .zero))
   }
 
   /// Starts the grace of a node without a session.

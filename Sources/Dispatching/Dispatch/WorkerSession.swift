@@ -19,8 +19,6 @@ struct WorkerSession {
   let continuation: Stream.Continuation
   /// How long nothing has been heard of the worker.
   let silence: @Sendable () -> Duration
-  /// Its daemon is about to begin anew, so that it is away for as long as that takes.
-  var isRestarting = false
   /// Everything up to here has been told.
   var toldUntil: LogIndex = 0
   /// Nil when the value cannot be opened. It is tried again with the node's next change.

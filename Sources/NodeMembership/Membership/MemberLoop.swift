@@ -72,7 +72,9 @@ package struct MemberLoop {
 
   /// A node that is manager only has no worker's session that says whether it is there.
   private func note(_ manager: ClusterNode, _ overview: RaftOverview, leading: Duration) async throws {
-    let isAway = overview.absence(of: manager.member, leading: leading) >= downAfter
+    let isRestarting = manager.restartTimeLeft(at: store.now()) > .zero
+    let grace = isRestarting ? OrderedRestart.limit + downAfter : downAfter
+    let isAway = overview.absence(of: manager.member, leading: leading) >= grace
     guard isAway ? manager.state == .ready : manager.state == .down && overview.isActive(manager.member) else { return }
     try await store.update(in: loops.term) { transaction in
       guard var stored = transaction.view.node(manager.id) else { return }

@@ -8,7 +8,10 @@ package enum NodeRegistration {
   ///
   /// Whether a node is a manager was decided when it joined, or by people: its worker's word does not change it. Availability belongs to people
   /// and is kept, as are labels they set; a worker's own labels win over stored ones of the same name.
-  package static func arrived(_ announced: ClusterNode, stored: ClusterNode?) -> ClusterNode {
+  /// - Parameter hasManagerCertificate: nil if the worker has shown no certificate with this announcement.
+  package static func arrived(
+    _ announced: ClusterNode, stored: ClusterNode?, hasManagerCertificate: Bool? = nil
+  ) -> ClusterNode {
     var node = stored ?? announced
     node.roles = stored.map { announced.roles.subtracting([.manager]).union($0.roles.intersection([.manager])) } ?? announced.roles
     node.labels.merge(announced.labels) { _, new in new }
@@ -19,7 +22,18 @@ package enum NodeRegistration {
     node.diskPressure = announced.diskPressure.clipped(toBytes: 4096)
     node.state = .ready
     node.message = ""
+    if node.orderedRestart?.reason == .roleChange, hasManagerCertificate != !node.isManager,
+      runsInRole(announced, of: node)
+    {
+      node.orderedRestart = nil
+    }
     return node
+  }
+
+  /// A daemon renews its certificate before it restarts, and may open a session in between. So the certificate does not
+  /// show that the restart is over; the Raft member that the daemon runs does.
+  private static func runsInRole(_ announced: ClusterNode, of stored: ClusterNode) -> Bool {
+    announced.memberID == (stored.isManager ? stored.memberID : 0)
   }
 
   /// The first worker that is back after all were down tells that the managers had been cut off from them, or all had been without power. The

@@ -11,6 +11,10 @@ extension ClusterNode {
     availability = try Availability(wire: wire.availability, default: .active, field: "Node.availability")
     state = try State(wire: wire.state, default: .down, field: "Node.state")
     message = wire.message
+    if wire.hasRestartDeadline {
+      let deadline = Timestamp(wire: wire.restartDeadline)
+      orderedRestart = OrderedRestart(wire.restartsForRole ? .roleChange : .upgrade, deadline: deadline)
+    }
     apiAddress = wire.apiAddress
     raftAddress = wire.raftAddress
     runtimeProblem = wire.runtimeProblem
@@ -39,6 +43,10 @@ extension ClusterNode {
     node.description_p = description.wire
     node.state = Warren_V1_NodeState(state)
     node.message = message
+    if let orderedRestart {
+      node.restartDeadline = orderedRestart.deadline.wire
+      node.restartsForRole = orderedRestart.reason == .roleChange
+    }
     node.apiAddress = apiAddress
     node.raftAddress = raftAddress
     node.runtimeProblem = runtimeProblem

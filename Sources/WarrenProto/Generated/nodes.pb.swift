@@ -376,6 +376,22 @@ package nonisolated struct Warren_V1_Node: @unchecked Sendable {
     set {_uniqueStorage()._networkProblem = newValue}
   }
 
+  /// Set when the cluster has ordered the daemon to restart. Until then the node's silence does not make it down.
+  package var restartDeadline: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._restartDeadline ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._restartDeadline = newValue}
+  }
+  /// Returns true if `restartDeadline` has been explicitly set.
+  package var hasRestartDeadline: Bool {_storage._restartDeadline != nil}
+  /// Clears the value of `restartDeadline`. Subsequent reads from it will return its default value.
+  package mutating func clearRestartDeadline() {_uniqueStorage()._restartDeadline = nil}
+
+  /// That restart is for a change of role, not for an upgrade.
+  package var restartsForRole: Bool {
+    get {_storage._restartsForRole}
+    set {_uniqueStorage()._restartsForRole = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -756,11 +772,23 @@ package nonisolated struct Warren_V1_UpdateNodeRequest: Sendable {
 
   package var removedLabels: [String] = []
 
+  /// True: the daemon is about to restart for an upgrade, which sets or renews Node.restart_deadline. False: that is
+  /// over. For administrators only.
+  package var upgrading: Bool {
+    get {_upgrading ?? false}
+    set {_upgrading = newValue}
+  }
+  /// Returns true if `upgrading` has been explicitly set.
+  package var hasUpgrading: Bool {self._upgrading != nil}
+  /// Clears the value of `upgrading`. Subsequent reads from it will return its default value.
+  package mutating func clearUpgrading() {self._upgrading = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _drainGrace: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _upgrading: Bool? = nil
 }
 
 package nonisolated struct Warren_V1_UpdateNodeResponse: Sendable {
@@ -898,7 +926,7 @@ nonisolated extension Warren_V1_AddressState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Node"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{2}\u{d}faults\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{2}\u{b}faults\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -926,6 +954,8 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _blocks: [String] = []
     var _relayLane: UInt32 = 0
     var _networkProblem: String = String()
+    var _restartDeadline: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _restartsForRole: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -961,6 +991,8 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _blocks = source._blocks
       _relayLane = source._relayLane
       _networkProblem = source._networkProblem
+      _restartDeadline = source._restartDeadline
+      _restartsForRole = source._restartsForRole
     }
   }
 
@@ -1003,6 +1035,8 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 25: try { try decoder.decodeRepeatedStringField(value: &_storage._blocks) }()
         case 26: try { try decoder.decodeSingularUInt32Field(value: &_storage._relayLane) }()
         case 27: try { try decoder.decodeSingularStringField(value: &_storage._networkProblem) }()
+        case 28: try { try decoder.decodeSingularMessageField(value: &_storage._restartDeadline) }()
+        case 29: try { try decoder.decodeSingularBoolField(value: &_storage._restartsForRole) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._faults) }()
         default: break
         }
@@ -1088,6 +1122,12 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._networkProblem.isEmpty {
         try visitor.visitSingularStringField(value: _storage._networkProblem, fieldNumber: 27)
       }
+      try { if let v = _storage._restartDeadline {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 28)
+      } }()
+      if _storage._restartsForRole != false {
+        try visitor.visitSingularBoolField(value: _storage._restartsForRole, fieldNumber: 29)
+      }
       try { if let v = _storage._faults {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
@@ -1125,6 +1165,8 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._blocks != rhs_storage._blocks {return false}
         if _storage._relayLane != rhs_storage._relayLane {return false}
         if _storage._networkProblem != rhs_storage._networkProblem {return false}
+        if _storage._restartDeadline != rhs_storage._restartDeadline {return false}
+        if _storage._restartsForRole != rhs_storage._restartsForRole {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1746,7 +1788,7 @@ nonisolated extension Warren_V1_GetNodeResponse: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_UpdateNodeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".UpdateNodeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}availability\0\u{3}drain_grace\0\u{1}labels\0\u{3}removed_labels\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}availability\0\u{3}drain_grace\0\u{1}labels\0\u{3}removed_labels\0\u{1}upgrading\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1759,6 +1801,7 @@ nonisolated extension Warren_V1_UpdateNodeRequest: SwiftProtobuf.Message, SwiftP
       case 3: try { try decoder.decodeSingularMessageField(value: &self._drainGrace) }()
       case 4: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.labels) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.removedLabels) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self._upgrading) }()
       default: break
       }
     }
@@ -1784,6 +1827,9 @@ nonisolated extension Warren_V1_UpdateNodeRequest: SwiftProtobuf.Message, SwiftP
     if !self.removedLabels.isEmpty {
       try visitor.visitRepeatedStringField(value: self.removedLabels, fieldNumber: 5)
     }
+    try { if let v = self._upgrading {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1793,6 +1839,7 @@ nonisolated extension Warren_V1_UpdateNodeRequest: SwiftProtobuf.Message, SwiftP
     if lhs._drainGrace != rhs._drainGrace {return false}
     if lhs.labels != rhs.labels {return false}
     if lhs.removedLabels != rhs.removedLabels {return false}
+    if lhs._upgrading != rhs._upgrading {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

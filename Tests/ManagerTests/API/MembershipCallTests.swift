@@ -134,6 +134,29 @@ import WarrenProto
     }
   }
 
+  @Test func aChangeOfRoleAndAnUpgradeOrderARestart() async throws {
+    try await APIFixture.run { fixture in
+      try await Self.put(fixture)
+      func reason() -> OrderedRestart.Reason? { fixture.store.view.node("w1")?.orderedRestart?.reason }
+      for upgrading in [true, false] {
+        let request = Warren_V1_UpdateNodeRequest.with {
+          $0.id = "w1"
+          $0.upgrading = upgrading
+        }
+        _ = try await fixture.client.call { try await $0.updateNode(request) }
+        #expect(reason() == (upgrading ? .upgrade : nil))
+      }
+      for role in [Warren_V1_Role.worker, .manager] {
+        let request = Warren_V1_ChangeNodeRoleRequest.with {
+          $0.id = "w1"
+          $0.role = role
+        }
+        _ = try await fixture.client.call { try await $0.changeNodeRole(request) }
+        #expect(reason() == (role == .manager ? .roleChange : nil))
+      }
+    }
+  }
+
   @Test func aRemovedNodeDoesNotComeBackByItsSession() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)

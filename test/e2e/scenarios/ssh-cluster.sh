@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # From SSH access to an application on three machines, through a blocked port and a machine that drops out.
 machine_power_off
-for library in fleet probes programs servers; do
+for library in fleet probes programs servers held-restart; do
   # shellcheck source=/dev/null
   source "$E2E/$library.sh"
 done
@@ -62,8 +62,19 @@ check "the audit log names the user" says 'me@h1' laptop audit --by me
 
 containers() { for host in h1 h2 h3; do on $host pgrep -x busybox; done; }
 before=$(containers)
-check "an upgrade restarts each daemon in turn" says 'Every node runs' laptop cluster upgrade --reinstall --yes
+api() { laptop "$@"; }
+leader=$(api cluster info -o json | jq -r .leaderId)
+hold_unit_restart "$leader"
+api cluster upgrade --reinstall --yes >"$log/upgrade" 2>&1 &
+upgrade=$!
+check "an upgrade reaches the leader" eventually 600 is_held "$leader"
+# A new leader of three managers waits 12 s for any worker.
+check "whose successor waits for a slow restart" is_awaited "$leader" 16
+release_restart "$leader"
+upgrade_succeeds() { wait $upgrade && grep 'Every node runs' "$log/upgrade" || ! cat "$log/upgrade"; }
+check "it restarts each daemon in turn" upgrade_succeeds
 check "and no container" equal "$(containers)" "$before"
+check "the leader is no longer waited for" restart_is_over "$leader"
 other() { sed 's/"cluster" *: *"/&x/' "$MACHINE/laptop/.config/warren/contexts/prod.json" >"$1" && chmod 600 "$1"; }
 other "$MACHINE/laptop/.config/warren/contexts/other.json"
 check "a context refuses the managers of another cluster" refuses 5 'not of x' laptop service list --context other

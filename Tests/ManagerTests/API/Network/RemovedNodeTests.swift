@@ -20,6 +20,11 @@ import WarrenProto
           #expect(await status { _ = try await stub.updateNode(.with { ($0.id, $0.availability) = (id, .drain) }) }?.code == .permissionDenied)
         }
         #expect(await status { _ = try await stub.updateNode(.with { ($0.id, $0.labels) = ("w1", ["zone": "a"]) }) }?.code == .permissionDenied)
+        let postponement = Warren_V1_UpdateNodeRequest.with {
+          $0.id = "w1"
+          $0.upgrading = true
+        }
+        #expect(await status { _ = try await stub.updateNode(postponement) }?.code == .permissionDenied)
         #expect(await status { _ = try await stub.changeNodeRole(.with { ($0.id, $0.role) = ("w1", .manager) }) }?.code == .permissionDenied)
         _ = try await stub.updateNode(.with { ($0.id, $0.availability) = ("w1", .drain) })
       }

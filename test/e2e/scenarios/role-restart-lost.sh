@@ -1,0 +1,44 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+# suite: test-all
+# A primary with `failover: auto` changes its role. A slow restart causes no failover, and a failed one does.
+machine_power_off
+for library in data failovers held-restart; do
+  # shellcheck source=/dev/null
+  source "$E2E/$library.sh"
+done
+fleet_up h1 h2 h3
+mount_srv h1
+check "a manager" starts h1 cluster init --node-id h1 --manager-only
+token=$(api cluster join-token worker -q)
+for host in h2 h3; do
+  check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
+  c $host images import "$MACHINE/web.tar" >/dev/null
+done
+compose h1:shop "$(svc db rows:/www '' 'ports: ["8088:80"]')" \
+  'volumes: {rows: {x-warren: {standby: {failover: auto, every: 2s}}}}'
+check "a stack asks for automatic failover" api stack deploy -c /srv/shop/compose.yaml shop --timeout 2m
+check "a row is written" mark shop_db /www copied
+check "and copied" awaits_copy shop_rows
+check "a failover is possible" eventually 90 standby_is shop_rows .autoReady
+primary=$(node_of shop_db)
+standby=$(other "$primary")
+serves() { equal "$(on h1 curl -fsS -m 3 "http://$1:8088/marker")" copied; }
+
+hold_role_change "$primary"
+api node promote "$primary" --timeout 5m >"$log/promotion" 2>&1 &
+promotion=$!
+check "the leader waits for the primary" is_awaited "$primary" 15
+check "whose lease has run out as usual" not serves "$primary"
+sleep 30
+check "the volume stays there" equal "$(volume shop_rows .nodeId)" "$primary"
+release_role_change "$primary"
+check "the primary becomes a manager" wait $promotion
+check "and serves again" eventually 60 serves "$primary"
+check "there was no failover" standby_is shop_rows '.lastFailover == null'
+check "a failover is still possible" eventually 90 standby_is shop_rows .autoReady
+
+hold_role_change "$primary"
+check "it is demoted" api node demote "$primary"
+check "and waited for" is_awaited "$primary" 60
+check "it does not return, and is down" eventually 100 node_holds "$primary" '.state == "NODE_STATE_DOWN"'
+check "the standby takes over" eventually 120 serves "$standby"
