@@ -68,7 +68,7 @@ package struct TemporaryContainerd: Sendable {
     _ = await supervisor.result
     // The supervisor restarts a containerd that a request has crashed, so the test itself may not notice.
     let log = (try? String(contentsOfFile: directory + "/containerd.log", encoding: .utf8)) ?? ""
-    let panic = log.split(separator: "\n").drop { !$0.hasPrefix("panic: ") }.prefix(12)
+    let panic = log.split(separator: "\n").drop { !$0.hasPrefix("panic: ") && !$0.hasPrefix("fatal error: ") }.prefix(12)
     place.removeFiles()
     guard panic.isEmpty else { throw Crash(trace: panic.joined(separator: "\n")) }
     return try result.get()
