@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# suite: test-all
 # Three managers, the first of which runs containers, too, and two workers: what workers and containers notice of managers that come and go.
 machine_power_off
 # shellcheck source=test/e2e/fleet.sh

@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# suite: test-all
 # A manager that disagrees with the others: about the time, about the leader, and about the cluster after a recovery.
 machine_power_off
 # shellcheck source=test/e2e/fleet.sh

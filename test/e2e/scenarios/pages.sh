@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# suite: test-all
 # The guides' own examples, on a manager and two workers: each command that a page shows prints what the page says (page.py).
 machine_power_off
 # shellcheck source=test/e2e/fleet.sh

@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# suite: test-all
 # A writer that syncs numbered records to a volume, through the faults of durability.sh.
 machine_power_off
 for library in fleet probes durability; do

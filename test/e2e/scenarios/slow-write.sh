@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2154
+# suite: test-all
 # A move, and a standby's first copy, begin in the middle of one slow write. Its ctime is old by then, and its end
 # changes no timestamp. All of its bytes must arrive.
 machine_power_off

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
+# suite: test-all
 # Two machines, with the data on the only manager. After its loss the other goes on with the standby, as the guide
 # about high availability says.
 machine_power_off

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2154
+# suite: test-all
 # With the oldest supported rsync, files that now end in zeros reach the standby whole, and holes stay holes.
 machine_power_off
 for library in data failovers; do

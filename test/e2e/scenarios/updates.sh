@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2016,SC2034
+# suite: test-all
 # Rolling updates on three managers and two workers: good and bad ones, a rollback, and the leader killed at a
 # random moment of a rollout.
 machine_power_off
