@@ -37,8 +37,9 @@ fleet_up() {
 fleet_use() {
   MACHINE=$FLEET/$FABRIC-$1
   CGROUP=$FABRIC-$1
-  MACHINE_OUTER=$(cat "$MACHINE/outer" 2>/dev/null || true)
-  MACHINE_PID=$(cat "$MACHINE/pid" 2>/dev/null || true)
+  # Without a subshell, because every command on a host comes through here.
+  read -r MACHINE_OUTER 2>/dev/null <"$MACHINE/outer" || MACHINE_OUTER=''
+  read -r MACHINE_PID 2>/dev/null <"$MACHINE/pid" || MACHINE_PID=''
 }
 
 fleet_boot() (
