@@ -1,7 +1,7 @@
 # The front door. `make help` lists what there is.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down cluster cluster-down test test-all soak build fmt lint check proto bench sim rollouts leases faults coverage install package reference site size clean deps
+.PHONY: help demo demo-down cluster cluster-down test test-unit test-all soak build fmt lint check proto bench sim rollouts leases faults coverage install package reference site size clean deps
 
 PREFIX ?= /usr/local
 SWIFT ?= scripts/swift.sh
@@ -29,6 +29,11 @@ cluster-down: ## remove these hosts and every trace of them
 
 test: ## the gate that CI runs: lint, strict build, unit, simulator, integration and end-to-end tests; as root
 	@scripts/test.sh
+
+test-unit: ## the Swift tests that need neither root nor containers; FILTER=StoreTests runs only those
+	@scripts/dependencies.sh build
+	@WARREN_STRICT=1 scripts/build-tests.sh
+	@scripts/swift-tests.sh unit $(if $(FILTER),--filter '$(FILTER)')
 
 test-all: ## the gate and the slow tests; PARTS="upgrade mutants" runs only those (docs/testing/gate.md)
 	@scripts/test-all.sh $(PARTS)
@@ -69,7 +74,7 @@ rollouts: ## simulate updates and rollbacks: SEED=n replays a run with its trace
 
 faults: deps ## break machines of a real cluster under load and judge it: SEED=n, MINUTES=n (one seed a minute)
 	@scripts/dependencies.sh run
-	$(SWIFT) build --product warren && $(SWIFT) build --product warren-faults
+	scripts/debug-build.sh --product warren && scripts/debug-build.sh --product warren-faults
 	@test/faults/run.sh "$$($(SWIFT) build --show-bin-path)" 60 $$(seq $(or $(SEED),1) $$(($(or $(SEED),1) + $(or $(MINUTES),2) - 1)))
 
 coverage: ## which lines the unit, integration and end-to-end tests reach: .build/coverage/lcov.info and summary.txt
@@ -80,7 +85,7 @@ package: build ## a .deb and a tarball with their checksums, in dist/
 	@scripts/package.sh bin/warren dist
 
 reference: ## regenerate docs/reference/cli.md
-	$(SWIFT) build --product warren
+	scripts/debug-build.sh --product warren
 	@scripts/manual.py "$$($(SWIFT) build --show-bin-path)/warren" --markdown >docs/reference/cli.md
 
 site: ## the manual as a site with search, in .build/site/html; REPOSITORY_URL is where its links to source files lead

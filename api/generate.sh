@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
 # Regenerates the committed Swift code of api/proto. `make proto` runs it; CI fails when its output differs from what is committed.
-# Arguments are the flags of the builds before it, which are then of use to this one.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scripts/swift.sh build "$@" --product protoc-gen-swift
-scripts/swift.sh build "$@" --product protoc-gen-grpc-swift-2
+scripts/debug-build.sh --product protoc-gen-swift
+scripts/debug-build.sh --product protoc-gen-grpc-swift-2
 bin=$(scripts/swift.sh build --show-bin-path)
 
 # generate OUT SERVER(true|false) PROTO...

@@ -1,6 +1,23 @@
 #!/usr/bin/env bash
-# build-tests.sh [FLAG...]: builds the tests and the programs that they run. It names each product, because
-# "swift build --build-tests" also compiles protoc for a plugin that Warren does not use, which takes minutes.
+# Builds the tests and the programs that they run. It names each product, because "swift build --build-tests" also
+# compiles protoc for a plugin that Warren does not use, which takes minutes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-for product in warrenPackageTests warren warren-bench; do scripts/swift.sh build "$@" --product "$product"; done
+
+# SwiftPM needs the index store to generate the test entry point. Swift Testing finds its tests at run time, so a fixed
+# entry point can replace it. The file is temporary because it makes "swift test" ignore its arguments.
+trap 'rm -f Tests/XCTMain.swift' EXIT
+cat >Tests/XCTMain.swift <<'SWIFT'
+import Glibc
+import Testing
+
+@main
+struct AllTests {
+  static func main() async {
+    // The runtime has already read it, so this reaches only the programs that the tests start.
+    setenv("SWIFT_BACKTRACE", "enable=no", 1)
+    await Testing.__swiftPMEntryPoint() as Never
+  }
+}
+SWIFT
+for product in warrenPackageTests warren warren-bench; do scripts/debug-build.sh --product "$product"; done

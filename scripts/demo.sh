@@ -3,8 +3,6 @@
 # here. `up` may be run again at any time; `down` removes everything `up` made.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-# shellcheck source=scripts/debug-build.sh
-source scripts/debug-build.sh
 
 state=${WARREN_DEMO_STATE:-/var/lib/warren-demo}
 run=${WARREN_DEMO_RUN:-/run/warren-demo}
@@ -33,8 +31,10 @@ build() {
   scripts/dependencies.sh build run images
   if [ -x "$warren" ] && [ -z "$(find Sources Package.swift -newer "$warren" -print -quit)" ]; then return; fi
   say "Building a debug binary (the first time takes about 15 minutes on two cores)"
-  "${swift_build[@]}" --product warren
-  install -D "$products/warren" "$warren"
+  # "make test" reuses only a strict build. A later compiler may have new warnings, which must not stop the demo.
+  if [[ $(swift --version 2>&1) == *'Swift version 6.3'* ]]; then export WARREN_STRICT=1; fi
+  scripts/debug-build.sh --product warren
+  install -D .build/debug/warren "$warren"
 }
 
 start_daemon() {

@@ -27,7 +27,7 @@ generated_checksums() {
 check_generated_code() {
   local before
   before=$(generated_checksums)
-  api/generate.sh "${build_flags[@]}"
+  api/generate.sh
   diff <(echo "$before") <(generated_checksums) && return
   echo "error: the generated code was out of date and has been regenerated; commit the result" >&2
   return 1

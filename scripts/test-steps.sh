@@ -15,13 +15,12 @@ export WARREN_STRICT=1 LIMACTL=$PWD/test/lima/standin/limactl
 export SWIFT_BACKTRACE="${SWIFT_BACKTRACE:-enable=no}"
 unset PARTS
 
-# shellcheck source=scripts/debug-build.sh
-source scripts/debug-build.sh
+products=$PWD/.build/debug
 # A copy of the debug binary, which a build in the background cannot replace while a test runs it.
 staged=$PWD/.build/staged
 
 declare -A background=()
-rows=() failed_steps=() total_passed=0 total_failed=0 last_status=0 concluded='' entry_point=''
+rows=() failed_steps=() total_passed=0 total_failed=0 last_status=0 concluded=''
 
 clock() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
 heading() { printf '\n== %s (at %s)\n' "$1" "$(clock $SECONDS)"; }
@@ -36,24 +35,6 @@ begin() {
   mkdir -p "$logs"
   trap finish EXIT
   trap 'exit 130' INT
-  # SwiftPM needs the index store to generate the test entry point. Swift Testing finds its tests at run time, so
-  # a fixed entry point can replace it. The file is temporary because it makes "swift test" ignore its arguments.
-  if [[ ${build_flags[*]} == *--disable-index-store* && ! -e Tests/XCTMain.swift ]]; then
-    entry_point=Tests/XCTMain.swift
-    cat >"$entry_point" <<'SWIFT'
-import Glibc
-import Testing
-
-@main
-struct AllTests {
-  static func main() async {
-    // The runtime has already read it, so this reaches only the programs that the tests start.
-    setenv("SWIFT_BACKTRACE", "enable=no", 1)
-    await Testing.__swiftPMEntryPoint() as Never
-  }
-}
-SWIFT
-  fi
 }
 
 # counts LOG: prints "PASSED FAILED" from a log's last "N passed, N failed" line, or else from Swift Testing's lines.
@@ -144,7 +125,6 @@ finish() {
   local session name
   # By session, because SwiftPM gives each compiler its own process group.
   for session in $(jobs -rp); do pkill -s "$session" || true; done
-  [ -z "$entry_point" ] || rm -f "$entry_point"
   for name in "${failed_steps[@]}"; do
     printf '\n== %s failed; from %s:\n' "$name" "$logs/$name.log"
     # A crash shows its innermost frames.
@@ -188,14 +168,14 @@ build_once() {
   built[$1]=yes
 }
 build_debug() {
-  "${swift_build[@]}" --product warren
+  scripts/debug-build.sh --product warren
   stage_binary
 }
 need_debug() { build_once build build_debug; }
-need_tests() { build_once build-tests scripts/build-tests.sh "${build_flags[@]}"; }
+need_tests() { build_once build-tests scripts/build-tests.sh; }
 need_faults() {
   need_debug
-  build_once build-faults "${swift_build[@]}" --product warren-faults
+  build_once build-faults scripts/debug-build.sh --product warren-faults
 }
 
 # A seed that changes with each commit.

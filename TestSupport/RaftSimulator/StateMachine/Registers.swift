@@ -57,8 +57,8 @@ extension Registers {
 
   /// Nil for what is no snapshot of registers.
   package init?(bytes: [UInt8]) {
-    let words = stride(from: 0, to: bytes.count / 8 * 8, by: 8).map { start in
-      (0..<8).reduce(UInt64(0)) { $0 | UInt64(bytes[start + $1]) << UInt64(8 * $1) }
+    let words = stride(from: 0, to: bytes.count / 8 * 8, by: 8).map { (start: Int) -> UInt64 in
+      bytes[start..<start + 8].reversed().reduce(0) { $0 << 8 | UInt64($1) }
     }
     guard words.count >= 2, words[0] < 1000, words[1] < 1000, words.count == 2 + Int(words[0]) + 2 * Int(words[1]) else { return nil }
     let keys = Int(words[0])

@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# swift-tests.sh SET [OPTION...]: runs one set of the Swift tests that build-tests.sh has built. The options go to
+# Swift Testing. The sets do not overlap:
+#
+#   unit         those that need no privileges; root runs them as the user nobody, so that this stays true
+#   root         those that mount file systems, change owners or make namespaces
+#   integration  those with a real containerd
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+needs_root=(
+  'VolumeStorageTests\.'
+  'WorkerTests\.(AgentSecret|CatalogReconciler|PathGuard|Replica(Fault|Proof|Transfer)|Restic|VolumeReconciler)Tests'
+  'WarrenCommandsTests\.(DiskFault|WorkerMembership)Tests'
+  'RaftStorageTests\.LogDiskFullTests'
+  'HealthProbesTests\.(Connection|Descriptor)Tests'
+  'ManagerTests\.RaftClusterTests/aFullDiskStepsAsideAndComesBack'
+  'ManagerTests\.RaftMemberTests/fullDiskRefusesWritesAndRecovers'
+)
+root_tests=$(IFS='|' && echo "${needs_root[*]}")
+
+# The test binary is run directly, because SwiftPM would wait for other builds. If it crashes, it prints a backtrace.
+export SWIFT_BACKTRACE=enable=yes,interactive=no,threads=crashed,registers=none,images=none,symbolicate=fast
+# When all tests start together, those that wait for another process time out.
+export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=8
+tests=("$PWD/.build/debug/warrenPackageTests.xctest" --testing-library swift-testing "${@:2}")
+
+case ${1:-} in
+  unit)
+    tests+=(--skip "$root_tests|IntegrationTests")
+    [ "$(id -u)" = 0 ] || exec "${tests[@]}"
+    # The capability lets it read a checkout in a private home directory.
+    HOME=/nonexistent exec setpriv --reuid nobody --regid nogroup --clear-groups \
+      --inh-caps +dac_read_search --ambient-caps +dac_read_search "${tests[@]}"
+    ;;
+  root) exec "${tests[@]}" --filter "$root_tests" ;;
+  # One at a time, because each starts its own containerd.
+  integration) exec "${tests[@]}" --filter IntegrationTests --no-parallel ;;
+  *)
+    echo "error: there is no set of tests '${1:-}'; choose from: unit root integration" >&2
+    exit 2
+    ;;
+esac
