@@ -362,7 +362,6 @@ let package = Package(
     tests("HealthProbesTests", ["HealthProbes", "CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix]),
     tests("HostNetworkTests", ["HostNetwork", "ClusterModel", "SimulationEngine", "TestKit"]),
     tests("DashboardTests", ["Dashboard", "WarrenAPI", "WarrenProto", .httpTypes, .hummingbird, .nioCore, .protobuf]),
-    tests("HTTPServingTests", ["HTTPServing", .hummingbird, .logging, .nioCore, .nioPosix]),
     tests("DockerAPITests", ["DockerAPI", "ClusterModel"]),
     tests("ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),
     tests(
@@ -386,7 +385,7 @@ let package = Package(
       "WarrenCommandsTests",
       [
         "WarrenCommands", "ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", "WarrenAPI",
-        "Manifests", "NodeDaemon", "Observability",
+        "Manifests", "NodeDaemon", "Observability", "HTTPServing", .hummingbird,
         "ClusterModel", "HostNetwork", "Raft", "RaftStorage", "ClusterSecurity", "TestKit", .coreMetrics, .logging,
         "Ingress", "NodeMembership", "Dispatching", .nioCore, .nioPosix, .nioHTTP1,
       ]),
