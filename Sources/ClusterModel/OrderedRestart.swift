@@ -4,7 +4,7 @@ package struct OrderedRestart: Hashable, Sendable {
   package enum Reason: Sendable {
     /// The order ends when a daemon of the new role opens a session.
     case roleChange
-    /// The client renews the order while it installs the package, and ends it afterwards.
+    /// The client renews the order while it installs the package, and ends it once the node is healthy.
     case upgrade
   }
 

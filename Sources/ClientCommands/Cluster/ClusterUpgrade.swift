@@ -33,7 +33,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
     try await target.withClient(patience: .seconds(10)) { [context] client in
       let start = try await look(client)
       let outdated = start.nodes.filter {
-        reinstall || $0.description.warrenVersion != packages.version || $0.state != .ready
+        reinstall || $0.description.warrenVersion != packages.version || $0.state != .ready || $0.hasUnfinishedUpgrade
       }
       if let newer = outdated.first(where: { packages[0].isOlder(than: $0.description.warrenVersion) }) {
         throw SetupPlan.refusal("node \(newer.id) runs a newer version than \(packages.version)", "check --package")

@@ -8,19 +8,23 @@ struct UpgradeProgress {
   var info: Warren_V1_GetClusterInfoResponse
   var volumes: [Warren_V1_Volume] = []
 
-  /// The only node that is down, in a cluster that is otherwise healthy. A failed upgrade leaves it so.
+  /// The only node that is down or half upgraded, in a cluster that is otherwise healthy.
+  /// A failed upgrade leaves it so.
   var onlyCasualty: ClusterNode? {
-    guard let down = nodes.first(where: { $0.state != .ready }) else { return nil }
+    guard let down = nodes.first(where: { $0.state != .ready }) ?? nodes.first(where: \.hasUnfinishedUpgrade)
+    else { return nil }
     var rest = self
     rest.nodes.removeAll { $0.id == down.id }
     rest.info.servers.removeAll { $0.id == down.id.rawValue }
     return rest.obstacle == nil ? down : nil
   }
 
-  /// One that is down, the managers that follow, the leader, and the workers. The lead then changes hands only once.
+  /// A node that is down or half upgraded, the managers that follow, the leader, and the workers. The lead then changes
+  /// hands only once.
   func order(of pending: Set<NodeID>) -> [ClusterNode] {
     func rank(_ node: ClusterNode) -> Int {
-      if node.state != .ready { return -1 }
+      if node.state != .ready { return -2 }
+      if node.hasUnfinishedUpgrade { return -1 }
       return node.id.rawValue == info.leaderID ? 1 : node.isManager ? 0 : 2
     }
     return nodes.filter { pending.contains($0.id) }.sorted { (rank($0), $0.id) < (rank($1), $1.id) }
@@ -44,4 +48,9 @@ struct UpgradeProgress {
     return volumes.filter { $0.standbyStatus.hasLastFailover && $0.standbyStatus.lastFailover != before[$0.id] }
       .map { "volume \($0.name) has failed over" }
   }
+}
+
+extension ClusterNode {
+  /// Such a node may count as ready, and have the new version, although its daemon does not run.
+  var hasUnfinishedUpgrade: Bool { orderedRestart?.reason == .upgrade }
 }

@@ -6,7 +6,7 @@ import WarrenProto
 extension WarrenClient {
   /// Runs `upgrade` while the leader expects the node's daemon to restart. Managers before 0.5.0 ignore the order.
   ///
-  /// Only the first call has to succeed: the restart may interrupt the later ones, and an order expires by itself.
+  /// After a failure the order stays until it expires, and shows the next run that this node's upgrade is unfinished.
   func withOrderedRestart<Value: Sendable>(
     of node: NodeID, _ options: CallOptions, upgrade: () async throws -> Value
   ) async throws -> Value {
@@ -14,16 +14,17 @@ extension WarrenClient {
     // An upload or a locked package manager can delay the restart for longer than one order lasts.
     let renewal = Task {
       while true {
-        try await Task.sleep(for: OrderedRestart.limit / 4)
+        try await Task.sleep(for: OrderedRestart.limit / 6)
+        // The restart may interrupt this call.
         try? await setUpgrading(true, node, options)
       }
     }
-    let result: Result<Value, any Error>
-    do { result = .success(try await upgrade()) } catch { result = .failure(error) }
+    defer { renewal.cancel() }
+    let value = try await upgrade()
     renewal.cancel()
     _ = await renewal.result
-    try? await setUpgrading(false, node, options)
-    return try result.get()
+    try await setUpgrading(false, node, options)
+    return value
   }
 
   private func setUpgrading(_ isUpgrading: Bool, _ node: NodeID, _ options: CallOptions) async throws {

@@ -1,5 +1,6 @@
 import ClusterModel
 import CommandKit
+import ProgramSupport
 import WarrenAPI
 import WarrenProto
 
@@ -27,6 +28,9 @@ extension Warren_V1_Node {
   /// Why the status is as it is.
   var explanation: String {
     if leaving { return "is being removed" }
+    if state == .ready, hasRestartDeadline, Timestamp(wire: restartDeadline) > .now {
+      return restartsForRole ? "is changing its role" : "is being upgraded"
+    }
     let network = networkProblem.isEmpty ? "" : "outside the cluster network: \(networkProblem)"
     return ([clockProblem] + (message.isEmpty ? [runtimeProblem, diskPressure, network] : [message])).filter { !$0.isEmpty }.joined(separator: "; ")
   }

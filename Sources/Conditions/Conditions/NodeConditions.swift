@@ -13,6 +13,17 @@ enum NodeConditions {
     }
     return down.compactMap { outage(of: $0, stranded: stranded[$0.id] ?? [], in: view) }
       + view.nodes.filter { $0.state == .ready }.flatMap { faults(of: $0, in: view) }
+      + view.nodes.compactMap { slowRestart(of: $0, now: inputs.now) }
+  }
+
+  /// The node counts as ready while the leader waits for it. A running upgrade renews its order before this holds.
+  private static func slowRestart(of node: ClusterNode, now: Timestamp) -> Condition? {
+    let timeLeft = node.restartTimeLeft(at: now)
+    guard node.state == .ready, timeLeft > .zero, timeLeft < OrderedRestart.limit * 0.75 else { return nil }
+    let isUpgrade = node.orderedRestart?.reason == .upgrade
+    return node.warning(
+      "restart-overdue", "has not finished its \(isUpgrade ? "upgrade" : "change of role")",
+      next: "see 'journalctl -u warren' on \(node.id)" + (isUpgrade ? ", then run 'warren cluster upgrade' again" : ""))
   }
 
   private static func outage(of node: ClusterNode, stranded: Set<String>, in view: StoreView) -> Condition? {

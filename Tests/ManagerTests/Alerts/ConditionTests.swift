@@ -74,6 +74,13 @@ import Testing
     #expect(site.kinds == ["waiting-for-data"])
   }
 
+  @Test(arguments: [(29, false), (31, true), (121, false)])
+  mutating func anOrderedRestartIsListedWhileItIsOverdue(_ age: Int, _ isListed: Bool) throws {
+    let restart = OrderedRestart(.upgrade, deadline: site.cluster.now + (OrderedRestart.limit - .seconds(age)))
+    try site.change(node: "n1") { $0.orderedRestart = restart }
+    #expect(site.kinds.contains("restart-overdue") == isListed)
+  }
+
   @Test mutating func aFailoverLeavesAPathBehind() throws {
     try site.deploy("cache") { $0.task.container.mounts = [Mount(kind: .bind, source: "/srv/cache", target: "/c")] }
     try site.cluster.addNode("n2")

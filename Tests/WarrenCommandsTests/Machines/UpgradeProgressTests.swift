@@ -31,6 +31,13 @@ import WarrenProto
     #expect(progress.onlyCasualty == nil)
   }
 
+  @Test mutating func aNodeWhoseUpgradeWasInterruptedComesFirstThoughItCountsAsReady() {
+    progress.nodes[3].orderedRestart = OrderedRestart(.upgrade, orderedAt: .epoch)
+    progress.info.servers = [.with { $0.id = "d" }]
+    #expect(progress.onlyCasualty?.id == "d")
+    #expect(progress.order(of: ["b", "c", "d"]).map(\.id) == ["d", "c", "b"])
+  }
+
   @Test mutating func aNodeThatAnUpgradeHasLeftDownComesFirst() {
     progress.nodes[3].state = .down
     progress.info.servers = [.with { $0.id = "d" }]

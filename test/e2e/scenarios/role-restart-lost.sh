@@ -40,5 +40,6 @@ check "a failover is still possible" eventually 90 standby_is shop_rows .autoRea
 hold_role_change "$primary"
 check "it is demoted" api node demote "$primary"
 check "and waited for" is_awaited "$primary" 60
+check "status says so" has_condition restart-overdue 'change of role'
 check "it does not return, and is down" eventually 100 node_holds "$primary" '.state == "NODE_STATE_DOWN"'
 check "the standby takes over" eventually 120 serves "$standby"
