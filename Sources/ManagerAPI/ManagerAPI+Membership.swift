@@ -91,7 +91,11 @@ extension ManagerAPI {
           node.drainedByAdministrator = false
         }
       }
-      if node.isManager != stored.isManager { node.orderedRestart = OrderedRestart(.roleChange, orderedAt: now) }
+      // A lost manager is often demoted before it is removed. It will not restart.
+      let isSilent = stored.isManager && !overview.isActive(stored.member)
+      if node.isManager != stored.isManager, !isSilent {
+        node.orderedRestart = OrderedRestart(.roleChange, orderedAt: now)
+      }
       if node != stored { try transaction.put(node) }
       return (node, notes)
     }

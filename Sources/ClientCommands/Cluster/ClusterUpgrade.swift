@@ -90,6 +90,9 @@ struct ClusterUpgrade: AsyncParsableCommand {
     for task in running where now[task.id].map({ $0.attempt != task.status.attempt }) == true {
       Terminal.warn("\(task.serviceName) has restarted on \(node.id) meanwhile; see: warren task inspect \(task.id)")
     }
+    for task in running where task.slot > 0 && now[task.id] == nil {
+      Terminal.warn("\(task.serviceName) was replaced on \(node.id) meanwhile; see: warren task inspect \(task.id)")
+    }
     Terminal.safeLine("✓ Node upgraded: \(node.id)")
     return after
   }

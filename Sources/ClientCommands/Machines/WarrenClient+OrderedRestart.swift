@@ -1,22 +1,25 @@
 import ClusterModel
+import CommandKit
 import GRPCCore
 import WarrenAPI
 import WarrenProto
 
 extension WarrenClient {
-  /// Runs `upgrade` while the leader expects the node's daemon to restart. Managers before 0.5.0 ignore the order.
+  /// Runs `upgrade` while the leader expects the node's daemon to restart.
   ///
   /// After a failure the order stays until it expires, and shows the next run that this node's upgrade is unfinished.
   func withOrderedRestart<Value: Sendable>(
     of node: NodeID, _ options: CallOptions, upgrade: () async throws -> Value
   ) async throws -> Value {
-    try await setUpgrading(true, node, options)
+    if try await !setUpgrading(true, node, options).hasRestartDeadline {
+      Terminal.warn("managers before 0.5.0 do not wait for \(node); if it restarts slowly, its tasks are replaced")
+    }
     // An upload or a locked package manager can delay the restart for longer than one order lasts.
     let renewal = Task {
       while true {
         try await Task.sleep(for: OrderedRestart.limit / 6)
         // The restart may interrupt this call.
-        try? await setUpgrading(true, node, options)
+        _ = try? await setUpgrading(true, node, options)
       }
     }
     defer { renewal.cancel() }
@@ -27,11 +30,14 @@ extension WarrenClient {
     return value
   }
 
-  private func setUpgrading(_ isUpgrading: Bool, _ node: NodeID, _ options: CallOptions) async throws {
+  @discardableResult
+  private func setUpgrading(
+    _ isUpgrading: Bool, _ node: NodeID, _ options: CallOptions
+  ) async throws -> Warren_V1_Node {
     let request = Warren_V1_UpdateNodeRequest.with {
       $0.id = node.rawValue
       $0.upgrading = isUpgrading
     }
-    _ = try await call { try await $0.updateNode(request, options: options) }
+    return try await call { try await $0.updateNode(request, options: options) }.node
   }
 }

@@ -53,7 +53,8 @@ package enum NodeRegistration {
   package static func wentAway(_ stored: ClusterNode, silentFor grace: Duration) -> ClusterNode {
     var node = stored
     node.state = .down
-    node.message = "its worker has not been heard from for \(grace.components.seconds) s"
+    let silence = stored.orderedRestart == nil ? "for \(grace.components.seconds) s" : "since it was to restart"
+    node.message = "its worker has not been heard from \(silence)"
     return node
   }
 }

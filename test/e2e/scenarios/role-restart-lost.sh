@@ -6,9 +6,14 @@ for library in data failovers held-restart; do
   # shellcheck source=/dev/null
   source "$E2E/$library.sh"
 done
-fleet_up h1 h2 h3
+fleet_up h1 h2 h3 h4 h5
 mount_srv h1
 check "a manager" starts h1 cluster init --node-id h1 --manager-only
+# An automatic failover needs a quorum that survives the primary, also while that is a manager.
+token=$(api cluster join-token manager -q)
+for host in h4 h5; do
+  check "$host joins" starts $host manager join --leader h1:8080 --node-id $host --token "$token" --manager-only
+done
 token=$(api cluster join-token worker -q)
 for host in h2 h3; do
   check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
@@ -30,6 +35,7 @@ promotion=$!
 check "the leader waits for the primary" is_awaited "$primary" 15
 check "whose lease has run out as usual" not serves "$primary"
 sleep 30
+check "its failover is still automatic" standby_is shop_rows '.policy.failover == "FAILOVER_MODE_AUTO"'
 check "the volume stays there" equal "$(volume shop_rows .nodeId)" "$primary"
 release_role_change "$primary"
 check "the primary becomes a manager" wait $promotion
@@ -43,3 +49,8 @@ check "and waited for" is_awaited "$primary" 60
 check "status says so" has_condition restart-overdue 'change of role'
 check "it does not return, and is down" eventually 100 node_holds "$primary" '.state == "NODE_STATE_DOWN"'
 check "the standby takes over" eventually 120 serves "$standby"
+
+fleet_power_off h5
+sleep 2
+check "a manager that has just died is demoted" api node demote h5
+check "and is not waited for" eventually 40 node_holds h5 '.state == "NODE_STATE_DOWN" and .restartDeadline == null'
