@@ -28,16 +28,23 @@ tests=("$PWD/.build/debug/warrenPackageTests.xctest" --testing-library swift-tes
 case ${1:-} in
   unit)
     tests+=(--skip "$root_tests|IntegrationTests")
-    [ "$(id -u)" = 0 ] || exec "${tests[@]}"
     # The capability lets it read a checkout in a private home directory.
-    HOME=/nonexistent exec setpriv --reuid nobody --regid nogroup --clear-groups \
+    [ "$(id -u)" != 0 ] || tests=(
+      env HOME=/nonexistent setpriv --reuid nobody --regid nogroup --clear-groups
       --inh-caps +dac_read_search --ambient-caps +dac_read_search "${tests[@]}"
+    )
     ;;
-  root) exec "${tests[@]}" --filter "$root_tests" ;;
+  root) tests+=(--filter "$root_tests") ;;
   # One at a time, because each starts its own containerd.
-  integration) exec "${tests[@]}" --filter IntegrationTests --no-parallel ;;
+  integration) tests+=(--filter IntegrationTests --no-parallel) ;;
   *)
     echo "error: there is no set of tests '${1:-}'; choose from: unit root integration" >&2
     exit 2
     ;;
 esac
+
+status=0
+"${tests[@]}" || status=$?
+# Swift Testing's status when it has found no test.
+[ $status != 69 ] || echo "error: no test of the set '$1' matches; check the name, and the sets in $0" >&2
+exit $status
