@@ -88,7 +88,7 @@ for purpose in "$@"; do
       ;;
     conda)
       if ! command -v micromamba >/dev/null; then
-        echo "error: micromamba is not on PATH; the parts e2e, compose and package of 'make test-all' use it to get" \
+        echo "error: micromamba is not on PATH; the parts e2e, compose, package and upgrade of 'make test-all' use it to get" \
           "Traefik, Docker Compose and actionlint from conda-forge; install it, or leave those parts out with PARTS;" \
           "see https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html" >&2
         exit 1

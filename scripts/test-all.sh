@@ -36,7 +36,7 @@ check_generated_code() {
 begin test-all
 purposes=(build run test lima buildah)
 # Checked before the first part, so that a run does not fail for it hours later.
-if wants 'e2e|compose|package'; then purposes+=(conda); fi
+if wants 'e2e|compose|package|upgrade'; then purposes+=(conda); fi
 if wants vm; then purposes+=(vm); fi
 required dependencies scripts/dependencies.sh "${purposes[@]}"
 # The parts before "release" need neither build, and leave processor time unused.
@@ -91,6 +91,7 @@ for part in $all; do
       need_release
       need_build build-earlier
       for release in test/compatibility/releases/*; do
+        step "compatibility-${release##*/}" test/compatibility/run.sh bin/warren "${release##*/}"
         step "upgrade-${release##*/}" test/compatibility/upgrade.sh bin/warren "${release##*/}"
       done
       ;;
@@ -102,7 +103,7 @@ for part in $all; do
       ;;
     lima)
       need_release
-      step lima test/lima/test-e2e.sh --seed "$seed" --only partition,chaos,load,rolling,network,bench,multi-dc
+      step lima test/lima/test-e2e.sh --seed "$seed" --only failover,partition,chaos,load,rolling,network,bench,multi-dc
       ;;
     package)
       need_release

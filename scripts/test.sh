@@ -39,7 +39,7 @@ if wants lima compatibility e2e; then stage_binary; fi
 
 # The next steps often wait, so the tests compile meanwhile.
 if wants unit integration; then start build-tests scripts/build-tests.sh; fi
-if wants lima; then step lima lima_with_debug_binary --only cluster,failover; fi
+if wants lima; then step lima lima_with_debug_binary --only cluster; fi
 if wants compatibility; then
   step compatibility test/compatibility/run.sh "$staged/warren"
   step reference reference_is_current

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # run.sh BINARY [VERSION]: checks that BINARY opens what each release wrote and offers what each release offered.
-# Uses only the committed files in releases/. Needs root.
+# Without a VERSION it opens the site of the newest release only. Uses only the files in releases/. Needs root.
 set -euo pipefail
 COMPATIBILITY=$(cd "$(dirname "$0")" && pwd)
 WARREN=$(readlink -f "${1:?usage: run.sh BINARY [VERSION]}")
@@ -249,7 +249,9 @@ check_tokens_and_metrics() {
   check "every metric exists, with its type and labels" eventually 20 still_offers metrics metric_names h1 9191
 }
 
-for release in "$COMPATIBILITY"/releases/${2:-*}; do
+# shellcheck disable=SC2206 # a pattern
+releases=("$COMPATIBILITY"/releases/${2:-*})
+for release in "${releases[@]}"; do
   section "compatibility with ${release##*/}"
   later_views=()
   if has_stacks; then
@@ -283,5 +285,5 @@ for release in "$COMPATIBILITY"/releases/${2:-*}; do
   fi
   check_tokens_and_metrics
   fleet_down
-  if has_site; then check_site; fi
+  if has_site && [ "$release" = "${releases[-1]}" ]; then check_site; fi
 done

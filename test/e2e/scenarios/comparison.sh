@@ -3,4 +3,10 @@
 # shellcheck source=/dev/null
 source "$E2E/../comparison/host.sh"
 start_surroundings
-compare warren "$COMPARISON"/cases/*.txt
+# One case of each topic. "make test-all PARTS=compose" runs all of them.
+cases=(
+  cli-run depends-on dns-names docker-socket env-files health-timings hooks limits mounts-bind networks-isolation
+  ordinary-forms override ports-common restart-failure secrets-file signals update-order users volumes-filled
+)
+cases=("${cases[@]/#/$COMPARISON/cases/}")
+compare warren "${cases[@]/%/.txt}"
