@@ -88,9 +88,9 @@ for purpose in "$@"; do
       ;;
     conda)
       if ! command -v micromamba >/dev/null; then
-        echo "error: micromamba is not on PATH; the parts e2e, compose, package and upgrade of 'make test-all' use it to get" \
-          "Traefik, Docker Compose and actionlint from conda-forge; install it, or leave those parts out with PARTS;" \
-          "see https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html" >&2
+        echo "error: micromamba is not on PATH; the parts e2e, compose, package and upgrade of 'make test-all' use it" \
+          "to get Traefik, Docker Compose and actionlint from conda-forge; install it, or leave those parts out" \
+          "with PARTS; see https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html" >&2
         exit 1
       fi
       ;;

@@ -61,10 +61,10 @@ if wants integration; then step integration scripts/swift-tests.sh integration; 
 if wants unit; then
   step unit-root scripts/swift-tests.sh root
   step unit-worker scripts/swift-tests.sh unit --filter WorkerTests
+  # Last, because it keeps every core busy. The short scenarios that are left by now mostly wait.
+  step unit scripts/swift-tests.sh unit --skip 'WorkerTests|DataModelTests'
 fi
 await e2e
-# Last and alone, because it keeps every core busy.
-if wants unit; then step unit scripts/swift-tests.sh unit --skip 'WorkerTests|DataModelTests'; fi
 await raft-simulator
 await rollout-simulator
 await data-model
