@@ -5,7 +5,7 @@ import Synchronization
 /// A connection on its way from the listener to the task that serves it.
 ///
 /// A listener that closes drops the connections that it has accepted and not yet delivered. NIO ends the process when
-/// an `NIOAsyncChannel` is dropped without `executeThenClose`, so this closes the ones that nobody has taken.
+/// an `NIOAsyncChannel` is dropped without `executeThenClose`, so `deinit` closes an undelivered connection.
 final class AcceptedConnection: Sendable {
   private let connection: HTTP1Channel.Value
   private let isTaken = Atomic(false)
