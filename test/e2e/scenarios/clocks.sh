@@ -1,5 +1,4 @@
 # shellcheck shell=bash
-# suite: test-all
 # Machines whose clock is wrong: refused while certificates would not be valid in time, in one line, and as if they had never come.
 machine_power_off
 # shellcheck source=test/e2e/fleet.sh

@@ -1,5 +1,4 @@
 # shellcheck shell=bash
-# suite: test-all
 # Machines that were off for months, with clocks that are ahead: docs/operations/expired-certificates.md.
 machine_power_off
 # shellcheck source=test/e2e/fleet.sh

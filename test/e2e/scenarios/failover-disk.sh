@@ -1,5 +1,4 @@
 # shellcheck shell=bash disable=SC2016,SC2154
-# suite: test-all
 # The file system of a volume with `failover: auto` goes read-only after an error. Its node stays up.
 for library in replicas failovers; do
   # shellcheck source=/dev/null
