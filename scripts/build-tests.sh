@@ -20,4 +20,6 @@ struct AllTests {
   }
 }
 SWIFT
-for product in warrenPackageTests warren warren-bench; do scripts/debug-build.sh --product "$product"; done
+# A build plan that was cached without that file would still generate the entry point.
+scripts/debug-build.sh --product warrenPackageTests --disable-build-manifest-caching
+for product in warren warren-bench; do scripts/debug-build.sh --product "$product"; done
