@@ -7,6 +7,9 @@ source "$E2E/programs.sh"
 # backup_password: writes $FLEET/password.
 backup_password() { echo 'correct horse battery staple' >"$FLEET/password"; }
 
+# quick_repository DIRECTORY: an empty destination with that password, in which each run of restic saves half a second.
+quick_repository() { "$E2E/quick-repository.py" "$1" "$FLEET/password"; }
+
 # s3_up HOST: serves s3:http://HOST:9000/bucket, with the keys in $FLEET/s3.env.
 s3_up() {
   local rclone
@@ -78,11 +81,24 @@ restic_alone() { restic --no-cache --no-lock --password-file "$FLEET/password" -
 snapshot_files() { equal "$(find "$1/snapshots" -type f | wc -l)" "$2"; }
 # flip_byte REPOSITORY: changes one byte of its largest pack.
 flip_byte() {
-  python3 -c 'import pathlib, sys
-pack = max(pathlib.Path(sys.argv[1]).glob("data/*/*"), key=lambda path: path.stat().st_size)
-data = bytearray(pack.read_bytes())
-data[len(data) // 2] ^= 1
-pack.write_bytes(data)' "$1"
+  local size pack
+  read -r size pack < <(find "$1/data" -type f -printf '%s %p\n' | sort -n | tail -1) && flip_at "$pack" $((size / 2))
+}
+# flip_blob REPOSITORY SHA256: changes one byte of the blob of a small file with these contents.
+flip_blob() {
+  local index pack offset
+  read -r pack offset < <(for index in "$1"/index/*; do restic_alone "$1" cat index "${index##*/}"; done |
+    jq -r --arg id "$2" '.packs[] | .id as $pack | .blobs[] | select(.id == $id) | "\($pack) \(.offset + 20)"') &&
+    flip_at "$1/data/${pack:0:2}/$pack" "$offset"
+}
+# flip_at FILE OFFSET: changes one byte, and keeps the time of modification.
+flip_at() {
+  python3 -c 'import os, sys
+status = os.stat(sys.argv[1])
+with open(sys.argv[1], "r+b") as file:
+    byte = os.pread(file.fileno(), 1, int(sys.argv[2]))
+    os.pwrite(file.fileno(), bytes([byte[0] ^ 1]), int(sys.argv[2]))
+os.utime(sys.argv[1], ns=(status.st_atime_ns, status.st_mtime_ns))' "$@"
 }
 # has_gaps KINDS: exactly these.
 has_gaps() { equal "$(api status -o json | jq -r '[.gaps[]?.kind] | unique | join(" ")')" "$1"; }

@@ -44,6 +44,7 @@ succeeds() { wait "$1" || { cat "$log/$2" && return 1; }; }
 
 fleet_up h1 h2
 backup_password
+quick_repository "$repository"
 for host in h1 h2; do wrap_restic $host; done
 check "a site" site_up h1
 check "its clone" site_up h2 --manager-only

@@ -11,6 +11,7 @@ for host in h1 new; do
   [ "${ssh_version:-}" != current ] || check "$host has the current ssh" use_current_ssh $host
 done
 backup_password
+quick_repository "$FLEET/sftp"
 check "an SFTP server" sftp_up nas
 destination=("sftp://root@nas:2222/$FLEET/sftp" --password-file "$FLEET/password" --ssh-key "$FLEET/ssh/key"
   --known-hosts "$FLEET/ssh/known_hosts")
