@@ -4,7 +4,6 @@ import PackageDescription
 
 /// CI sets WARREN_STRICT=1: every warning of our own targets is an error there (see CONTRIBUTING.md).
 let strict = ProcessInfo.processInfo.environment["WARREN_STRICT"] == "1"
-
 let settings: [SwiftSetting] =
   [
     .enableUpcomingFeature("ExistentialAny"),
@@ -32,6 +31,7 @@ extension Target.Dependency {
   static let collections = product(name: "HashTreeCollections", package: "swift-collections")
   static let deque = product(name: "DequeModule", package: "swift-collections")
   static let crypto = product(name: "Crypto", package: "swift-crypto")
+  static let cryptoExtras = product(name: "CryptoExtras", package: "swift-crypto")
   static let grpc = product(name: "GRPCCore", package: "grpc-swift-2")
   static let grpcTransport = product(name: "GRPCNIOTransportHTTP2Posix", package: "grpc-swift-nio-transport")
   static let grpcProtobuf = product(name: "GRPCProtobuf", package: "grpc-swift-protobuf")
@@ -123,7 +123,7 @@ let package = Package(
     library("HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("DockerAPI", ["CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging, .nioCore], small),
     library("ProgramSupport", ["ClusterModel"]),
-    library("Restic", ["ChildProcess", "ClusterModel", .crypto], small),
+    library("Restic", ["ChildProcess", "ClusterModel", .crypto, .cryptoExtras], small),
     library("Sockets", ["CLinux", "ClusterModel"]),
     library("ClusterDNS", ["CLinux", "ClusterModel", "Sockets"]),
     library("GRPCSupport", ["ClusterModel", .grpc, .nioCore]),

@@ -28,6 +28,8 @@ package struct Finding: Hashable, Sendable {
     case dataShared
     /// A node has data that no record named, and one does now.
     case dataFound
+    /// A partial restore could not read this file, or only a part of it.
+    case fileUnreadable
     /// Warren gives one of its own ports to the service.
     case portYielded = 30
     /// Warren keeps the port on some node, so it is not published on all.
@@ -77,7 +79,7 @@ package struct Finding: Hashable, Sendable {
     case .standby, .drillStarted, .drillSkipped: .warning
     case .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged: .warning
     case .missingExternal, .unplaceable, .orphaned, .dataLeft: .warning
-    case .dataLeftBehind, .dataMissing, .dataShared, .dataFound: .warning
+    case .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .fileUnreadable: .warning
     }
   }
 

@@ -62,12 +62,21 @@ extension ManagerAPI {
     try await context.whileConnected {
       for destination in destinations {
         let repository = BackupRepository(destination, try backupContext())
-        let snapshots: [BackupSnapshot]
-        do { snapshots = try await repository.snapshots() } catch let error as WarrenError {
+        let listing: (snapshots: [BackupSnapshot], unreadable: [String])
+        do { listing = try await repository.listing() } catch let error as WarrenError {
           guard let other = destinations.first(where: { $0.id != destination.id }) else { throw error }
           throw WarrenError(error.code, "\(error.message), or list another with --destination \(other.name)")
         }
-        for snapshot in snapshots {
+        // Whose they are is not known, so every selection has them.
+        for id in listing.unreadable {
+          try await response.write(
+            .with {
+              $0.id = id
+              $0.destination = destination.name
+              $0.kind = "unreadable"
+            })
+        }
+        for snapshot in listing.snapshots {
           guard ["", snapshot.name].contains(name), ["", snapshot.stack].contains(request.stack) else { continue }
           try await response.write(snapshot.wire(at: destination.name))
         }

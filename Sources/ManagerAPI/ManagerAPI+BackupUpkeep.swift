@@ -30,15 +30,11 @@ extension ManagerAPI {
     request: Warren_V1_RepairBackupsRequest, response: RPCWriter<Warren_V1_BackupProgress>, context: ServerContext
   ) async throws {
     let destination = try await currentView().findBackupDestination(request.destination)
-    _ = try await viewWithoutReaders()
+    if !request.dryRun { _ = try await viewWithoutReaders() }
     let name = destination.name
     try await context.whileConnected {
       let repair = BackupRepair(destination, try backupContext()) { try await response.write($0.wire(at: name)) }
-      try await repair.run { snapshot in
-        var progress = BackupProgress(snapshot.name, step: "lost").wire(at: name)
-        progress.lost = snapshot.wire(at: name)
-        try await response.write(progress)
-      }
+      try await repair.run(isDryRun: request.dryRun)
     }
   }
 
@@ -72,5 +68,23 @@ extension ManagerAPI {
     let view = try await currentView()
     if let reader = view.operationReadingBackups { throw reader.busyError }
     return view
+  }
+}
+
+extension BackupRepair.Event {
+  fileprivate func wire(at destination: String) -> Warren_V1_BackupProgress {
+    switch self {
+    case .progress(let progress):
+      return progress.wire(at: destination)
+    case .change(let text):
+      var message = BackupProgress("repository", step: "damage found").wire(at: destination)
+      message.change = text
+      return message
+    case .damaged(let snapshot):
+      var message = BackupProgress(snapshot.name, step: "damaged").wire(at: destination)
+      message.damaged = snapshot.wire(at: destination)
+      message.damaged.damaged = true
+      return message
+    }
   }
 }

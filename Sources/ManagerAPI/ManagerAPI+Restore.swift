@@ -16,6 +16,7 @@ extension ManagerAPI {
     var restore = try RestoreRequest(wire: request.restore)
     try restore.validate()
     if restore.acceptsRewritten { try view.require(.verification) }
+    if restore.isPartial { try view.require(.resilience) }
     restore.node = try restore.node.map { try view.findNode($0.rawValue).id }
     var plan: RestorePlan?
     // A repeated request is answered from its record.

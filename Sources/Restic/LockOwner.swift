@@ -1,14 +1,19 @@
+import Foundation
+
 /// Runs restic under a host name that no other machine, and no other boot of this one, has.
 ///
 /// `restic unlock` removes a lock that was not refreshed for 30 minutes. It also sends SIGHUP to the pid of each lock
 /// with its own host name, and removes the lock if there is no such process (`Lock.Stale` in restic's source). But
 /// cloned machines share a host name, and pids are reused.
 enum LockOwner {
+  private static let directory = "/run/warren/restic-owner"
+  private static let suffixLength = 18
+
   /// The name ends in a random suffix, which is kept in memory so that no disk image can copy it. Every restic holds a
   /// shared flock(2) on the suffix's directory.
   private static let setUp = """
     set -eu
-    owner=/run/warren/restic-owner
+    owner=\(directory)
     mkdir -p /run/warren
     mkdir -p -m 700 $owner
     read -r host </proc/sys/kernel/hostname
@@ -16,27 +21,43 @@ enum LockOwner {
     ln -sT "$random" $owner/suffix 2>/dev/null || true
     suffix=$(readlink $owner/suffix)
     exec 9<$owner
-    name_host() { printf '%.45s-%.18s' "$host" "$1" >/proc/sys/kernel/hostname; }
+    name_host() { printf '%.45s-%.\(suffixLength)s' "$host" "$1" >/proc/sys/kernel/hostname; }
 
     """
 
   /// The arguments of `unshare` for any command but `unlock`.
-  static func running(_ restic: [String]) -> [String] {
+  /// - Parameter note: see `ExclusiveLockNote`. A full disk does not keep restic from running.
+  static func running(_ restic: [String], note: String?) -> [String] {
     let script = """
       flock --shared 9
       name_host "$suffix"
+      if [ -n "$1" ]; then
+        read -r name </proc/sys/kernel/hostname
+        { mkdir -p "${1%/*}" && printf %s "$name" >"$1" && sync "$1" "${1%/*}"; } 2>/dev/null || true
+      fi
+      shift
       exec "$@"
       """
-    return ["--uts", "sh", "-c", setUp + script, "sh"] + restic
+    return ["--uts", "sh", "-c", setUp + script, "sh", note ?? ""] + restic
+  }
+
+  static func isOfThisBoot(_ hostName: String) -> Bool {
+    let suffix = try? FileManager.default.destinationOfSymbolicLink(atPath: "\(directory)/suffix")
+    return suffix.map { hostName.hasSuffix($0.prefix(suffixLength)) } ?? false
   }
 
   /// The arguments of `unshare` for `unlock`. In its empty PID namespace it can signal no process, and finds every
   /// lock of its name dead. So it gets this machine's name only while no other restic runs here.
-  static func unlocking(_ restic: [String]) -> [String] {
+  /// - Parameter earlierName: the name that this machine had in an earlier boot.
+  static func unlocking(_ restic: [String], as earlierName: String? = nil) -> [String] {
     let script = """
-      if flock --exclusive --nonblock 9; then name_host "$suffix"; else name_host "$random"; fi
+      if [ -n "$1" ]; then printf %s "$1" >/proc/sys/kernel/hostname
+      elif flock --exclusive --nonblock 9; then name_host "$suffix"
+      else name_host "$random"
+      fi
+      shift
       exec setpriv --pdeathsig KILL unshare --pid --fork --kill-child "$@"
       """
-    return ["--uts", "sh", "-c", setUp + script, "sh"] + restic
+    return ["--uts", "sh", "-c", setUp + script, "sh", earlierName ?? ""] + restic
   }
 }

@@ -2,41 +2,67 @@ import ClusterModel
 
 /// What restic has reported as damaged. It is the `cause` of such an error.
 package struct RepositoryDamage: Error, CustomStringConvertible {
-  /// The packs that exist, and have other content than their names say.
+  /// The packs that exist, and fail restic's checks.
   private(set) var corruptPacks: Set<String> = []
-  /// The beginnings of the ids of snapshot files that cannot be read.
-  private(set) var corruptSnapshots: Set<String> = []
+  private(set) var missingPacks: Set<String> = []
+  /// The beginnings of the ids of the packs whose disk answers with an error.
+  private(set) var unreadablePacks: Set<String> = []
+  /// The data blobs that a snapshot needs and the index lacks.
+  private(set) var unindexedBlobs: Set<String> = []
   /// The index names data that the repository lacks, and that a backup therefore does not upload.
-  private(set) var hasMissingPacks = false
+  private(set) var lacksIndexedData = false
   package private(set) var hasUnreadableIndex = false
+  /// A pack could not be checked, whatever the reason.
+  private var hasFailedDownload = false
   private var firstLine: String?
 
-  private static let mostFiles = 10_000
+  private static let mostEntries = 1_000_000
   private static let phrases = [
     "repository contains errors", "error loading index", "ciphertext verification failed", "invalid data returned",
     "unknown blob", "not found in repository", "not found in index", "error for tree", "pack id does not match",
-    "readfull: eof", "readfull: unexpected eof",
+    "readfull: eof", "readfull: unexpected eof", "file is too short", "nonce is invalid", "wrong data returned",
   ]
+
+  init() {}
+
+  init(_ description: String) { firstLine = description }
 
   var isFound: Bool { firstLine != nil }
 
   package var description: String { firstLine ?? "" }
 
+  /// Whether the index and all other packs are in order, so that at most some snapshots lack data.
+  func affectsNoFile(besides packs: Set<String>) -> Bool {
+    corruptPacks.isSubset(of: packs) && missingPacks.isEmpty && !hasUnreadableIndex && !hasFailedDownload
+  }
+
   /// Reads a line of restic's errors. The forms are those of 0.14 and 0.19.
-  mutating func add(_ line: String) {
-    let text = line.lowercased()
-    var isDamage = Self.phrases.contains(where: text.contains)
+  /// - Parameter text: the line in lower case, without the names of files.
+  mutating func add(_ line: String, text: String) {
+    var isDamage = Self.phrases.contains(where: text.contains) || ["eof", "unexpected eof"].contains(text)
     let pack = #/(?:pack id does not match, want|^pack) ([0-9a-f]{64})(,| contains|: unexpected|: does not exist)/#
     if let match = text.firstMatch(of: pack) {
       isDamage = true
-      if match.2.hasPrefix(":") { hasMissingPacks = true }
-      if match.2 != ": does not exist", corruptPacks.count < Self.mostFiles { corruptPacks.insert(String(match.1)) }
-    } else if let match = text.firstMatch(of: #/<snapshot/([0-9a-f]{10})>/#), isDamage {
-      if corruptSnapshots.count < Self.mostFiles { corruptSnapshots.insert(String(match.1)) }
+      if match.2.hasPrefix(":") { lacksIndexedData = true }
+      if match.2 == ": does not exist" {
+        Self.insert(match.1, into: &missingPacks)
+      } else {
+        Self.insert(match.1, into: &corruptPacks)
+      }
+    } else if let match = text.firstMatch(of: #/blob ([0-9a-f]{64}) not found in index/#) {
+      Self.insert(match.1, into: &unindexedBlobs)
+    } else if let match = text.firstMatch(of: #/^load\(<data/([0-9a-f]{10})>.*(input/output error|ssh_fx_failure)/#) {
+      isDamage = true
+      Self.insert(match.1, into: &unreadablePacks)
     } else if text.contains("<data/") || text.contains("<tree/") {
       isDamage = isDamage || ["no such file", "not exist", "not found"].contains(where: text.contains)
     }
+    if text.contains("failed to download") || text.contains("download error") { hasFailedDownload = true }
     if text.contains("error loading index") { hasUnreadableIndex = true }
     if isDamage, firstLine == nil { firstLine = line.clipped(toBytes: 200) }
+  }
+
+  private static func insert(_ id: Substring, into ids: inout Set<String>) {
+    if ids.count < mostEntries { ids.insert(String(id)) }
   }
 }

@@ -51,7 +51,8 @@ extension Restic {
   package func backUp(
     from source: @escaping ArchiveSource, named name: String, as snapshot: BackupSnapshot
   ) async throws -> Saved {
-    let arguments = backupArguments(name, as: snapshot).dropLast(2) + ["--stdin", "--stdin-filename=\(name)"]
+    // Without --force restic would look for a parent snapshot, and fail at any that it cannot read.
+    let arguments = backupArguments(name, as: snapshot).dropLast(2) + ["--force", "--stdin", "--stdin-filename=\(name)"]
     return try await backUp(Array(arguments), in: "/", input: source, as: snapshot) { _, _ in }
   }
 
@@ -68,14 +69,20 @@ extension Restic {
     let summary = reading.value.withLock { $0.summary }
     if exit.messages.hasLostLock { throw await discardUnlockedBackup(summary?.snapshotId) }
     guard exit.status == 0 || exit.status == 3 else {
-      throw exit.messages.error(status: exit.status, repository: repository)
+      throw exit.messages.error(status: exit.status, of: self)
     }
-    guard let short = summary?.snapshotId, let id = try await snapshots([short]).first?.id else {
+    let listing = try await listing()
+    guard let short = summary?.snapshotId, let id = listing.readable.first(where: { $0.hasPrefix(short) }) else {
       throw WarrenError(.dataLoss, "restic ended, but \(repository) has no new snapshot; run 'warren backup check'")
     }
-    let unread = exit.messages.unreadFiles
+    guard try await snapshots(among: [id], using: existingPlaceholderPacks(of: listing.marks)).isEmpty else {
+      throw damaged(RepositoryDamage("the new snapshot \(id.prefix(8)) needs data that the repository has lost"))
+    }
+    let report = exit.messages.backupErrors
+    let unread = (report.unread + (try await absent(report.doubtful, from: id, savedIn: directory))).prefix(3)
     // Live files may be deleted while they are read.
-    if exit.status == 0 || snapshot.kind == .live && unread.isEmpty && exit.messages.hasVanishedFiles {
+    let isExplained = report.hasVanishedFiles ? snapshot.kind == .live : !report.doubtful.isEmpty
+    if exit.status == 0 || unread.isEmpty && isExplained {
       return Saved(id: id, sizeBytes: summary?.totalBytesProcessed ?? 0)
     }
     var message = "some files could not be read (\(unread.joined(separator: ", "))); check the node's disk"
@@ -85,11 +92,30 @@ extension Restic {
     throw Incomplete(message: message)
   }
 
+  /// The items that the snapshot lacks, sorted.
+  /// - Parameter directory: restic's working directory during the backup.
+  private func absent(_ items: Set<String>, from snapshot: String, savedIn directory: String) async throws -> [String] {
+    struct Entry: Decodable { var path: String }
+    if items.isEmpty { return [] }
+    let real = URL(filePath: directory).resolvingSymlinksInPath().path
+    // An error about "/" is about the root of the parent snapshot.
+    let state = Collected((lines: LineSplitter(), rest: items.subtracting(["/"])))
+    try await run(["ls", "--json", "--no-lock", snapshot]) { piece in
+      state.value.withLock { state in
+        for line in state.lines.add(piece) {
+          guard let path = try? JSONDecoder().decode(Entry.self, from: Data(line.utf8)).path else { continue }
+          state.rest.subtract([directory + path, real + path, String(path.dropFirst())])
+        }
+      }
+    }
+    return state.value.withLock { $0.rest }.sorted().map { $0.clipped(toBytes: 300) }
+  }
+
   /// Saves bytes as a file. With `--stdin`, restic would save a part of them if the daemon died.
   package func backUp(_ bytes: [UInt8], named name: String, as snapshot: BackupSnapshot) async throws -> Saved {
     let files = PrivateDirectory(for: "restic")
     defer { files.remove() }
-    return try await backUp(try files.write(bytes, as: name), as: snapshot)
+    return try await backUp(try files.write(bytes, as: name), as: snapshot, rereadsAll: true)
   }
 
   /// - Parameter name: in the working directory. A backup of `.` would lose the owner and attributes of the top.
@@ -133,6 +159,6 @@ extension Restic {
       before = reading.value.withLock { $0.status }
       try await Task.sleep(for: Self.stallTimeout)
     } while before != reading.value.withLock({ $0.status })
-    return ResticMessages().timeout(after: Self.stallTimeout, repository: repository)
+    return ResticMessages(of: repository).timeout(after: Self.stallTimeout, of: self)
   }
 }

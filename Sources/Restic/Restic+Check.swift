@@ -1,7 +1,7 @@
 import ChildProcess
 import ClusterModel
 
-/// Finding and removing damage. An error about damage has a `RepositoryDamage` as its cause.
+/// Finding damage. An error about damage has a `RepositoryDamage` as its cause.
 extension Restic {
   /// One of the groups into which restic divides the packs by their ids.
   package struct Subset: Equatable, Sendable {
@@ -17,12 +17,29 @@ extension Restic {
     }
   }
 
-  /// Checks the structure. It takes an exclusive lock only to confirm damage, which a prune can feign.
+  /// The most snapshot ids on one command line.
+  static let mostArguments = 1000
+
+  /// Checks the structure. Damage that a repair has marked is no error.
   /// - Parameter subset: the packs to read too.
   package func check(reading subset: Subset?) async throws {
-    let arguments = ["check"] + (subset.map { ["--read-data-subset=\($0.number)/\($0.parts)"] } ?? [])
-    do { try await run(arguments + ["--no-lock"]) } catch let error as WarrenError where error.code == .dataLoss {
-      try await run(arguments)
+    guard let first = try await findDamage(reading: subset, locking: false), try await !isMarked(first.damage),
+      let confirmed = try await findDamage(reading: subset), try await !isMarked(confirmed.damage)
+    else { return }
+    throw confirmed.error
+  }
+
+  /// - Parameter locking: takes an exclusive lock. Without it, a prune can feign damage.
+  func findDamage(
+    reading subset: Subset?, locking: Bool = true
+  ) async throws -> (error: WarrenError, damage: RepositoryDamage)? {
+    let reading = subset.map { ["--read-data-subset=\($0.number)/\($0.parts)"] } ?? []
+    do {
+      try await run(["check"] + reading + (locking ? [] : ["--no-lock"]))
+      return nil
+    } catch let error as WarrenError {
+      guard let damage = error.cause as? RepositoryDamage else { throw error }
+      return (error, damage)
     }
   }
 
@@ -31,47 +48,51 @@ extension Restic {
     let arguments = ["check", "--no-lock", "--with-cache"]
     var exit = try await runUnlocked(arguments, timeout: Self.longTimeout)
     // A prune may have been under way.
-    if exit.messages.damage.hasMissingPacks { exit = try await runUnlocked(arguments, timeout: Self.longTimeout) }
+    if exit.messages.damage.lacksIndexedData { exit = try await runUnlocked(arguments, timeout: Self.longTimeout) }
     if exit.status == 0 { return }
-    let error = exit.messages.error(status: exit.status, repository: repository)
+    let error = exit.messages.error(status: exit.status, of: self)
     // Damage to earlier snapshots does not affect the new one.
-    if error.code != .dataLoss || exit.messages.damage.hasMissingPacks { throw error }
+    if error.code != .dataLoss || exit.messages.damage.lacksIndexedData { throw error }
   }
 
-  /// Removes the damaged files, and from the index all that the repository lacks. A backup can then save it again.
-  package func drop(_ damage: RepositoryDamage) async throws {
-    // Newer versions call it "repair index", and still accept this name.
-    try await run(["rebuild-index"])
-    for id in try await snapshotIDs() where damage.corruptSnapshots.contains(where: id.hasPrefix) {
-      try await delete(.snapshot, id)
+  /// The snapshots that need a blob which the index lacks, or which is a placeholder.
+  func damagedSnapshots(among ids: [String], placeholderPacks: [String]) async throws -> [String] {
+    let unindexed = Set(try await uncached.snapshotsWithUnindexedBlobs(among: ids[...]))
+    let others = ids.filter { !unindexed.contains($0) }
+    let damaged = unindexed.union(try await snapshots(among: others, using: placeholderPacks))
+    return ids.filter(damaged.contains)
+  }
+
+  /// A repair or a prune may have deleted some since they were marked.
+  func existingPlaceholderPacks(of marks: DamageMarks) async throws -> [String] {
+    marks.placeholderPacks.isEmpty ? [] : try await ids(of: "packs").filter(marks.placeholderPacks.contains)
+  }
+
+  /// The snapshots that have a file with a blob in one of the packs.
+  func snapshots(among ids: [String], using packs: [String]) async throws -> Set<String> {
+    struct Match: Decodable { var snapshot: String }
+    if packs.isEmpty { return [] }
+    var found: Set<String> = []
+    for start in stride(from: 0, to: ids.count, by: Self.mostArguments) {
+      let chosen = ids[start...].prefix(Self.mostArguments).map { "--snapshot=\($0)" }
+      let json = try await output(of: ["find", "--no-lock", "--json", "--pack"] + chosen + packs)
+      found.formUnion((try decode(json) as [Match]).map(\.snapshot))
     }
-    if damage.corruptPacks.isEmpty { return }
-    let help = try await output(of: ["help", "repair"], timeout: Self.shortTimeout)
-    if String(decoding: help, as: UTF8.self).contains(#/\n +packs /#) {
-      // It saves the intact parts of each pack, and leaves a copy of it in the working directory.
-      for id in damage.corruptPacks {
-        let files = PrivateDirectory(for: "restic")
-        defer { files.remove() }
-        _ = try files.write([], as: "keep")
-        let exit = try await runUnlocked(["repair", "packs", id], in: files.path, timeout: Self.longTimeout)
-        if exit.status != 0 { try await delete(.pack, id) }
-      }
-    } else {
-      for id in damage.corruptPacks { try await delete(.pack, id) }
-    }
-    try await run(["rebuild-index"])
+    return found
   }
 
-  /// The snapshots that need data which the index lacks.
-  package func brokenSnapshots() async throws -> [String] {
-    var uncached = self
-    uncached.cacheDirectory = nil
-    return try await uncached.broken(among: snapshotIDs()[...])
+  private func isMarked(_ damage: RepositoryDamage) async throws -> Bool {
+    let listing = try await uncached.listing()
+    let marks = listing.marks
+    guard !marks.records.isEmpty, listing.unreadable.isEmpty, damage.affectsNoFile(besides: marks.placeholderPacks)
+    else { return false }
+    let unmarked = listing.readable.filter { marks.time(of: $0) == nil } + marks.records
+    return try await damagedSnapshots(among: unmarked, placeholderPacks: existingPlaceholderPacks(of: marks)).isEmpty
   }
 
-  private func broken(among ids: ArraySlice<String>) async throws -> [String] {
+  private func snapshotsWithUnindexedBlobs(among ids: ArraySlice<String>) async throws -> [String] {
     if ids.isEmpty { return [] }
-    if ids.count <= 1000 {
+    if ids.count <= Self.mostArguments {
       do {
         try await run(["stats", "--no-lock", "--mode=raw-data"] + ids)
         return []
@@ -80,6 +101,7 @@ extension Restic {
       }
     }
     let half = ids.count / 2
-    return try await broken(among: ids.prefix(half)) + broken(among: ids.dropFirst(half))
+    return try await snapshotsWithUnindexedBlobs(among: ids.prefix(half))
+      + snapshotsWithUnindexedBlobs(among: ids.dropFirst(half))
   }
 }

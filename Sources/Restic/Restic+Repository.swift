@@ -10,44 +10,25 @@ extension Restic {
     try await run(["cat", "config"] + (writing ? [] : ["--no-lock"]), timeout: Self.shortTimeout)
   }
 
-  /// Those that Warren made, oldest first.
-  /// - Parameter ids: only these; empty for all.
-  package func snapshots(_ ids: [String] = []) async throws -> [BackupSnapshot] {
-    let json = try await output(of: ["snapshots", "--json", "--no-lock"] + ids, timeout: .seconds(300))
-    let listed: [BackupSnapshot.Listed]? = try decode(json)
-    // On an append-only server, tagging a snapshot leaves its original.
-    let tagged = (listed ?? []).filter { $0.tags?.contains(BackupSnapshot.incompleteTag) == true }
-    let originals = Set(tagged.compactMap(\.original))
-    var snapshots = (listed ?? []).compactMap(BackupSnapshot.init)
-    for index in snapshots.indices where originals.contains(snapshots[index].id) {
-      snapshots[index].isIncomplete = true
-    }
-    return snapshots.sorted { ($0.time, $0.id) < ($1.time, $1.id) }
-  }
-
-  /// Removes snapshots, and the data that no other needs. No backup can run meanwhile.
-  package func prune(forgetting ids: [String]) async throws {
-    try await forget(ids)
+  /// Removes the data that no snapshot needs. No backup can run meanwhile, and restic refuses it while a snapshot is
+  /// damaged.
+  package func prune(after listing: Listing) async throws {
     try await run(["prune"])
+    // Backups are searched for placeholders as long as the marks name them.
+    if try await existingPlaceholderPacks(of: listing.marks).isEmpty { try await forget(listing.marks.records) }
   }
 
   package func forget(_ ids: [String]) async throws {
     if ids.isEmpty { return }
-    for start in stride(from: 0, to: ids.count, by: 1000) {
-      let exit = try await runUnlocked(["forget"] + ids[start...].prefix(1000), timeout: Self.longTimeout)
+    for start in stride(from: 0, to: ids.count, by: Self.mostArguments) {
+      let exit = try await runUnlocked(["forget"] + ids[start...].prefix(Self.mostArguments), timeout: Self.longTimeout)
       if exit.status != 0, !repository.hasPrefix("rest:") || exit.messages.isLocked {
-        throw exit.messages.error(status: exit.status, repository: repository)
+        throw exit.messages.error(status: exit.status, of: self)
       }
     }
     // restic 0.18 exits with 0 when a server refuses the deletions.
-    guard repository.hasPrefix("rest:"), try await !Set(snapshotIDs()).isDisjoint(with: ids) else { return }
+    guard repository.hasPrefix("rest:"), try await !Set(self.ids(of: "snapshots")).isDisjoint(with: ids) else { return }
     throw appendOnly
-  }
-
-  /// Also those that cannot be read, or that Warren did not make.
-  func snapshotIDs() async throws -> [String] {
-    let text = String(decoding: try await output(of: ["list", "snapshots", "--no-lock"]), as: UTF8.self)
-    return text.components(separatedBy: "\n").filter { $0.count == 64 && $0.allSatisfy(\.isHexDigit) }
   }
 
   var appendOnly: WarrenError {
@@ -104,9 +85,7 @@ extension Restic {
   /// From the master key, so it reveals nothing about the owner's password. It is the same every time, because restic
   /// tries at most 20 keys.
   package func derivedPassword() async throws -> String {
-    struct MasterKey: Decodable { var encrypt: Data }
-    let json = try await output(of: ["cat", "masterkey", "--json", "--no-lock"], timeout: Self.shortTimeout)
-    let key: MasterKey = try decode(json)
+    let key = try await masterKey()
     let code = HMAC<SHA256>.authenticationCode(for: Data("warren nodes".utf8), using: SymmetricKey(data: key.encrypt))
     return Data(code).base64EncodedString()
   }
@@ -119,6 +98,10 @@ extension Restic {
       if let value = try? decoder.decode(Value.self, from: rest) { return value }
       rest = rest.drop { $0 != UInt8(ascii: "\n") }.dropFirst()
     }
-    throw WarrenError(.failedPrecondition, "cannot read restic's answer about \(repository); use restic 0.14 or later")
+    throw unreadableAnswer
+  }
+
+  var unreadableAnswer: WarrenError {
+    WarrenError(.failedPrecondition, "cannot read restic's answer about \(repository); use restic 0.14 or later")
   }
 }

@@ -1,19 +1,37 @@
 package import ClusterModel
+import Foundation
 
 /// These take no lock. A restore must work from a repository that is full or read-only, or that a lost machine has left
 /// locked. If a prune removes data meanwhile, the command fails.
 extension Restic {
-  /// Fails within `shortTimeout` if the repository cannot be read.
-  package func reachableSnapshots() async throws -> [BackupSnapshot] {
-    try await probe(writing: false)
-    return try await snapshots()
+  /// Whether restic restores the holes of sparse files, as it does from 0.15 on. Otherwise it fills them.
+  package func restoresHoles() async throws -> Bool {
+    let help = try await output(of: ["help", "restore"], timeout: Self.shortTimeout)
+    return String(decoding: help, as: UTF8.self).contains("--sparse")
   }
 
   /// Makes `directory/TOP`, and compares its files with the snapshot.
-  package func restore(_ snapshot: BackupSnapshot, into directory: String) async throws {
-    let help = String(decoding: try await output(of: ["help", "restore"], timeout: Self.shortTimeout), as: UTF8.self)
-    let sparse = help.contains("--sparse") ? ["--sparse"] : []
-    try await run(["restore", "--no-lock", "--verify", "--target", directory] + sparse + ["--", snapshot.id])
+  /// - Parameter isPartial: goes on after damage. A file of which a part cannot be read has zeros there.
+  /// - Returns: the sorted paths that could not be read, relative to `TOP`.
+  package func restore(_ snapshot: BackupSnapshot, into directory: String, isPartial: Bool) async throws -> [String] {
+    let sparse = try await restoresHoles() ? ["--sparse"] : []
+    let arguments = ["restore", "--no-lock", "--verify", "--target", directory] + sparse + ["--", snapshot.id]
+    let exit = try await runUnlocked(arguments, timeout: Self.longTimeout)
+    if exit.status == 0 { return [] }
+    let error = exit.messages.error(status: exit.status, of: self)
+    guard isPartial, error.code == .dataLoss else { throw error }
+    let top = "/\(snapshot.top)"
+    let unrestored = exit.messages.unrestoredFiles
+    var status = stat()
+    // restic gives up at a blob that the index lacks. A repair helps then, unless it has tried already.
+    if !exit.messages.hasFinishedRestore, try await listing().marks.time(of: snapshot.id) == nil { throw error }
+    guard exit.messages.hasFinishedRestore, !unrestored.contains(top), lstat(directory + top, &status) == 0 else {
+      throw WarrenError(
+        .failedPrecondition,
+        "nothing of snapshot \(snapshot.shortID) can be read; choose an earlier one with --at "
+          + "(see: warren backup snapshots)")
+    }
+    return unrestored.map { String($0.trimmingPrefix("\(top)/")) }.sorted()
   }
 
   /// Of a snapshot of one file.

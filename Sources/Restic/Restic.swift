@@ -25,8 +25,11 @@ package struct Restic: Sendable {
 
   let access: BackupAccess
   package let repository: String
+  /// The name of the destination, for advice in errors.
+  package var destination: String?
   /// Nil for no cache.
   package var cacheDirectory: String?
+  private var readsCache = true
   /// How long to wait for a lock that is not stale.
   package var lockTimeout = Duration.seconds(60)
   /// In bytes per second; 0 for no limit.
@@ -37,18 +40,31 @@ package struct Restic: Sendable {
     repository = access.repository + (access.repository.hasSuffix("/") ? "" : "/") + part.rawValue
   }
 
+  /// The same repository as a new machine would see it. The cache may have a whole copy of a damaged file.
+  var uncached: Restic {
+    var restic = self
+    restic.readsCache = false
+    return restic
+  }
+
   /// Runs a command and streams its standard output. It removes stale locks that block it, and waits for others.
   package func run(
     _ arguments: [String], timeout: Duration = longTimeout, output: @escaping ArchiveWriter = { _ in }
   ) async throws {
     let exit = try await runUnlocked(arguments, timeout: timeout, output: output)
-    if exit.status != 0 { throw exit.messages.error(status: exit.status, repository: repository) }
+    if exit.status != 0 { throw exit.messages.error(status: exit.status, of: self) }
   }
 
   /// The whole standard output of a command.
   package func output(of arguments: [String], timeout: Duration = longTimeout) async throws -> [UInt8] {
+    try await outputAndMessages(of: arguments, timeout: timeout).output
+  }
+
+  func outputAndMessages(
+    of arguments: [String], timeout: Duration
+  ) async throws -> (output: [UInt8], messages: ResticMessages) {
     let bytes = Collected<[UInt8]>([])
-    try await run(arguments, timeout: timeout) { piece in
+    let exit = try await runUnlocked(arguments, timeout: timeout) { piece in
       try bytes.value.withLock {
         $0 += piece
         if $0.count > 128 << 20 {
@@ -56,7 +72,8 @@ package struct Restic: Sendable {
         }
       }
     }
-    return bytes.value.withLock { $0 }
+    if exit.status != 0 { throw exit.messages.error(status: exit.status, of: self) }
+    return (bytes.value.withLock { $0 }, exit.messages)
   }
 
   func runUnlocked(
@@ -65,22 +82,35 @@ package struct Restic: Sendable {
   ) async throws -> Exit {
     var waited = Duration.zero
     var hasUnlocked = false
+    let note = ExclusiveLockNote.path(for: arguments, of: self)
+    defer { if let note { unlink(note) } }
     while true {
-      let exit = try await attempt(arguments, in: directory, input: input, timeout: timeout, output: output)
+      let exit = try await attempt(
+        arguments, in: directory, input: input, timeout: timeout, wrapper: { LockOwner.running($0, note: note) },
+        output: output)
       guard exit.status != 0, exit.messages.isLocked, !hasUnlocked || waited < lockTimeout else { return exit }
       if hasUnlocked {
         let pause = min(max(Self.lockInterval, waited / 2), lockTimeout - waited)
         try await Task.sleep(for: pause)
         waited += pause
       }
-      _ = try await attempt(["unlock"], in: "/", timeout: Self.shortTimeout, wrapper: LockOwner.unlocking) { _ in }
+      try await removeStaleLocks()
       hasUnlocked = true
     }
   }
 
+  private func removeStaleLocks() async throws {
+    func unlock(as name: String?) async throws -> Bool {
+      let wrapper = { LockOwner.unlocking($0, as: name) }
+      return try await attempt(["unlock"], in: "/", timeout: Self.shortTimeout, wrapper: wrapper) { _ in }.status == 0
+    }
+    for (note, name) in ExclusiveLockNote.ofEarlierBoots(of: self) where try await unlock(as: name) { unlink(note) }
+    _ = try await unlock(as: nil)
+  }
+
   private func attempt(
     _ arguments: [String], in directory: String, input: ArchiveSource? = nil, timeout: Duration,
-    wrapper: ([String]) -> [String] = LockOwner.running, output: @escaping ArchiveWriter
+    wrapper: ([String]) -> [String], output: @escaping ArchiveWriter
   ) async throws -> Exit {
     try access.validate()
     guard let program = SearchPath().find("restic") else {
@@ -97,7 +127,8 @@ package struct Restic: Sendable {
     // 0.14 removes its lock only after SIGINT.
     command.needsCleanup = true
     command.remedy = "restic needs util-linux, and its directory must exist"
-    let log = Collected((lines: LineSplitter(), messages: ResticMessages(directory: directory, hiding: restPassword)))
+    let blank = ResticMessages(of: repository, directory: directory, hiding: restPassword)
+    let log = Collected((lines: LineSplitter(), messages: blank))
     let note: ChildCommand.ErrorReader = { piece in
       log.value.withLock { for line in $0.lines.add(piece) { $0.messages.add(line) } }
     }
@@ -113,7 +144,7 @@ package struct Restic: Sendable {
       }
       return Exit(status: exit.status, messages: messages())
     } catch is DeadlineExceeded {
-      throw messages().timeout(after: timeout, repository: repository)
+      throw messages().timeout(after: timeout, of: self)
     }
   }
 
@@ -138,7 +169,8 @@ package struct Restic: Sendable {
   typealias FileWriter = (_ bytes: [UInt8], _ name: String) throws -> String
 
   func options(writing write: FileWriter) throws -> [String] {
-    var options = cacheDirectory.map { ["--cache-dir", $0, "--cleanup-cache"] } ?? ["--no-cache"]
+    let cache = readsCache ? cacheDirectory : nil
+    var options = cache.map { ["--cache-dir", $0, "--cleanup-cache"] } ?? ["--no-cache"]
     if bandwidth > 0 { options += ["upload", "download"].map { "--limit-\($0)=\(max(bandwidth >> 10, 1))" } }
     if !access.caCertificates.isEmpty { options += ["--cacert", try write(Array(access.caCertificates.utf8), "ca")] }
     guard case .sftp(let user, let host, let port) = try RepositoryLocation(access.repository) else { return options }

@@ -3,86 +3,90 @@ import Foundation
 
 /// What restic printed to its standard error, and what that means. The text decides: 0.14 exits with 1 for everything.
 struct ResticMessages {
+  private struct Line {
+    var printed: String
+    /// In lower case, and without names that a user has chosen.
+    var text: String
+  }
+
   private static let mostLines = 40
-  private var lines: [String] = []
-  /// The first of the files that a backup could not read, besides those that were deleted meanwhile.
-  private(set) var unreadFiles: [String] = []
-  private(set) var hasVanishedFiles = false
+  private static let mostUnrestoredFiles = 100_000
+
+  private var lines: [Line] = []
+  private(set) var backupErrors: BackupErrors
+  /// The paths in the snapshot that a restore has failed on.
+  private(set) var unrestoredFiles: Set<String> = []
   /// Another program removed restic's lock. restic says so when it next replaces or removes it, and still exits with 0.
   private(set) var hasLostLock = false
   private(set) var damage = RepositoryDamage()
+  private let repository: String
   private let secret: String
-  private let directory: String
-  private let start = Date()
 
   /// - Parameters:
   ///   - directory: restic's working directory.
   ///   - secret: the password in the repository's URL, which restic may repeat.
-  init(directory: String = "/", hiding secret: String = "") {
-    self.directory = directory
+  init(of repository: String, directory: String = "/", hiding secret: String = "") {
+    self.repository = repository
     self.secret = secret
+    backupErrors = BackupErrors(directory: directory)
   }
+
+  var isEmpty: Bool { lines.isEmpty }
+
+  /// Whether a restore that has failed went through the whole snapshot.
+  var hasFinishedRestore: Bool { lines.contains { $0.text.wholeMatch(of: /fatal: there were \d+ errors/) != nil } }
 
   mutating func add(_ printed: String) {
     let line = secret.isEmpty ? printed : printed.replacing(":\(secret)@", with: ":***@")
     let object = (try? JSONSerialization.jsonObject(with: Data(line.utf8))) as? [String: Any]
     if let item = object?["item"] as? String, let phase = object?["during"] as? String, phase != "restore" {
-      if phase != "scan" { addUnread(item, error: object?["error"] as? [String: Any] ?? [:]) }
+      if phase != "scan" { backupErrors.add(item, error: object?["error"] as? [String: Any] ?? [:]) }
       return
     }
-    for text in (object?["message"] as? String ?? line).split(whereSeparator: \.isNewline) {
+    for part in (object?["message"] as? String ?? line).split(whereSeparator: \.isNewline) {
       // Go's stack traces.
-      if text.hasPrefix("\t") || !text.contains(" ") { continue }
-      if text.contains("Remove(<lock/"), text.contains("no such file") || text.contains("not exist") {
+      if part.hasPrefix("\t") || !part.contains(" ") { continue }
+      var text = withoutNames(part)
+      if let match = part.wholeMatch(of: /ignoring error for (.*?): (?:.*: )?(.*)/) {
+        if unrestoredFiles.count < Self.mostUnrestoredFiles { unrestoredFiles.insert(String(match.1)) }
+        // Go puts the root cause last. All before it may be a file's name.
+        text = withoutNames(match.2)
+      }
+      if text.contains("remove(<lock/"), text.contains("no such file") || text.contains("not exist") {
         hasLostLock = true
       }
-      damage.add(String(text))
+      damage.add(String(part), text: text)
       if lines.count == Self.mostLines { lines.remove(at: Self.mostLines / 2) }
-      lines.append(String(text).clipped(toBytes: 400))
+      lines.append(Line(printed: String(part).clipped(toBytes: 400), text: text))
     }
   }
 
-  private mutating func addUnread(_ item: String, error: [String: Any]) {
-    // 0.14 has no message, and leaves out the number for most errors.
-    let isGone =
-      (error["message"] as? String)?.hasSuffix("no such file or directory")
-      ?? (error["Err"] as? Int).map { $0 == Int(ENOENT) }
-      ?? wasDeleted(item.hasPrefix("/") ? item : "\(directory)/\(item)")
-    if isGone {
-      hasVanishedFiles = true
-    } else if unreadFiles.count < 3 {
-      unreadFiles.append(item.clipped(toBytes: 300))
-    }
-  }
-
-  /// A file that is newer than the backup may have been deleted and made again.
-  private func wasDeleted(_ path: String) -> Bool {
-    var status = stat()
-    guard lstat(path, &status) == 0 else { return errno == ENOENT }
-    return Double(status.st_ctim.tv_sec) + Double(status.st_ctim.tv_nsec) / 1e9 > start.timeIntervalSince1970
+  /// Removes the repository's location, quoted names and absolute paths, so that no word in them decides anything.
+  private func withoutNames(_ line: Substring) -> String {
+    line.replacing(repository, with: "/").replacing(#/"(?:[^"\\]|\\.)*"| /\S*/#, with: "").lowercased()
   }
 
   var isLocked: Bool { line(with: "repository is already locked") != nil }
 
-  func error(status: Int32?, repository: String) -> WarrenError {
-    if let known = knownError(repository) { return known }
+  func error(status: Int32?, of restic: Restic) -> WarrenError {
+    if let known = knownError(of: restic) { return known }
     guard let status else {
       return WarrenError(.failedPrecondition, "restic was killed while it used \(repository); check the node's memory")
     }
     let shown = lines.count > 3 ? lines.prefix(2) + lines.suffix(1) : lines[...]
-    return WarrenError(
-      .failedPrecondition, "restic failed on \(repository) with status \(status): \(shown.joined(separator: "; "))")
+    let text = shown.map(\.printed).joined(separator: "; ")
+    return WarrenError(.failedPrecondition, "restic failed on \(repository) with status \(status): \(text)")
   }
 
-  func timeout(after limit: Duration, repository: String) -> WarrenError {
-    knownError(repository)
+  func timeout(after limit: Duration, of restic: Restic) -> WarrenError {
+    knownError(of: restic)
       ?? WarrenError(
         .deadlineExceeded,
         "cannot reach \(repository): no answer within \(limit.components.seconds)s; check the server and the network")
   }
 
   /// No code is `unavailable` or `unauthenticated`, which clients take to be about the manager.
-  private func knownError(_ repository: String) -> WarrenError? {
+  private func knownError(of restic: Restic) -> WarrenError? {
     func failure(_ message: String) -> WarrenError { WarrenError(.failedPrecondition, message) }
     if line(with: "wrong password") != nil {
       return WarrenError(.permissionDenied, "wrong password for \(repository); use the one that it was created with")
@@ -100,7 +104,7 @@ struct ResticMessages {
       return failure(
         "the host key of \(repository) is unknown or has changed; verify it and give it with --known-hosts")
     }
-    if line(with: "\"ssh\": executable file not found") != nil {
+    if line(with: "executable file not found") != nil {
       return failure("ssh is not installed; install it with 'apt-get install openssh-client'")
     }
     if let line = line(with: "permission denied", "access denied", "signature", "access key", "forbidden")
@@ -111,7 +115,9 @@ struct ResticMessages {
     if let line = line(with: "x509:") {
       return failure("the certificate of \(repository) is not trusted (\(line)); give its authority with --ca-file")
     }
-    if let line = line(with: "dial tcp", "connect to host", "resolve hostname", "connection lost", "connection reset") {
+    if let line = line(with: "dial tcp", "connect to host", "resolve hostname", "connection lost", "connection reset")
+      ?? line(with: "connection refused", "i/o timeout")
+    {
       return failure("cannot reach \(repository) (\(line)); check the server and the network")
     }
     if line(with: "unable to open config file") != nil, line(with: "not exist", "no such file") != nil {
@@ -121,11 +127,23 @@ struct ResticMessages {
         : "check the path; if it was emptied, run 'warren backup delete', and add it again"
       return WarrenError(.notFound, "there is no repository at \(repository); \(advice)")
     }
-    guard damage.isFound else { return nil }
-    return WarrenError(.dataLoss, "\(repository) is damaged; run 'warren backup repair DESTINATION'", cause: damage)
+    if line(with: "config or key") != nil {
+      return failure(
+        "the file 'config' or a key of \(repository) is damaged, which no repair can heal; "
+          + "put it back from a copy, or use another destination")
+    }
+    return damage.isFound ? restic.damaged(damage) : nil
   }
 
   private func line(with phrases: String...) -> String? {
-    lines.last { line in phrases.contains(where: line.lowercased().contains) }
+    lines.last { phrases.contains(where: $0.text.contains) }?.printed
+  }
+}
+
+extension Restic {
+  /// Without a `destination`, the caller adds the advice.
+  func damaged(_ damage: RepositoryDamage) -> WarrenError {
+    let advice = destination.map { "; run 'warren backup repair \($0)'" } ?? ""
+    return WarrenError(.dataLoss, "\(repository) is damaged\(advice)", cause: damage)
   }
 }

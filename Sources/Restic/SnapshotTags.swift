@@ -34,6 +34,7 @@ extension BackupSnapshot {
     add("stack", stack)
     add("epoch", "\(volume.epochStart?.nanosecondsSinceEpoch ?? 0)")
     add("moment", moment, "\(members)")
+    add("allocated", allocatedBytes.map { "\($0)" } ?? "")
     add("path", volume.path)
     add("device", volume.options.boundPath ?? "")
     if let origin = volume.origin { add("origin", origin.project, origin.path) }
@@ -64,6 +65,7 @@ extension BackupSnapshot {
     generation = one("generation") ?? ""
     stack = one("stack") ?? ""
     isEmpty = tags.contains("empty")
+    allocatedBytes = one("allocated").flatMap { Int64($0) }
     isIncomplete = tags.contains(Self.incompleteTag)
     isRewritten = listed.original != nil && !isIncomplete
     epochStart = one("epoch").flatMap { Int64($0) }.map(Timestamp.init(nanosecondsSinceEpoch:))

@@ -43,9 +43,9 @@ enum FieldAccess {
       drill_schedule bandwidth
     BackupPolicy: method ~command ~verify verify_only
     BackupRecord: meta destination_id subject attempted_at running error incomplete failures succeeded_at snapshot_id
-      size_bytes frozen_for shares_disk progress damage
+      size_bytes frozen_for shares_disk progress damage last_data_at warning
     BackupSelection: destination volume stack
-    BackupSnapshot: id destination name time kind cluster_id stack node_id incomplete rewritten superseded
+    BackupSnapshot: id destination name time kind cluster_id stack node_id incomplete rewritten superseded damaged
     BackupStatus: destination next_run_at entries check drills
     BackupStatus.Entry: name node_id method state reason record stack
     CertificateStatus: id name names source dns state expires_at next_order_at issuer serial hosts problem next_step
@@ -196,7 +196,7 @@ enum FieldAccess {
     ResolvedPath: service_name target volume subpath
     Resources: nano_cpus memory_bytes
     RestartPolicy: condition delay max_attempts window
-    Restore: scope name destination at new_name node_id alone choices accept_rewritten
+    Restore: scope name destination at new_name node_id alone choices accept_rewritten partial
     RollBackStackRequest: name to request_id from
     RollBackStackResponse: services findings operation_id deploy
     Rollout: kind state from_revision to_revision started_at ended_at message failures failed_tasks last_lines strategy

@@ -31,6 +31,8 @@ struct BackupRestore: AsyncParsableCommand {
   @Flag(help: "Do not restore the other data that the volume's services write to.") var alone = false
   @Flag(help: "Also take a snapshot that restic has rewritten, as its tag, copy and repair do.")
   var acceptRewritten = false
+  @Flag(help: "Restore all that can be read of a damaged snapshot. It names each other file, and then exits with 1.")
+  var partial = false
   @OptionGroup var confirmation: Confirmation
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
@@ -58,10 +60,19 @@ struct BackupRestore: AsyncParsableCommand {
       let restored = operation.findings.filter(\.isChange)
       for finding in operation.findings where !finding.isChange { finding.printNote() }
       if restored.isEmpty { try operation.requireSuccess() }
-      let text = restored.map { TextTable.singleLine("✓ Restored: \($0.text)") + "\n" }.joined()
+      let incomplete = Set(operation.findings.filter { $0.kind == .fileUnreadable }.map(\.object.name))
+      let text = restored.map {
+        let verdict = incomplete.contains($0.object.name) ? "! Restored in part" : "✓ Restored"
+        return TextTable.singleLine("\(verdict): \($0.text)") + "\n"
+      }.joined()
       try format.print(operation.wire, id: operation.id.rawValue, text: text.isEmpty ? "✓ No data is missing\n" : text)
       try operation.requireSuccess()
       try await client.awaitUsers(of: restored.map(\.object.name), options)
+      if incomplete.isEmpty { return }
+      throw WarrenError(
+        .failedPrecondition,
+        "the files named above could not be read; the rest of \(incomplete.sorted().joined(separator: ", ")) is "
+          + "restored and in use; check the application's data")
     }
   }
 
@@ -73,6 +84,7 @@ struct BackupRestore: AsyncParsableCommand {
     request.destination = destination ?? ""
     request.isAlone = alone
     request.acceptsRewritten = acceptRewritten
+    request.isPartial = partial
     return request
   }
 

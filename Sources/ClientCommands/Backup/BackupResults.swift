@@ -16,28 +16,32 @@ struct BackupResults: Sendable {
     var cells: [String] { [progress.destination, progress.name, result] }
 
     private var result: String {
-      if progress.hasLost {
-        return "lost: snapshot \(progress.lost.id.prefix(8)) of \(TimeText.wholeSeconds(progress.lost.time))"
+      if progress.hasDamaged {
+        return "damaged: snapshot \(progress.damaged.id.prefix(8)) of \(TimeText.wholeSeconds(progress.damaged.time))"
       }
+      if !progress.change.isEmpty { return progress.change }
       let result = progress.result
       if !result.error.isEmpty { return "\(result.incomplete ? "incomplete" : "failed"): \(result.error)" }
-      if result.snapshotID.isEmpty { return "ok" }
+      let warning = result.warning.isEmpty ? "" : "; \(result.warning)"
+      if result.snapshotID.isEmpty { return "ok\(warning)" }
       let frozen = Int((Duration(wire: result.frozenFor) / .milliseconds(1)).rounded(.up))
       let saved = "saved \(ByteCount.text(result.sizeBytes)) as \(result.snapshotID.prefix(8))"
-      return frozen > 0 ? "\(saved), frozen for \(frozen)ms" : saved
+      return (frozen > 0 ? "\(saved), frozen for \(frozen)ms" : saved) + warning
     }
   }
 
   private var results: [Warren_V1_BackupProgress] = []
 
-  var lostCount: Int { results.count(where: \.hasLost) }
+  var damagedCount: Int { results.count(where: \.hasDamaged) }
+  /// What a repair drops or rebuilds.
+  var changes: [String] { results.map(\.change).filter { !$0.isEmpty } }
 
   /// Shows the progress until the call ends.
   init(following response: StreamingClientResponse<Warren_V1_BackupProgress>) async throws {
     var printer = ProgressPrinter.standardError()
     defer { printer.finish() }
     for try await step in response.messages {
-      if step.hasResult || step.hasLost { results.append(step) }
+      if step.hasResult || step.hasDamaged || !step.change.isEmpty { results.append(step) }
       let done = Int(max(0, min(step.doneBytes, 1 << 56)))
       printer.show(
         name: step.destination, done: step.hasResult ? 1 : done, of: max(Int(step.totalBytes), done, 1),

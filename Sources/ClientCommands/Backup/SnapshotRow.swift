@@ -13,10 +13,11 @@ struct SnapshotRow: ListDisplayable {
   var cells: [String] {
     let flaws = [
       (snapshot.incomplete, "incomplete"), (snapshot.rewritten, "rewritten"), (snapshot.superseded, "superseded"),
+      (snapshot.damaged, "damaged"),
     ]
     let kind = snapshot.kind + flaws.filter(\.0).map { " (\($0.1))" }.joined()
-    let time = TimeText.wholeSeconds(snapshot.time)
-    let node = snapshot.nodeID.orDash
-    return [String(snapshot.id.prefix(8)), time, snapshot.name, kind, node, snapshot.destination, snapshot.clusterID]
+    let time = snapshot.hasTime ? TimeText.wholeSeconds(snapshot.time) : ""
+    let id = String(snapshot.id.prefix(8))
+    return [id, time, snapshot.name, kind, snapshot.nodeID, snapshot.destination, snapshot.clusterID].map(\.orDash)
   }
 }

@@ -28,6 +28,10 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
   package var frozenFor = Duration.zero
   /// The repository is on the file system of the data.
   package var sharesDisk = false
+  /// Something that the owner should know although the attempt succeeded.
+  package var warning = ""
+  /// Set while the volume's backups are empty: the time of its last backup that had data.
+  package var lastDataAt: Timestamp?
 
   // Only of the subject `check`.
   package var progress: CheckProgress?

@@ -24,10 +24,14 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
   /// How many those were.
   package var members = 1
   package var isEmpty = false
+  /// The room that its files took on their disk, which is less than their size if they are sparse. Nil before 0.5.0.
+  package var allocatedBytes: Int64?
   /// Some files could not be read.
   package var isIncomplete = false
   /// restic has made it from another snapshot. Its repair does so to cut lost data out of files.
   package var isRewritten = false
+  /// When a repair last failed to heal it. Nil unless it is marked as damaged.
+  package var markedDamagedAt: Timestamp?
   /// The volume's `epochStart`, or zero. Nil if Warren 0.3.0 made it.
   package var epochStart: Timestamp?
   /// Its node made it after another had taken over the volume. See `[BackupSnapshot].markingSuperseded`.
@@ -45,6 +49,7 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
   package var volumeID: VolumeID? { volume?.id }
   package var node: NodeID? { volume?.nodeID }
   package var shortID: String { String(id.prefix(8)) }
+  package var isDamaged: Bool { markedDamagedAt != nil }
 }
 
 extension ClusterVolume {

@@ -1,7 +1,8 @@
 /// What a manager asks of a node during a restore. Needs `FeatureLevel.safeguards`.
 package protocol RestoreOperations: Sendable {
   /// Writes a snapshot beside the live data, and verifies it. It is on the disk when this returns.
-  func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws
+  /// - Returns: the paths that a partial fetch could not read, relative to the snapshot's top entry.
+  func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws -> [String]
   /// - Parameter id: the `dataID` that the path's snapshot was fetched with.
   /// - Returns: after `finish`, where the replaced files are, for people. Otherwise empty.
   func switchPath(_ id: String, _ step: PathSwitchStep) async throws -> String
@@ -11,6 +12,9 @@ package protocol RestoreOperations: Sendable {
 package typealias FetchReport = @Sendable (_ doneBytes: Int64, _ totalBytes: Int64) async throws -> Void
 
 package struct SnapshotFetch: Hashable, Sendable {
+  /// The most unreadable files that a restore names for each snapshot. They are stored with its operation.
+  package static let mostNamedFiles = 1000
+
   package var access: BackupAccess
   package var snapshot: BackupSnapshot
   /// The directory to make. With a `path`, the files are staged beside that path.
@@ -21,6 +25,8 @@ package struct SnapshotFetch: Hashable, Sendable {
   package var requiresEmptyPath = false
   /// For a drill: it takes only spare room, and a directory gets the `fileName` too.
   package var isScratch = false
+  /// Damage does not fail the fetch. Needs `FeatureLevel.resilience`.
+  package var isPartial = false
 
   package init(_ snapshot: BackupSnapshot, from access: BackupAccess, into volume: VolumeCopy) {
     self.snapshot = snapshot

@@ -21,6 +21,8 @@ package struct RestoreRequest: Hashable, Sendable {
   package var isAlone = false
   /// See `BackupSnapshot.isRewritten`.
   package var acceptsRewritten = false
+  /// Takes what can be read of a damaged snapshot.
+  package var isPartial = false
   /// The confirmed plan: the node for each snapshot's id. Empty lets the leader choose.
   package var choices: [String: NodeID] = [:]
 

@@ -3,7 +3,7 @@ import ClusterModel
 import WarrenAPI
 
 package struct Confirmation: ParsableArguments {
-  @Flag(name: [.short, .long, .customShort("f"), .customLong("force")], help: "Do not ask.") var yes = false
+  @Flag(name: [.short, .long, .customShort("f"), .customLong("force")], help: "Do not ask.") package var yes = false
 
   package init() {}
 

@@ -8,18 +8,22 @@ enum BackupConditions {
     inputs.view.backupDestinations.flatMap { destination in
       let status = BackupStatus(of: destination, in: inputs.view, now: inputs.now)
       let name = destination.name
-      let damage = status.check.damage.map { damaged($0, at: name) }
+      let damage = status.check.damage.map { damaged($0, at: name, in: inputs.view) }
       // The damage is the reason why those fail.
       let entries = status.entries.filter { !$0.isUpkeep || damage == nil }
       return [damage].compactMap(\.self) + status.drills.compactMap { drill($0, at: name) }
         + entries.compactMap { $0.isUpkeep ? failure(of: $0, at: name) : backup($0, at: name) }
+        + entries.compactMap { emptied($0, at: name) }
     }
   }
 
-  private static func damaged(_ damage: BackupDamage, at name: String) -> Condition {
+  private static func damaged(_ damage: BackupDamage, at name: String, in view: StoreView) -> Condition {
+    // Without live data a repair can heal nothing.
+    let isDataLost = view.volumes.contains { $0.hold == .lost }
     var condition = Condition(
       "backup-damaged", .critical, ConditionSubject("backup", name), since: damage.foundAt,
-      summary: "backup \(name) is damaged, and may not be restorable", nextStep: "warren backup repair \(name)")
+      summary: "backup \(name) is damaged, and may not be restorable",
+      nextStep: isDataLost ? "warren backup restore --lost --partial" : "warren backup repair \(name)")
     condition.detail = damage.text
     condition.sendsDetail = true
     return condition
@@ -38,6 +42,19 @@ enum BackupConditions {
     condition.sendsDetail = entry.item?.policy.method != .command
     if !entry.stack.isEmpty { condition.stacks = [entry.stack] }
     if let node = entry.item?.volume.nodeID { condition.nodes = [node] }
+    return condition
+  }
+
+  private static func emptied(_ entry: BackupStatus.Entry, at name: String) -> Condition? {
+    guard entry.state != .excluded, let volume = entry.item?.volume, let time = entry.record.lastDataAt else {
+      return nil
+    }
+    var condition = Condition(
+      "backup-empty", .critical, ConditionSubject("backup", name), incident: volume.id.rawValue, since: time,
+      summary: "\(entry.name) had data, and its newest backup in \(name) is empty",
+      nextStep: "if the data was lost: warren backup restore \(entry.name) --at \(time.inWholeSeconds); "
+        + "if it is often empty: warren volume update \(entry.name) --no-backup")
+    if !entry.stack.isEmpty { condition.stacks = [entry.stack] }
     return condition
   }
 

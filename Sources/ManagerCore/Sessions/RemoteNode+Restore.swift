@@ -4,8 +4,15 @@ import WarrenAPI
 import WarrenProto
 
 extension RemoteNode {
-  func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws {
-    try await transfer(.fetchSnapshot(fetch.wire), report: report)
+  func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws -> [String] {
+    var unreadable: [String] = []
+    try await perform(.fetchSnapshot(fetch.wire)) { output in
+      if case .fetched(let progress) = output { try await report(progress.doneBytes, progress.totalBytes) }
+      // One more than is named shows that the list is cut.
+      guard case .note(let file) = output, unreadable.count <= SnapshotFetch.mostNamedFiles else { return }
+      unreadable.append(file.clipped(toBytes: 256))
+    }
+    return unreadable
   }
 
   func switchPath(_ id: String, _ step: PathSwitchStep) async throws -> String {

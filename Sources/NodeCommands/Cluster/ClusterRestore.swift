@@ -27,14 +27,16 @@ struct ClusterRestore: AsyncParsableCommand {
   var at: Timestamp?
   @Option(help: ArgumentHelp("With --from: the cluster, if the repository has several.", valueName: "id"))
   var cluster: String?
+  @Option(help: ArgumentHelp("With --from: the snapshot of the state, if the newest is damaged.", valueName: "id"))
+  var state: String?
   @Flag(help: "With --from: the workers have survived, and keep their data and containers.") var keepWorkers = false
   @Flag(help: "Restore although former managers can be reached. They must not run Warren any more.") var force = false
   @OptionGroup var options: DaemonOptions
 
   func validate() throws {
     if (file == nil) == (from == nil) { throw ValidationError("give either a file or --from REPOSITORY") }
-    if from == nil, at != nil || cluster != nil || keepWorkers || !credentials.isEmpty {
-      throw ValidationError("credentials, --at, --cluster and --keep-workers need --from REPOSITORY")
+    if from == nil, at != nil || cluster != nil || state != nil || keepWorkers || !credentials.isEmpty {
+      throw ValidationError("credentials, --at, --cluster, --state and --keep-workers need --from REPOSITORY")
     }
   }
 
@@ -47,6 +49,7 @@ struct ClusterRestore: AsyncParsableCommand {
     var repository = RestoreRepository(try credentials.access(to: from))
     repository.at = at
     repository.cluster = cluster.map { ClusterID($0) }
+    repository.state = state
     repository.keepsWorkers = keepWorkers
     return .repository(repository)
   }

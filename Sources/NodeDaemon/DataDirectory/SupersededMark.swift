@@ -37,6 +37,9 @@ struct SupersededMark {
     return WarrenError(
       .failedPrecondition,
       "the cluster was recovered or restored without this manager, which must not take part any more; it was notified\(place); tasks keep running; "
-        + "to use the machine again, join it again: warren manager join --leader HOST:8080 --token-file FILE --data-dir \(dataDirectory)")
+        + "to use the machine as a worker, as in a cluster of two: warren leave --force --data-dir \(dataDirectory), "
+        + "then warren worker start --manager HOST:8080 --token-file FILE --data-dir \(dataDirectory); "
+        + "as one of three or more managers: "
+        + "warren manager join --leader HOST:8080 --token-file FILE --data-dir \(dataDirectory)")
   }
 }

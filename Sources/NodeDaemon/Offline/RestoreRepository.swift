@@ -15,15 +15,28 @@ package struct RestoreRepository: Sendable {
   package var at: Timestamp?
   /// Needed if the repository has the backups of several.
   package var cluster: ClusterID?
+  /// The beginning of the id of the state's snapshot. Unlike `at`, it does not limit the snapshots of the data.
+  package var state: String?
   package var keepsWorkers = false
 
   package init(_ access: BackupAccess) { self.access = access }
 
   func readState() async throws -> Backup {
     let restic = Restic(access, .cluster)
-    let snapshot = try choose(among: try await restic.reachableSnapshots())
+    let listing = try await restic.reachableListing()
+    let snapshot = try choose(among: listing.snapshots)
+    if at == nil, state == nil, let id = listing.unreadable.first {
+      throw WarrenError(
+        .failedPrecondition,
+        "snapshot \(id.prefix(8)) of \(restic.repository) cannot be read, and may be the newest state; "
+          + "\(Self.advice(toRestore: snapshot))")
+    }
     let reader = NIOLockedValueBox(BackupReader("snapshot \(snapshot.id.prefix(8))", keepsState: true))
-    try await restic.dump(snapshot) { piece in try reader.withLockedValue { try $0.add(piece) } }
+    do {
+      try await restic.dump(snapshot) { piece in try reader.withLockedValue { try $0.add(piece) } }
+    } catch let error as WarrenError where error.cause is RepositoryDamage {
+      throw Self.damaged(error, at: snapshot, among: listing.snapshots)
+    }
     return try reader.withLockedValue { try $0.finish() }
   }
 
@@ -54,17 +67,33 @@ package struct RestoreRepository: Sendable {
     return lists.filter { !$0.value.isEmpty }.map { "\($0.key): \($0.value.joined(separator: ", "))" }
   }
 
+  private static func damaged(
+    _ error: WarrenError, at snapshot: BackupSnapshot, among snapshots: [BackupSnapshot]
+  ) -> WarrenError {
+    let older = snapshots.last { $0.kind == .state && $0.cluster == snapshot.cluster && $0.time < snapshot.time }
+    let next =
+      (error.cause as? RepositoryDamage)?.hasUnreadableIndex == true
+      ? "run 'restic rebuild-index' on it, and then this again"
+      : older.map(advice(toRestore:)) ?? "it has no older state; use another destination"
+    return WarrenError(.dataLoss, "\(error); \(next)")
+  }
+
+  private static func advice(toRestore state: BackupSnapshot) -> String {
+    "to restore the state of \(state.time.inWholeSeconds) with the newest data, use --state \(state.shortID)"
+  }
+
   /// - Parameter snapshots: oldest first.
   private func choose(among snapshots: [BackupSnapshot]) throws(WarrenError) -> BackupSnapshot {
     var newest: [ClusterID: BackupSnapshot] = [:]
     for snapshot in snapshots where snapshot.kind == .state && snapshot.isUsable(at: at) {
+      guard snapshot.id.hasPrefix(state ?? "") else { continue }
       if cluster == nil || snapshot.cluster == cluster { newest[snapshot.cluster] = snapshot }
     }
     if newest.count == 1, let snapshot = newest.values.first { return snapshot }
     if newest.isEmpty {
       throw WarrenError(
         .notFound,
-        "\(access.repository) has no such backup of a cluster's state; check --at and --cluster against "
+        "\(access.repository) has no such backup of a cluster's state; check --at, --state and --cluster against "
           + "'restic snapshots' of \(Restic(access, .cluster).repository)")
     }
     let clusters = newest.values.sorted { $0.time > $1.time }.map { "\($0.cluster) (\($0.time.wire.rfc3339))" }
@@ -87,7 +116,7 @@ package struct RestoreRepository: Sendable {
     destination.repository = access.repository
     let credentials = BackupCredentials(owner: access, nodePassword: password)
     // Fails now, and not after the start, if only the state has been copied here.
-    _ = try await Restic(credentials.node, .volumes).reachableSnapshots()
+    _ = try await Restic(credentials.node, .volumes).reachableListing()
     destination.sealedCredentials = try sealer.seal(credentials, in: view)
     return destination
   }

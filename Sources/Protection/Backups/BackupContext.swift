@@ -47,6 +47,7 @@ package struct BackupContext: Sendable {
 
   func restic(_ part: Restic.Part, of destination: BackupDestination) throws -> Restic {
     var restic = Restic(try sealer.access(to: destination).owner, part)
+    restic.destination = destination.name
     restic.cacheDirectory = "\(dataDirectory)/backup-cache"
     restic.bandwidth = destination.bandwidth
     return restic

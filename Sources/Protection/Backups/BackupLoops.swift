@@ -100,6 +100,8 @@ package struct BackupLoops: Sendable {
     guard destination.isPrunedAutomatically, store.view.operationReadingBackups == nil,
       BackupPruning.isPruningDue(at: destination.id, now: store.now(), in: store.view)
     else { return }
+    // The damage is a condition already, and its repair is followed by a prune.
+    if store.view.damageResult(at: destination) != nil { return }
     try await BackupRepository(destination, context).prune()
   }
 

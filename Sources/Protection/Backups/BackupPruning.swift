@@ -4,6 +4,9 @@ import Orchestration
 
 /// When a repository is pruned, and of which snapshots.
 enum BackupPruning {
+  /// For how long after a repair the owner can get the readable files of a damaged snapshot.
+  static let damagedPeriod = Duration.seconds(7 * 86_400)
+
   /// Pruning locks the repository, so it waits until the nodes have been quiet for a while.
   static func isPruningDue(at destination: BackupDestination.ID, now: Timestamp, in view: StoreView) -> Bool {
     let pruning = view.backupRecord(BackupRecord.pruning, at: destination)
@@ -26,7 +29,7 @@ enum BackupPruning {
   ) throws(WarrenError) -> [BackupSnapshot] {
     guard let keep = view.backupDestinations[destination]?.keep else { return [] }
     let retention = try BackupRetention(keep)
-    let own = snapshots.markingSuperseded(record: view.volume).filter {
+    let own = snapshots.markingSuperseded(record: view.volume).filter { !$0.isDamaged }.filter {
       $0.kind != .image && $0.cluster == view.cluster?.id && $0.generation == view.cluster?.backupGeneration
     }
     let expired = Dictionary(grouping: own) { $0.volumeID?.rawValue ?? BackupRecord.state }.flatMap { subject, series in
@@ -35,15 +38,32 @@ enum BackupPruning {
     // While one volume of a service keeps failing, a restore needs the others as they were at its last success.
     let lastGood = Set(view.backupRecords.map(\.snapshotID))
     let moments = Set(own.filter { $0.members > 1 && lastGood.contains($0.id) }.map(\.moment))
-    let removed = expired.filter { !moments.contains($0.moment) }
+    let damaged = replacedDamaged(of: snapshots, in: view).filter { now - ($0.markedDamagedAt ?? now) > damagedPeriod }
+    let removed = expired.filter { !moments.contains($0.moment) } + damaged
     let removedIDs = Set(removed.map(\.id))
     let needed = Set(snapshots.filter { !removedIDs.contains($0.id) }.flatMap(\.images))
     // An image is saved before the state that needs it.
     let images = snapshots.filter {
       $0.kind == .image && $0.cluster == view.cluster?.id && now - $0.time > .seconds(86_400)
-        && !needed.contains($0.shortID) && !lastGood.contains($0.id)
+        && !needed.contains($0.shortID) && !lastGood.contains($0.id) && !removedIDs.contains($0.id)
     }
     return removed + images
+  }
+
+  /// The cluster's damaged snapshots whose data has a newer snapshot without any flaw.
+  static func replacedDamaged(of snapshots: [BackupSnapshot], in view: StoreView) -> [BackupSnapshot] {
+    let own = snapshots.markingSuperseded(record: view.volume).filter(view.hasMade)
+    let whole = own.filter { !($0.isDamaged || $0.isEmpty || $0.isIncomplete || $0.isRewritten || $0.isSuperseded) }
+    return own.filter { old in
+      old.isDamaged && whole.contains { $0.isOfSameData(as: old) && $0.time > old.time }
+    }
+  }
+}
+
+extension BackupSnapshot {
+  /// A volume keeps its id when it moves, and a new volume of an old name has other data.
+  fileprivate func isOfSameData(as other: BackupSnapshot) -> Bool {
+    volumeID == other.volumeID && (volumeID != nil || name == other.name)
   }
 }
 

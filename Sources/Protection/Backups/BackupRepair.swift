@@ -1,95 +1,110 @@
 package import ClusterModel
 import ClusterStore
-import NIOConcurrencyHelpers
 import Restic
 
-/// `backup repair`: drops what is damaged, saves all live data again, and removes the snapshots that stay broken.
+/// `backup repair`: drops what cannot be read, saves all live data again, and marks the snapshots that stay damaged.
 ///
 /// It can be repeated after any interruption. The damage stays known until its last step has read all data.
 package struct BackupRepair: Sendable {
+  package enum Event: Sendable {
+    case progress(BackupProgress)
+    /// For people: something that is about to be dropped or rebuilt.
+    case change(String)
+    /// The snapshot could not be healed.
+    case damaged(BackupSnapshot)
+  }
+
+  package typealias Report = @Sendable (Event) async throws -> Void
+
   private let destination: BackupDestination
   private let context: BackupContext
-  private let report: BackupContext.Report
+  private let report: Report
 
   private static let name = "repository"
 
-  package init(_ destination: BackupDestination, _ context: BackupContext, report: @escaping BackupContext.Report) {
+  package init(_ destination: BackupDestination, _ context: BackupContext, report: @escaping Report) {
     self.destination = destination
     self.context = context
     self.report = report
   }
 
-  /// - Parameter lose: told of each snapshot that was removed.
-  package func run(lose: (BackupSnapshot) async throws -> Void) async throws {
+  /// - Parameter isDryRun: reports the changes, and makes none.
+  package func run(isDryRun: Bool) async throws {
     try await announce("waiting for a check or a prune")
     try await context.maintaining(destination) {
       let start = context.store.now()
-      let repository = BackupRepository(destination, context)
-      let damaged = try await dropDamage()
-      if damaged.isEmpty {
+      let repairs = try await findDamage()
+      if isDryRun { return }
+      if repairs.isEmpty {
         try await context.store.update { try BackupChecks.noteRead(.all, at: destination.id, start: start, in: &$0) }
       } else {
-        try await saveAgain()
-        let listed = try await repository.snapshots().indexed(by: \.id)
-        for restic in damaged {
-          try await announce("looking for lost snapshots")
-          let broken = try await restic.brokenSnapshots()
-          try await restic.forget(broken)
-          for id in broken { try await lose(listed[id] ?? Self.foreignSnapshot(id)) }
-        }
+        try await heal(repairs)
       }
       try await announce("checking")
-      let result = try await repository.check(reading: damaged.isEmpty ? nil : .all)
-      try await report(BackupProgress(Self.name, result: result))
+      let result = try await BackupRepository(destination, context).check(reading: repairs.isEmpty ? nil : .all)
+      try await report(.progress(BackupProgress(Self.name, result: result)))
     }
   }
 
-  /// - Returns: the repositories that were damaged.
-  private func dropDamage() async throws -> [Restic] {
-    var damaged: [Restic] = []
+  /// - Returns: a repair for each repository that is damaged.
+  private func findDamage() async throws -> [RepositoryRepair] {
+    var repairs: [RepositoryRepair] = []
     for part in Restic.Part.allCases {
       try await announce("reading all data")
       let restic = try context.restic(part, of: destination)
       try await restic.probe()
-      // With a damaged index, restic reads no packs. They are read in a second round.
-      for round in 1...2 {
-        do {
-          try await restic.check(reading: .all)
-          break
-        } catch let error as WarrenError {
-          guard let damage = error.cause as? RepositoryDamage else { throw error }
-          try await context.store.update {
-            try BackupChecks.noteDamage("\(error)", at: destination.id, now: context.store.now(), in: &$0)
-          }
-          if round == 1 { damaged.append(restic) }
-          try await announce("dropping what is damaged")
-          try await restic.drop(damage)
-          if !damage.hasUnreadableIndex { break }
-        }
+      guard var repair = try await RepositoryRepair(restic) else { continue }
+      // A snapshot file that cannot be read may be all that refers to the newest data of a lost machine.
+      repair.mayDropSnapshotFiles = part == .cluster || !context.store.view.volumes.contains { $0.hold == .lost }
+      repairs.append(repair)
+      for change in repair.changes { try await report(.change("\(part.rawValue): \(change)")) }
+    }
+    return repairs
+  }
+
+  private func heal(_ found: [RepositoryRepair]) async throws {
+    try await context.store.update { transaction in
+      for repair in found {
+        try BackupChecks.noteDamage("\(repair.finding)", at: destination.id, now: context.store.now(), in: &transaction)
       }
     }
-    return damaged
-  }
-
-  /// - Throws: if any backup fails. The broken snapshots may then be all that is left of a volume.
-  private func saveAgain() async throws {
-    guard
-      var run = try BackupRun.select(destination: destination.name, volume: "", stack: "", in: context.store.view).first
-    else { return }
-    run.rereadsAll = true
-    let failures = NIOLockedValueBox<[String]>([])
-    _ = try await run.perform(context) { progress in
-      if let error = progress.result?.error, !error.isEmpty { failures.withLockedValue { $0.append(error) } }
-      try await report(progress)
+    var repairs = found
+    var failure: (any Error)?
+    do {
+      try await announce("dropping what cannot be read")
+      for index in repairs.indices { try await repairs[index].dropDamage() }
+      try await saveAgain()
+      try await announce("marking the snapshots that stay damaged")
+    } catch {
+      failure = error
     }
-    guard let reason = failures.withLockedValue({ $0.first }) else { return }
+    // Also after a failure or a cancellation, because restic restores nothing of a damaged snapshot until then.
+    let marking = await Task { [repairs] in
+      var damaged: [String] = []
+      for repair in repairs { damaged += try await repair.markRemainingDamage() }
+      return damaged
+    }.result
+    if let failure { throw failure }
+    let listed = try await BackupRepository(destination, context).snapshots().indexed(by: \.id)
+    for id in try marking.get() { try await report(.damaged(listed[id] ?? Self.foreignSnapshot(id))) }
+    guard repairs.contains(where: \.keepsUnreadableSnapshots) else { return }
     throw WarrenError(
       .failedPrecondition,
-      "the repair of \(destination.name) is not complete, and no snapshot was removed; repair again once all data can "
-        + "be saved; a backup has failed: \(reason)")
+      "the repair of \(destination.name) is not complete; snapshot files that cannot be read are kept while data is "
+        + "not restored; run 'warren backup restore --lost', and then repair again")
   }
 
-  private func announce(_ step: String) async throws { try await report(BackupProgress(Self.name, step: step)) }
+  /// A backup that fails is reported, and stops nothing: another repair can heal what it would have healed.
+  private func saveAgain() async throws {
+    for var run in try BackupRun.select(destination: destination.name, volume: "", stack: "", in: context.store.view) {
+      run.rereadsAll = true
+      try await run.perform(context) { try await report(.progress($0)) }
+    }
+  }
+
+  private func announce(_ step: String) async throws {
+    try await report(.progress(BackupProgress(Self.name, step: step)))
+  }
 
   private static func foreignSnapshot(_ id: String) -> BackupSnapshot {
     var snapshot = BackupSnapshot(name: "data that Warren did not save", kind: .copy, cluster: "", time: .epoch)

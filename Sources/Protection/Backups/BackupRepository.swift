@@ -16,11 +16,15 @@ package struct BackupRepository: Sendable {
   }
 
   /// Oldest first, those of other clusters too.
-  package func snapshots() async throws -> [BackupSnapshot] {
+  package func snapshots() async throws -> [BackupSnapshot] { try await listing().snapshots }
+
+  /// The snapshots of both repositories, and the ids of those whose files cannot be read.
+  package func listing() async throws -> (snapshots: [BackupSnapshot], unreadable: [String]) {
     try await context.restic(.cluster, of: destination).probe(writing: false)
-    async let states = context.restic(.cluster, of: destination).snapshots()
-    let volumes = try await context.restic(.volumes, of: destination).snapshots()
-    return (try await states + volumes.markingSuperseded(record: context.store.view.volume)).sorted(on: \.time)
+    async let states = context.restic(.cluster, of: destination).listing()
+    let volumes = try await context.restic(.volumes, of: destination).listing()
+    let all = try await states.snapshots + volumes.snapshots.markingSuperseded(record: context.store.view.volume)
+    return (all.sorted(on: \.time), try await states.unreadable + volumes.unreadable)
   }
 
   /// Saves the images first, so that the state knows their snapshots.
@@ -61,19 +65,39 @@ package struct BackupRepository: Sendable {
     var removed: [BackupSnapshot] = []
     let result = try await context.maintaining(destination) {
       try await context.attempt(BackupRecord.pruning, at: destination) { record in
+        if let damage = context.store.view.damageResult(at: destination) {
+          throw WarrenError(.failedPrecondition, "nothing is removed, because \(damage.error)")
+        }
         for part in Restic.Part.allCases {
-          let restic = try context.restic(part, of: destination)
-          let expired = try expired(of: try await restic.snapshots())
           // A failed attempt may have forgotten snapshots and left their data.
-          if expired.isEmpty, record.error.isEmpty, !always { continue }
-          try await restic.prune(forgetting: expired.map(\.id))
-          removed += expired
-          context.logger.info(
-            "backup.pruned", metadata: ["in": "\(restic.repository)", "snapshots": "\(expired.count)"])
+          try await prune(part, always: always || !record.error.isEmpty) { removed += $0 }
         }
       }
     }
     return (result, removed)
+  }
+
+  /// - Parameter note: told of the snapshots that were removed.
+  private func prune(_ part: Restic.Part, always: Bool, note: ([BackupSnapshot]) -> Void) async throws {
+    let restic = try context.restic(part, of: destination)
+    let listing = try await restic.listing()
+    let expired = try expired(of: listing.snapshots)
+    let damaged = Set(listing.damaged).subtracting(expired.map(\.id))
+    if expired.isEmpty, !always, !(listing.hasMarks && damaged.isEmpty) { return }
+    // The snapshots that stay must have their data, before they take the place of others.
+    try await restic.check(reading: nil)
+    try await restic.forget(expired.map(\.id))
+    note(expired)
+    context.logger.info("backup.pruned", metadata: ["in": "\(restic.repository)", "snapshots": "\(expired.count)"])
+    if damaged.isEmpty { return try await restic.prune(after: listing) }
+    let replaced = BackupPruning.replacedDamaged(of: listing.snapshots, in: context.store.view)
+    let lasting = damaged.subtracting(replaced.map(\.id)).sorted().map { String($0.prefix(8)) }
+    if lasting.isEmpty { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "restic frees no space in \(restic.repository) while it has damaged snapshots, and these have no newer backup "
+        + "of this cluster: \(lasting.abridgedList); get their files with 'warren backup restore --partial', "
+        + "or remove them with 'restic forget'")
   }
 
   /// Checks both repositories, and that they still have each last good snapshot.
@@ -85,7 +109,7 @@ package struct BackupRepository: Sendable {
 
   @discardableResult
   func check(reading subset: Restic.Subset?) async throws -> BackupRecord {
-    try await context.attempt(BackupRecord.check, at: destination) { _ in
+    try await context.attempt(BackupRecord.check, at: destination) { record in
       let start = context.store.now()
       for part in Restic.Part.allCases {
         let restic = try context.restic(part, of: destination)
@@ -96,7 +120,11 @@ package struct BackupRepository: Sendable {
         try await context.store.update { try BackupChecks.noteRead(subset, at: destination.id, start: start, in: &$0) }
       }
       let entries = BackupStatus(of: destination, in: context.store.view, now: context.store.now()).entries
-      let ids = Set(try await snapshots().map(\.id) + [""])
+      let snapshots = try await snapshots()
+      let damaged = snapshots.count(where: \.isDamaged)
+      record.warning =
+        damaged == 0 ? "" : "\(counted(damaged, "snapshot")) marked as damaged; see: warren backup snapshots"
+      let ids = Set(snapshots.map(\.id) + [""])
       let lost = entries.filter { !ids.contains($0.record.snapshotID) }.map(\.name).joined(separator: ", ")
       if lost.isEmpty { return }
       throw WarrenError(.dataLoss, "the last good backup of \(lost) is gone; run 'warren backup run', and check again")

@@ -12,7 +12,7 @@ package struct BackupStatus {
 
   package struct Entry {
     package var name: String
-    var record: BackupRecord
+    package var record: BackupRecord
     /// Nil for the leader's subjects.
     package var item: BackupPlan.Item?
     /// Of a volume or a drill.
@@ -76,6 +76,8 @@ package struct BackupStatus {
       entry.state = .running
     } else if record.succeededAt == nil {
       entry.state = .pending
+    } else {
+      entry.reason = record.lastDataAt.map { "it is empty; it had data at \($0.inWholeSeconds)" } ?? record.warning
     }
     return entry
   }

@@ -26,7 +26,7 @@ package enum ImageBackups {
   }
 
   /// Saves those that the repository lacks.
-  /// - Parameter rereadsAll: saves the others too.
+  /// - Parameter rereadsAll: saves the others too, if a node still has them.
   static func save(
     to destination: BackupDestination, rereadsAll: Bool, _ context: BackupContext
   ) async throws -> [BackupRecord] {
@@ -34,7 +34,7 @@ package enum ImageBackups {
     if images.isEmpty { return [] }
     try await context.store.update { try BackupRecords.alignBackups(in: &$0) }
     let restic = try context.restic(.cluster, of: destination)
-    let present = Set(try await restic.snapshots().map(\.id))
+    let present = Set(try await restic.listing().snapshots.filter { !$0.isDamaged }.map(\.id))
     var records: [BackupRecord] = []
     for image in images {
       let record = try await context.attempt(subject(of: image), at: destination) { record in
@@ -42,10 +42,14 @@ package enum ImageBackups {
         let cluster = context.store.view.cluster?.id ?? ""
         let snapshot = BackupSnapshot(
           name: image.id.rawValue, kind: .image, cluster: cluster, time: context.store.now())
-        let saved = try await restic.backUp(
-          from: { try await context.exportImage(image, $0) }, named: fileName, as: snapshot)
-        record.snapshotID = saved.id
-        record.sizeBytes = saved.sizeBytes
+        do {
+          let saved = try await restic.backUp(
+            from: { try await context.exportImage(image, $0) }, named: fileName, as: snapshot)
+          record.snapshotID = saved.id
+          record.sizeBytes = saved.sizeBytes
+        } catch is WarrenError where present.contains(record.snapshotID) {
+          // The earlier snapshot may be whole. If the repair marks it as damaged, the next backup fails for it.
+        }
       }
       records.append(record)
     }

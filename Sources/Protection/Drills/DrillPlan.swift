@@ -50,7 +50,7 @@ struct DrillPlan: Sendable {
   /// - Parameter name: of the stack that is the copy.
   /// - Throws: if data that is meant to be backed up has no snapshot, or nothing would be tested.
   init(
-    of stack: String, as name: String, from destination: BackupDestination, _ listed: [BackupSnapshot],
+    of stack: String, as name: String, from destination: BackupDestination, _ listing: RestoreSources.Listing,
     in view: StoreView
   ) throws {
     self.name = name
@@ -60,8 +60,15 @@ struct DrillPlan: Sendable {
     let resolver = MountResolver(view)
     let mounted = originals.flatMap(resolver.data).map(\.record)
     let needed = covered.filter { record in mounted.contains { $0.id == record.id || $0.isInside(record) } }
-    snapshots = SnapshotChoice(listed, for: RestoreRequest(.stack, name: stack), in: view).snapshots(of: needed)
+    let choice = SnapshotChoice(listing.snapshots, for: RestoreRequest(.stack, name: stack), in: view)
+    snapshots = choice.snapshots(of: needed)
+    let fitness = SnapshotFitness(listing: listing, view: view)
     for record in needed {
+      try fitness.requireNewest(snapshots[record.id], of: record)
+      if let snapshot = snapshots[record.id] {
+        try fitness.requireWhole(snapshot)
+        try fitness.requireData(in: snapshot, of: record)
+      }
       let outermost = record.nodeID.flatMap { savedRecord(for: record, path: record.hostPath, on: $0) }
       saved.insert((outermost ?? record).backupName)
     }
@@ -74,7 +81,7 @@ struct DrillPlan: Sendable {
         try add(service, data: resolver.data(of: service))
       }
     }
-    guard volumes.contains(where: { $0.snapshot != nil }) else {
+    guard volumes.contains(where: { $0.snapshot?.isEmpty == false }) else {
       let reasons = skipped.map(\.text) + ["see: warren backup list"]
       throw WarrenError(
         .failedPrecondition, "no service that can be started has data in the backup; \(reasons.joined(separator: "; "))"
@@ -140,6 +147,8 @@ struct DrillPlan: Sendable {
     var service = Service(
       original: original, node: node, spec: DrillIsolation.copy(of: original, named: "\(name)_\(key)", on: node))
     service.spec.labels = labels
+    // The node hides the pipes and sockets in the bind mounts of a container with this label.
+    service.spec.task.container.labels = [Drill.label: name]
     service.spec.task.networkOf = owner?.spec.name ?? ""
     service.spec.task.networks = spec.task.memberships.map { membership in
       NetworkAttachment(

@@ -34,7 +34,7 @@ package struct DrillRunner: Sendable {
     request.destination = drill.destination
     let listing = try await sources.list(for: request, in: store.view)
     let destination = try store.view.findBackupDestination(drill.destination)
-    let plan = try DrillPlan(of: stack, as: Drill.stack(of: id), from: destination, listing.snapshots, in: store.view)
+    let plan = try DrillPlan(of: stack, as: Drill.stack(of: id), from: destination, listing, in: store.view)
     for node in Set(plan.services.map(\.node)) {
       try await context.awaitReturn(of: node, for: id)
       try await requireMemory(for: plan.services.filter { $0.node == node }, on: node)
@@ -122,7 +122,9 @@ package struct DrillRunner: Sendable {
       var fetch = SnapshotFetch(snapshot, from: access, into: VolumeCopy(volume.record))
       fetch.fileName = volume.fileName
       fetch.isScratch = true
-      try await context.fetch(fetch, of: volume.source, to: node, from: listing, for: id)
+      try await context.fetch(fetch, of: volume.source, to: node, from: listing, for: id) {
+        "run 'warren backup repair \($0.name)'"
+      }
     }
   }
 

@@ -35,9 +35,13 @@ package struct BackupRestorer {
   func carryOut(_ plan: RestorePlan, from listing: RestoreSources.Listing) async throws {
     defer { context.activity.report(nil, of: id) }
     let locations = try await beginAttempt(at: plan)
+    var unreadable: [Finding] = []
     for (item, location) in zip(plan.items, locations) {
       let fetch = try fetch(of: item, into: location, from: listing)
-      try await context.fetch(fetch, of: item.record.name, to: item.node, from: listing, for: id)
+      let files = try await context.fetch(fetch, of: item.record.name, to: item.node, from: listing, for: id) {
+        advice(onDamageTo: item, at: $0)
+      }
+      unreadable += Self.findings(about: files, of: item)
     }
     while try await !context.update({
       try RestoreSteps.stopUsers(of: plan, for: id, term: context.term, now: store.now(), in: &$0)
@@ -55,7 +59,28 @@ package struct BackupRestorer {
         _ = try await $0.switchPath(location.dataID, .install)
       }
     }
-    try await context.update { try RestoreSteps.commit(plan, fetched: locations, for: id, now: store.now(), in: &$0) }
+    try await context.update { [unreadable] transaction in
+      try RestoreSteps.commit(plan, fetched: locations, for: id, now: store.now(), in: &transaction)
+      try transaction.advance(id) { $0.findings += unreadable }
+    }
+  }
+
+  private func advice(onDamageTo item: RestorePlan.Item, at destination: BackupDestination) -> String {
+    let repair = "warren backup repair \(destination.name)"
+    if request.isPartial { return "restic cannot restore even a part of it; run '\(repair)', and then this again" }
+    if request.scope == .lost { return "to get all that can be read: warren backup restore --lost --partial" }
+    let hasLiveData = item.record.hasData && item.record.hold != .lost && store.view.isReady(item.record.nodeID)
+    return "to get all that can be read, repeat the command with --partial"
+      + (hasLiveData ? "; '\(repair)' may heal the snapshot from the live data" : "")
+  }
+
+  private static func findings(about files: [String], of item: RestorePlan.Item) -> [Finding] {
+    let name = item.record.backupName
+    var texts = files.prefix(SnapshotFetch.mostNamedFiles).map { "\(name): \($0.quoted) is missing or incomplete" }
+    if files.count > texts.count {
+      texts.append("\(name): so are more files; 'restic restore \(item.snapshot.shortID)' names them all")
+    }
+    return texts.map { item.record.finding(.fileUnreadable, $0) }
   }
 
   func report(_ step: String) { context.activity.report(CopyProgress(step), of: id) }
@@ -93,12 +118,16 @@ package struct BackupRestorer {
     guard let destination = listing.destinations[item.snapshot.id] else {
       throw WarrenError(.internalError, "snapshot \(item.snapshot.id) has no destination; try again")
     }
+    if request.isPartial, store.view.featureLevel(of: item.node) < .resilience {
+      throw WarrenError(.failedPrecondition, "node \(item.node) is too old for --partial; upgrade Warren there")
+    }
     var volume = VolumeCopy(item.record)
     volume.dataID = location.dataID
     volume.path = item.record.hostPath ?? ""
     var fetch = SnapshotFetch(item.snapshot, from: try sources.access(destination), into: volume)
     // Nothing has been confirmed, and the files may be the newer ones of a disk that survived.
     fetch.requiresEmptyPath = request.scope == .lost
+    fetch.isPartial = request.isPartial
     if !request.newName.isEmpty { fetch.fileName = item.snapshot.top }
     // The snapshot may be from before a failover put the file into a volume.
     if item.record.labels[RelativePaths.fileLabel] != nil, let name = item.record.origin?.path.pathNames.last {

@@ -99,7 +99,7 @@ struct LostDataRestorer {
     do {
       let view = view
       let choice = SnapshotChoice(listing.snapshots, for: restorer.request, in: view)
-      let plan = try RestorePlan(group, for: restorer.request, choice, DataGraph(view), in: view)
+      let plan = try RestorePlan(group, for: restorer.request, choice, from: listing, DataGraph(view), in: view)
       for node in Set(plan.choices.values) { try await context.awaitReturn(of: node, for: id) }
       if !plan.items.isEmpty { try await restorer.carryOut(plan, from: listing) }
       return plan.warnings

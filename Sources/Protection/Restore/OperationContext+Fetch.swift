@@ -5,20 +5,32 @@ import ManagerCore
 /// What restores and drills ask of nodes.
 extension OperationContext {
   /// Notes in the store if the snapshot turns out to be damaged.
+  /// - Parameter advice: what to do about such damage.
+  /// - Returns: the files that a partial fetch could not read.
+  @discardableResult
   func fetch(
-    _ fetch: SnapshotFetch, of name: String, to node: NodeID, from listing: RestoreSources.Listing, for id: OperationID
-  ) async throws {
+    _ fetch: SnapshotFetch, of name: String, to node: NodeID, from listing: RestoreSources.Listing, for id: OperationID,
+    advice: (BackupDestination) -> String
+  ) async throws -> [String] {
     let step = "fetching \(name)"
     activity.report(CopyProgress(step), of: id)
+    let destination = listing.destinations[fetch.snapshot.id]
+    func noteDamage(_ text: String) async throws {
+      guard let destination, !fetch.snapshot.isDamaged else { return }
+      try await update { try BackupChecks.noteDamage(text, at: destination.id, now: store.now(), in: &$0) }
+    }
+    var unreadable: [String] = []
     do {
       try await restoring(name, on: node) {
-        try await $0.fetchSnapshot(fetch) { activity.report(CopyProgress(step, done: $0, of: $1), of: id) }
+        unreadable = try await $0.fetchSnapshot(fetch) { activity.report(CopyProgress(step, done: $0, of: $1), of: id) }
       }
     } catch let error as WarrenError where error.code == .dataLoss {
-      guard let destination = listing.destinations[fetch.snapshot.id] else { throw error }
-      try await update { try BackupChecks.noteDamage(error.message, at: destination.id, now: store.now(), in: &$0) }
-      throw error
+      try await noteDamage(error.message)
+      guard let destination else { throw error }
+      throw WarrenError(.dataLoss, "\(error.message); \(advice(destination))")
     }
+    if !unreadable.isEmpty { try await noteDamage("snapshot \(fetch.snapshot.shortID) of \(name) lacks files") }
+    return unreadable
   }
 
   /// A lost session is worth another attempt. Any other failure ends the operation.

@@ -48,7 +48,7 @@ package struct RestorePlan: Sendable {
       ($0.backup ?? $0.inheritedBackup)?.method == .off && $0.id != named?.id && $0.hold == nil
         && view.isReady($0.nodeID)
     }
-    try self.init(records, for: request, choice, graph, in: view)
+    try self.init(records, for: request, choice, from: listing, graph, in: view)
     let skipped = warnings.first { $0.kind == .dataMissing && (items.isEmpty || $0.object.name == named?.name) }
     if items.isEmpty || skipped != nil {
       let reason =
@@ -75,10 +75,19 @@ package struct RestorePlan: Sendable {
   }
 
   init(
-    _ records: [ClusterVolume], for request: RestoreRequest, _ choice: SnapshotChoice, _ graph: DataGraph,
-    in view: StoreView
+    _ records: [ClusterVolume], for request: RestoreRequest, _ choice: SnapshotChoice,
+    from listing: RestoreSources.Listing, _ graph: DataGraph, in view: StoreView
   ) throws {
     let chosen = choice.snapshots(of: records)
+    let fitness = SnapshotFitness(listing: listing, view: view)
+    for record in records {
+      if !choice.hasTimeLimit(for: record) { try fitness.requireNewest(chosen[record.id], of: record) }
+      if !request.isPartial, let snapshot = chosen[record.id] { try fitness.requireWhole(snapshot) }
+    }
+    if request.at != nil, let id = listing.unreadable.first {
+      let text = "snapshot \(id.prefix(8)) cannot be read, and may be closer to the time of --at"
+      warnings.append(Finding(.dataLeftBehind, ObjectName(.volume, ""), text: text))
+    }
     let placement = RestorePlacement(request: request, graph: graph, view: view)
     if !request.newName.isEmpty, let snapshot = chosen.values.first {
       guard view.volume(named: request.newName) == nil else {

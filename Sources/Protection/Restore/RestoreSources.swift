@@ -9,6 +9,10 @@ package struct RestoreSources: Sendable {
     var snapshots: [BackupSnapshot] = []
     /// By the id of the snapshot.
     var destinations: [String: BackupDestination] = [:]
+    /// The destinations that could be read.
+    var read: [BackupDestination.ID] = []
+    /// The ids of the snapshots whose own files cannot be read.
+    var unreadable: [String] = []
     /// Of the destinations that could not be read.
     var errors: [WarrenError] = []
 
@@ -17,7 +21,7 @@ package struct RestoreSources: Sendable {
 
   /// With the nodes' password.
   let access: @Sendable (BackupDestination) throws -> BackupAccess
-  let snapshots: @Sendable (BackupAccess) async throws -> [BackupSnapshot]
+  let snapshots: @Sendable (BackupAccess) async throws -> Restic.Listing
 
   /// - Throws: when no destination can be read.
   package func list(for request: RestoreRequest, in view: StoreView) async throws -> Listing {
@@ -30,7 +34,10 @@ package struct RestoreSources: Sendable {
     var listing = Listing()
     for (destination, result) in await read(destinations) {
       do {
-        for snapshot in try result.get() where listing.destinations[snapshot.id] == nil {
+        let found = try result.get()
+        listing.read.append(destination.id)
+        listing.unreadable += found.unreadable
+        for snapshot in found.snapshots where listing.destinations[snapshot.id] == nil {
           listing.snapshots.append(snapshot)
           listing.destinations[snapshot.id] = destination
         }
@@ -46,9 +53,9 @@ package struct RestoreSources: Sendable {
 
   /// Side by side. The results are sorted by name.
   private func read(_ destinations: [BackupDestination]) async -> [(
-    BackupDestination, Result<[BackupSnapshot], any Error>
+    BackupDestination, Result<Restic.Listing, any Error>
   )] {
-    await withTaskGroup(of: (BackupDestination, Result<[BackupSnapshot], any Error>).self) { group in
+    await withTaskGroup(of: (BackupDestination, Result<Restic.Listing, any Error>).self) { group in
       for destination in destinations {
         group.addTask {
           do { return (destination, .success(try await snapshots(try access(destination)))) } catch {
@@ -64,6 +71,6 @@ package struct RestoreSources: Sendable {
 extension RestoreSources {
   package init(sealer: SecretSealer) {
     self.init(
-      access: { try sealer.access(to: $0).node }, snapshots: { try await Restic($0, .volumes).reachableSnapshots() })
+      access: { try sealer.access(to: $0).node }, snapshots: { try await Restic($0, .volumes).reachableListing() })
   }
 }

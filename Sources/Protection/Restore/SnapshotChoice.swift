@@ -15,6 +15,7 @@ struct SnapshotChoice {
   private let nearMisses: [BackupSnapshot]
   /// The `--at` of the cluster's restore, unless the request has its own. It holds for data that is still lost.
   private let lostDataLimit: Timestamp?
+  private let hasOwnLimit: Bool
   /// Those that are passed over because restic has rewritten them.
   private let rewritten: [BackupSnapshot]
 
@@ -23,6 +24,7 @@ struct SnapshotChoice {
     let all = current.filter { !$0.isRewritten || request.acceptsRewritten }
     rewritten = request.acceptsRewritten ? [] : current.filter { $0.isRewritten && $0.isUsable(at: request.at) }
     self.view = view
+    hasOwnLimit = request.at != nil
     lostDataLimit = request.at == nil ? view.firstRestoreOfLostData?.restore?.at : nil
     nearMisses = all.filter { !$0.isUsable(at: request.at) && $0.isUsable(at: request.at.map { $0 + .seconds(3600) }) }
     let confirmed = Set(all.filter { request.choices[$0.id] != nil }.map(\.name))
@@ -36,6 +38,9 @@ struct SnapshotChoice {
     let sorted = usable.sorted { ($0.time, $0.id) > ($1.time, $1.id) }
     snapshots = sorted.filter(view.hasMade) + sorted.filter { !view.hasMade($0) }
   }
+
+  /// Whether the owner has chosen a time, and does not ask for the newest snapshot.
+  func hasTimeLimit(for record: ClusterVolume) -> Bool { hasOwnLimit || record.hold == .lost && lostDataLimit != nil }
 
   /// The stored record, or a new one for data that was deleted.
   func record(named name: String) throws(WarrenError) -> ClusterVolume? {

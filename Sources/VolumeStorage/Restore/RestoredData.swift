@@ -121,9 +121,9 @@ package struct RestoredData: Sendable {
     if !directories.exists(volume.dataID) { try await directories.make(volume.dataID, name: volume.name) }
     if rename(source, try directories.data(volume.dataID)) == 0 { return true }
     try await directories.delete(volume.dataID)
-    let usage = try await Program.text("du", ["--summarize", "--block-size=1", source], to: "measure \(source)")
+    let usage = try await DiskUsage.bytes(of: source)
     var disk = statvfs()
-    guard let size = UInt(usage.prefix(while: \.isNumber)), statvfs(directories.root, &disk) == 0,
+    guard let size = usage.map({ UInt(clamping: $0) }), statvfs(directories.root, &disk) == 0,
       disk.f_bavail * disk.f_frsize >= size + min(disk.f_blocks * disk.f_frsize / 5, 12 << 30)
     else { return false }
     try await directories.make(volume.dataID, name: volume.name) { data in

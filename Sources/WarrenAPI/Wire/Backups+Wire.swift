@@ -88,6 +88,8 @@ extension BackupRecord {
     sizeBytes = wire.sizeBytes
     frozenFor = Duration(wire: wire.frozenFor)
     sharesDisk = wire.sharesDisk
+    warning = wire.warning
+    if wire.hasLastDataAt { lastDataAt = Timestamp(wire: wire.lastDataAt) }
     if wire.hasProgress { progress = CheckProgress(wire: wire.progress) }
     if wire.hasDamage { damage = BackupDamage(wire.damage.text, foundAt: Timestamp(wire: wire.damage.foundAt)) }
     unknown = UnknownFields(of: wire)
@@ -108,6 +110,8 @@ extension BackupRecord {
       $0.sizeBytes = sizeBytes
       $0.frozenFor = frozenFor.wire
       $0.sharesDisk = sharesDisk
+      $0.warning = warning
+      if let lastDataAt { $0.lastDataAt = lastDataAt.wire }
       if let progress { $0.progress = progress.wire }
       if let damage {
         $0.damage.foundAt = damage.foundAt.wire
@@ -208,6 +212,7 @@ extension BackupSnapshot {
       $0.incomplete = isIncomplete
       $0.rewritten = isRewritten
       $0.superseded = isSuperseded
+      $0.damaged = isDamaged
     }
   }
 }

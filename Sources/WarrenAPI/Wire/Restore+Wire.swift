@@ -10,6 +10,7 @@ extension RestoreRequest {
     node = NodeID(wire: wire.nodeID)
     isAlone = wire.alone
     acceptsRewritten = wire.acceptRewritten
+    isPartial = wire.partial
     choices = wire.choices.mapValues { NodeID($0) }
   }
 
@@ -23,6 +24,7 @@ extension RestoreRequest {
       $0.nodeID = node?.rawValue ?? ""
       $0.alone = isAlone
       $0.acceptRewritten = acceptsRewritten
+      $0.partial = isPartial
       $0.choices = choices.mapValues(\.rawValue)
     }
   }
@@ -37,6 +39,7 @@ extension SnapshotFetch {
     fileName = wire.fileName
     requiresEmptyPath = wire.requiresEmptyPath
     isScratch = wire.isScratch
+    isPartial = wire.isPartial
   }
 
   /// Of the snapshot, a node needs only the id and the top entry.
@@ -49,6 +52,7 @@ extension SnapshotFetch {
       $0.fileName = fileName
       $0.requiresEmptyPath = requiresEmptyPath
       $0.isScratch = isScratch
+      $0.isPartial = isPartial
     }
   }
 }

@@ -279,6 +279,22 @@ package nonisolated struct Warren_V1_BackupRecord: @unchecked Sendable {
   /// Clears the value of `damage`. Subsequent reads from it will return its default value.
   package mutating func clearDamage() {_uniqueStorage()._damage = nil}
 
+  /// Set while the volume's backups are empty: the time of its last backup that had data.
+  package var lastDataAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._lastDataAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._lastDataAt = newValue}
+  }
+  /// Returns true if `lastDataAt` has been explicitly set.
+  package var hasLastDataAt: Bool {_storage._lastDataAt != nil}
+  /// Clears the value of `lastDataAt`. Subsequent reads from it will return its default value.
+  package mutating func clearLastDataAt() {_uniqueStorage()._lastDataAt = nil}
+
+  /// about the last success
+  package var warning: String {
+    get {_storage._warning}
+    set {_uniqueStorage()._warning = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -579,7 +595,7 @@ package nonisolated struct Warren_V1_BackupStatus: Sendable {
     /// ok, pending, running, failed, incomplete, overdue or excluded
     package var state: String = String()
 
-    /// for the last four
+    /// for the last four, and a warning for ok
     package var reason: String = String()
 
     package var record: Warren_V1_BackupRecord {
@@ -644,7 +660,7 @@ package nonisolated struct Warren_V1_BackupSnapshot: Sendable {
   /// Clears the value of `time`. Subsequent reads from it will return its default value.
   package mutating func clearTime() {self._time = nil}
 
-  /// copy, live, dump, state or image
+  /// copy, live, dump, state or image; or unreadable, with only an id and a destination
   package var kind: String = String()
 
   package var clusterID: String = String()
@@ -660,6 +676,9 @@ package nonisolated struct Warren_V1_BackupSnapshot: Sendable {
 
   /// made by a node whose data had been replaced
   package var superseded: Bool = false
+
+  /// a repair could not heal it
+  package var damaged: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -708,7 +727,7 @@ package nonisolated struct Warren_V1_BackupProgress: @unchecked Sendable {
   /// Clears the value of `result`. Subsequent reads from it will return its default value.
   package mutating func clearResult() {_uniqueStorage()._result = nil}
 
-  /// a repair has removed it
+  /// the repair of Warren 0.4.0 has removed it
   package var lost: Warren_V1_BackupSnapshot {
     get {_storage._lost ?? Warren_V1_BackupSnapshot()}
     set {_uniqueStorage()._lost = newValue}
@@ -717,6 +736,22 @@ package nonisolated struct Warren_V1_BackupProgress: @unchecked Sendable {
   package var hasLost: Bool {_storage._lost != nil}
   /// Clears the value of `lost`. Subsequent reads from it will return its default value.
   package mutating func clearLost() {_uniqueStorage()._lost = nil}
+
+  /// a repair could not heal it, and has marked it
+  package var damaged: Warren_V1_BackupSnapshot {
+    get {_storage._damaged ?? Warren_V1_BackupSnapshot()}
+    set {_uniqueStorage()._damaged = newValue}
+  }
+  /// Returns true if `damaged` has been explicitly set.
+  package var hasDamaged: Bool {_storage._damaged != nil}
+  /// Clears the value of `damaged`. Subsequent reads from it will return its default value.
+  package mutating func clearDamaged() {_uniqueStorage()._damaged = nil}
+
+  /// what a repair drops or rebuilds; sent before it does so
+  package var change: String {
+    get {_storage._change}
+    set {_uniqueStorage()._change = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -746,6 +781,9 @@ package nonisolated struct Warren_V1_RepairBackupsRequest: Sendable {
   // methods supported on all messages.
 
   package var destination: String = String()
+
+  /// only reports the changes. Needs feature level 12: an older leader would ignore it.
+  package var dryRun: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1014,7 +1052,7 @@ nonisolated extension Warren_V1_BackupCredentials: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}meta\0\u{3}destination_id\0\u{1}subject\0\u{3}attempted_at\0\u{1}running\0\u{1}error\0\u{1}incomplete\0\u{1}failures\0\u{3}succeeded_at\0\u{3}snapshot_id\0\u{3}size_bytes\0\u{3}frozen_for\0\u{3}shares_disk\0\u{1}progress\0\u{1}damage\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}meta\0\u{3}destination_id\0\u{1}subject\0\u{3}attempted_at\0\u{1}running\0\u{1}error\0\u{1}incomplete\0\u{1}failures\0\u{3}succeeded_at\0\u{3}snapshot_id\0\u{3}size_bytes\0\u{3}frozen_for\0\u{3}shares_disk\0\u{1}progress\0\u{1}damage\0\u{3}last_data_at\0\u{1}warning\0")
 
   fileprivate class _StorageClass {
     var _meta: Warren_V1_Meta? = nil
@@ -1032,6 +1070,8 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
     var _sharesDisk: Bool = false
     var _progress: Warren_V1_CheckProgress? = nil
     var _damage: Warren_V1_BackupDamage? = nil
+    var _lastDataAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _warning: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1057,6 +1097,8 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
       _sharesDisk = source._sharesDisk
       _progress = source._progress
       _damage = source._damage
+      _lastDataAt = source._lastDataAt
+      _warning = source._warning
     }
   }
 
@@ -1090,6 +1132,8 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
         case 13: try { try decoder.decodeSingularBoolField(value: &_storage._sharesDisk) }()
         case 14: try { try decoder.decodeSingularMessageField(value: &_storage._progress) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._damage) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._lastDataAt) }()
+        case 17: try { try decoder.decodeSingularStringField(value: &_storage._warning) }()
         default: break
         }
       }
@@ -1147,6 +1191,12 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
       try { if let v = _storage._damage {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
       } }()
+      try { if let v = _storage._lastDataAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
+      if !_storage._warning.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._warning, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1171,6 +1221,8 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
         if _storage._sharesDisk != rhs_storage._sharesDisk {return false}
         if _storage._progress != rhs_storage._progress {return false}
         if _storage._damage != rhs_storage._damage {return false}
+        if _storage._lastDataAt != rhs_storage._lastDataAt {return false}
+        if _storage._warning != rhs_storage._warning {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1722,7 +1774,7 @@ nonisolated extension Warren_V1_BackupSelection: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_BackupSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupSnapshot"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}destination\0\u{1}name\0\u{1}time\0\u{1}kind\0\u{3}cluster_id\0\u{1}stack\0\u{3}node_id\0\u{1}incomplete\0\u{1}rewritten\0\u{1}superseded\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}destination\0\u{1}name\0\u{1}time\0\u{1}kind\0\u{3}cluster_id\0\u{1}stack\0\u{3}node_id\0\u{1}incomplete\0\u{1}rewritten\0\u{1}superseded\0\u{1}damaged\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1741,6 +1793,7 @@ nonisolated extension Warren_V1_BackupSnapshot: SwiftProtobuf.Message, SwiftProt
       case 9: try { try decoder.decodeSingularBoolField(value: &self.incomplete) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.rewritten) }()
       case 11: try { try decoder.decodeSingularBoolField(value: &self.superseded) }()
+      case 12: try { try decoder.decodeSingularBoolField(value: &self.damaged) }()
       default: break
       }
     }
@@ -1784,6 +1837,9 @@ nonisolated extension Warren_V1_BackupSnapshot: SwiftProtobuf.Message, SwiftProt
     if self.superseded != false {
       try visitor.visitSingularBoolField(value: self.superseded, fieldNumber: 11)
     }
+    if self.damaged != false {
+      try visitor.visitSingularBoolField(value: self.damaged, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1799,6 +1855,7 @@ nonisolated extension Warren_V1_BackupSnapshot: SwiftProtobuf.Message, SwiftProt
     if lhs.incomplete != rhs.incomplete {return false}
     if lhs.rewritten != rhs.rewritten {return false}
     if lhs.superseded != rhs.superseded {return false}
+    if lhs.damaged != rhs.damaged {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1806,7 +1863,7 @@ nonisolated extension Warren_V1_BackupSnapshot: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}name\0\u{1}step\0\u{3}done_bytes\0\u{3}total_bytes\0\u{1}result\0\u{1}lost\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}name\0\u{1}step\0\u{3}done_bytes\0\u{3}total_bytes\0\u{1}result\0\u{1}lost\0\u{1}damaged\0\u{1}change\0")
 
   fileprivate class _StorageClass {
     var _destination: String = String()
@@ -1816,6 +1873,8 @@ nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProt
     var _totalBytes: Int64 = 0
     var _result: Warren_V1_BackupRecord? = nil
     var _lost: Warren_V1_BackupSnapshot? = nil
+    var _damaged: Warren_V1_BackupSnapshot? = nil
+    var _change: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1833,6 +1892,8 @@ nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProt
       _totalBytes = source._totalBytes
       _result = source._result
       _lost = source._lost
+      _damaged = source._damaged
+      _change = source._change
     }
   }
 
@@ -1858,6 +1919,8 @@ nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProt
         case 5: try { try decoder.decodeSingularInt64Field(value: &_storage._totalBytes) }()
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._result) }()
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._lost) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._damaged) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._change) }()
         default: break
         }
       }
@@ -1891,6 +1954,12 @@ nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProt
       try { if let v = _storage._lost {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
       } }()
+      try { if let v = _storage._damaged {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      if !_storage._change.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._change, fieldNumber: 9)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1907,6 +1976,8 @@ nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProt
         if _storage._totalBytes != rhs_storage._totalBytes {return false}
         if _storage._result != rhs_storage._result {return false}
         if _storage._lost != rhs_storage._lost {return false}
+        if _storage._damaged != rhs_storage._damaged {return false}
+        if _storage._change != rhs_storage._change {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1953,7 +2024,7 @@ nonisolated extension Warren_V1_CheckBackupsRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_RepairBackupsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RepairBackupsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{3}dry_run\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1962,6 +2033,7 @@ nonisolated extension Warren_V1_RepairBackupsRequest: SwiftProtobuf.Message, Swi
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.destination) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
       default: break
       }
     }
@@ -1971,11 +2043,15 @@ nonisolated extension Warren_V1_RepairBackupsRequest: SwiftProtobuf.Message, Swi
     if !self.destination.isEmpty {
       try visitor.visitSingularStringField(value: self.destination, fieldNumber: 1)
     }
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_RepairBackupsRequest, rhs: Warren_V1_RepairBackupsRequest) -> Bool {
     if lhs.destination != rhs.destination {return false}
+    if lhs.dryRun != rhs.dryRun {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -136,6 +136,9 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
 
   /// a node has it, and the record now names that
   case dataFound // = 17
+
+  /// a partial restore could not read it, or only a part of it
+  case fileUnreadable // = 18
   case standby // = 100
 
   /// Warren gives one of its own ports to the service
@@ -186,6 +189,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case 15: self = .dataMissing
     case 16: self = .dataShared
     case 17: self = .dataFound
+    case 18: self = .fileUnreadable
     case 30: self = .portYielded
     case 40: self = .portTaken
     case 41: self = .notBuilt
@@ -220,6 +224,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case .dataMissing: return 15
     case .dataShared: return 16
     case .dataFound: return 17
+    case .fileUnreadable: return 18
     case .portYielded: return 30
     case .portTaken: return 40
     case .notBuilt: return 41
@@ -254,6 +259,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     .dataMissing,
     .dataShared,
     .dataFound,
+    .fileUnreadable,
     .standby,
     .portYielded,
     .notPublished,
@@ -598,7 +604,7 @@ nonisolated extension Warren_V1_Protocol: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension Warren_V1_FindingKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{2}\u{d}FINDING_KIND_PORT_YIELDED\0\u{2}\u{a}FINDING_KIND_PORT_TAKEN\0\u{1}FINDING_KIND_NOT_BUILT\0\u{1}FINDING_KIND_OVERWRITTEN\0\u{1}FINDING_KIND_LIFE_CYCLE_CHANGED\0\u{2}\u{7}FINDING_KIND_DRILL_HEALTHY\0\u{1}FINDING_KIND_DRILL_STARTED\0\u{1}FINDING_KIND_DRILL_SKIPPED\0\u{2}0FINDING_KIND_STANDBY\0\u{2}(FINDING_KIND_NOT_PUBLISHED\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{1}FINDING_KIND_FILE_UNREADABLE\0\u{2}\u{c}FINDING_KIND_PORT_YIELDED\0\u{2}\u{a}FINDING_KIND_PORT_TAKEN\0\u{1}FINDING_KIND_NOT_BUILT\0\u{1}FINDING_KIND_OVERWRITTEN\0\u{1}FINDING_KIND_LIFE_CYCLE_CHANGED\0\u{2}\u{7}FINDING_KIND_DRILL_HEALTHY\0\u{1}FINDING_KIND_DRILL_STARTED\0\u{1}FINDING_KIND_DRILL_SKIPPED\0\u{2}0FINDING_KIND_STANDBY\0\u{2}(FINDING_KIND_NOT_PUBLISHED\0")
 }
 
 nonisolated extension Warren_V1_Severity: SwiftProtobuf._ProtoNameProviding {

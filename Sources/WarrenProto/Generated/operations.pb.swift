@@ -577,6 +577,9 @@ package nonisolated struct Warren_V1_Restore: Sendable {
   /// needs feature level 11
   package var acceptRewritten: Bool = false
 
+  /// takes what can be read of a damaged snapshot; needs feature level 12
+  package var partial: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1413,7 +1416,7 @@ nonisolated extension Warren_V1_Drill: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Restore"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}scope\0\u{1}name\0\u{1}destination\0\u{1}at\0\u{3}new_name\0\u{3}node_id\0\u{1}alone\0\u{1}choices\0\u{3}accept_rewritten\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}scope\0\u{1}name\0\u{1}destination\0\u{1}at\0\u{3}new_name\0\u{3}node_id\0\u{1}alone\0\u{1}choices\0\u{3}accept_rewritten\0\u{1}partial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1430,6 +1433,7 @@ nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._M
       case 7: try { try decoder.decodeSingularBoolField(value: &self.alone) }()
       case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.choices) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.acceptRewritten) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -1467,6 +1471,9 @@ nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.acceptRewritten != false {
       try visitor.visitSingularBoolField(value: self.acceptRewritten, fieldNumber: 9)
     }
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1480,6 +1487,7 @@ nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.alone != rhs.alone {return false}
     if lhs.choices != rhs.choices {return false}
     if lhs.acceptRewritten != rhs.acceptRewritten {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

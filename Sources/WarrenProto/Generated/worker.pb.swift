@@ -1596,6 +1596,9 @@ package nonisolated struct Warren_V1_SnapshotFetch: Sendable {
   /// For a drill: it takes only spare room, and a directory gets the file_name too. Needs feature level 11.
   package var isScratch: Bool = false
 
+  /// Damage does not fail it. Each file that cannot be read is answered with a note. Needs feature level 12.
+  package var isPartial: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4874,7 +4877,7 @@ nonisolated extension Warren_V1_VolumeOperation: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotFetch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}access\0\u{3}snapshot_id\0\u{1}top\0\u{1}volume\0\u{3}file_name\0\u{3}requires_empty_path\0\u{3}is_scratch\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}access\0\u{3}snapshot_id\0\u{1}top\0\u{1}volume\0\u{3}file_name\0\u{3}requires_empty_path\0\u{3}is_scratch\0\u{3}is_partial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4889,6 +4892,7 @@ nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProto
       case 5: try { try decoder.decodeSingularStringField(value: &self.fileName) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.requiresEmptyPath) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isScratch) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.isPartial) }()
       default: break
       }
     }
@@ -4920,6 +4924,9 @@ nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProto
     if self.isScratch != false {
       try visitor.visitSingularBoolField(value: self.isScratch, fieldNumber: 7)
     }
+    if self.isPartial != false {
+      try visitor.visitSingularBoolField(value: self.isPartial, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4931,6 +4938,7 @@ nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProto
     if lhs.fileName != rhs.fileName {return false}
     if lhs.requiresEmptyPath != rhs.requiresEmptyPath {return false}
     if lhs.isScratch != rhs.isScratch {return false}
+    if lhs.isPartial != rhs.isPartial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -3,6 +3,7 @@ import Foundation
 import NIOConcurrencyHelpers
 import Orchestration
 import Restic
+import VolumeStorage
 
 /// One pass over a plan. Each item ends with a result in the ledger.
 struct BackupJob: Sendable {
@@ -13,6 +14,7 @@ struct BackupJob: Sendable {
     let saved: Restic.Saved
     let time: Timestamp
     let frozenFor: Duration
+    let warning: String
   }
 
   /// A command that hangs must not stop the node's other backups for good.
@@ -57,6 +59,7 @@ struct BackupJob: Sendable {
         $0.sizeBytes = upload.saved.sizeBytes
         $0.frozenFor = upload.frozenFor
         $0.sharesDisk = sharesDisk == true
+        $0.warning = upload.warning
       }
       progress(BackupProgress(upload.item.volume.backupName, result: record))
     }
@@ -94,7 +97,9 @@ struct BackupJob: Sendable {
 
   private func copy(_ group: [Item]) async throws {
     report("copying", of: group)
-    try await copies.withCopy(of: group.map(\.data), maxFreeze: plan.destination.maxFreeze) { copy in
+    let since = try await lastUpload(of: group)
+    let limit = plan.destination.maxFreeze
+    try await copies.withCopy(of: group.map(\.data), maxFreeze: limit, comparingSince: since) { copy in
       var shared = snapshot(.copy, copy.takenAt)
       shared.members = group.count
       for item in group {
@@ -104,6 +109,25 @@ struct BackupJob: Sendable {
         await upload(path, of: item, as: shared, frozenFor: copy.frozenFor)
       }
     }
+  }
+
+  /// restic reads only the files that have changed since its parent snapshot.
+  /// - Returns: the time of the group's oldest parent; nil if restic may read all files.
+  private func lastUpload(of group: [Item]) async throws -> Timestamp? {
+    let records = await ledger.records
+    let last = group.compactMap { records[plan.blankRecord(of: $0).id]?.snapshotID }.filter { !$0.isEmpty }
+    guard !plan.rereadsAll, last.count == group.count else { return nil }
+    let parents = try await restic.listing().snapshots.filter { last.contains($0.id) && !$0.isDamaged }
+    return parents.count == group.count ? parents.map(\.time).min() : nil
+  }
+
+  /// Warns if the node's restic would fill the holes of sparse files, and the disk has no room for that.
+  private func holesWarning(about saved: Restic.Saved, of snapshot: BackupSnapshot, at path: String) async -> String {
+    guard let allocated = snapshot.allocatedBytes, let free = DiskSpace(of: path)?.freeBytes,
+      saved.sizeBytes / 2 > allocated, saved.sizeBytes > free, (try? await restic.restoresHoles()) == false
+    else { return "" }
+    return "to restore its sparse files, this node's restic needs \(ByteCount.text(saved.sizeBytes)), which the disk "
+      + "does not have; install restic 0.15 or later"
   }
 
   private func dump(_ item: Item) async throws {
@@ -141,6 +165,7 @@ struct BackupJob: Sendable {
     snapshot.isEmpty =
       (try? FileManager.default.contentsOfDirectory(atPath: path).isEmpty)
       ?? ((try? FileManager.default.attributesOfItem(atPath: path))?[.size] as? UInt64 == 0)
+    snapshot.allocatedBytes = try? await DiskUsage.bytes(of: path)
     report("uploading", of: [item])
     do {
       let saved = try await restic.backUp(path, as: snapshot, rereadsAll: plan.rereadsAll) { done, total in
@@ -149,7 +174,9 @@ struct BackupJob: Sendable {
         step.totalBytes = total
         progress(step)
       }
-      uploads.withLockedValue { $0.append(Upload(item: item, saved: saved, time: shared.time, frozenFor: frozenFor)) }
+      let warning = await holesWarning(about: saved, of: snapshot, at: path)
+      let upload = Upload(item: item, saved: saved, time: shared.time, frozenFor: frozenFor, warning: warning)
+      uploads.withLockedValue { $0.append(upload) }
     } catch {
       await fail([item], error)
     }

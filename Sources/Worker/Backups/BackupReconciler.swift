@@ -92,6 +92,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
   /// - Parameter progress: nil for a scheduled backup.
   private func start(_ plan: BackupPlan, reportingTo progress: Request.Progress?) {
     var restic = Restic(plan.access, .volumes)
+    restic.destination = plan.destination.name
     restic.cacheDirectory = cacheDirectory
     restic.lockTimeout = .seconds(progress == nil ? 300 : 60)
     restic.bandwidth = plan.destination.bandwidth

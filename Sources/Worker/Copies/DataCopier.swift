@@ -34,7 +34,8 @@ package struct DataCopier: DataCopying {
   }
 
   package func withCopy<Value: Sendable>(
-    of group: [CopiedData], maxFreeze: Duration, _ body: @Sendable (DataCopy) async throws -> Value
+    of group: [CopiedData], maxFreeze: Duration, comparingSince since: Timestamp?,
+    _ body: @Sendable (DataCopy) async throws -> Value
   ) async throws -> Value {
     try await waitForAdoption()
     var originals: [String: OriginalData] = [:]
@@ -42,7 +43,7 @@ package struct DataCopier: DataCopying {
     var isCopied = false
     func copy(as ids: [String: String]) async throws -> Value {
       let renamed = Dictionary(originals.map { (ids[$0.key] ?? $0.key, $0.value) }) { $1 }
-      return try await withCopy(of: renamed, maxFreeze: maxFreeze) { copy in
+      return try await withComparedCopy(of: renamed, maxFreeze: maxFreeze, since: since) { copy in
         isCopied = true
         var result = copy
         if !ids.isEmpty { result.paths = ids.compactMapValues { copy.paths[$0] } }
@@ -62,6 +63,28 @@ package struct DataCopier: DataCopying {
         }
       }
     } catch let error as WarrenError where !isCopied { throw Self.addingRemedies(to: error) }
+  }
+
+  /// A copy that differs from the data is corrected, and compared once more.
+  private func withComparedCopy<Value: Sendable>(
+    of originals: [String: OriginalData], maxFreeze: Duration, since: Timestamp?,
+    _ body: (DataCopy) async throws -> Value
+  ) async throws -> Value {
+    var differing: [String] = []
+    for _ in 1...2 {
+      differing = []
+      let value: Value? = try await withCopy(of: originals, maxFreeze: maxFreeze) { copy in
+        for (id, original) in originals {
+          guard let path = copy.paths[id] else { continue }
+          differing += try await CopyComparison.differences(ofCopyAt: path, from: original, since: since)
+        }
+        return differing.isEmpty ? try await body(copy) : nil
+      }
+      if let value { return value }
+      logger.warning("copy.differed", metadata: ["files": "\(differing.prefix(5))"])
+    }
+    let names = differing.prefix(5).map(\.quoted).joined(separator: ", ")
+    throw WarrenError(.failedPrecondition, "the copy keeps differing from the data in \(names); check the node's disk")
   }
 
   /// Removes the copies that only speed up the next backup.

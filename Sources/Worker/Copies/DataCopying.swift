@@ -1,12 +1,16 @@
+package import ClusterModel
+
 /// Gives backups the data of this node in a form that can be read while its services run.
 ///
 /// What a method passes to `body` is valid until that returns.
 package protocol DataCopying: Sendable {
   /// Copies all of `group` as it is at one moment. The containers that write to it are frozen for the last step.
+  /// - Parameter comparingSince: the files that were copied from then on are compared with the data; nil for all.
   /// - Throws: `dataLoss` when data is missing, `resourceExhausted` without room for the copy, and `deadlineExceeded`
   ///   when `maxFreeze` is not enough.
   func withCopy<Value: Sendable>(
-    of group: [CopiedData], maxFreeze: Duration, _ body: @Sendable (DataCopy) async throws -> Value
+    of group: [CopiedData], maxFreeze: Duration, comparingSince: Timestamp?,
+    _ body: @Sendable (DataCopy) async throws -> Value
   ) async throws -> Value
 
   /// Runs a command in a task that mounts the data, with no time limit. `body` gets the file with its standard output,

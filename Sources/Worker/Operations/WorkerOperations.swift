@@ -156,7 +156,7 @@ package struct WorkerOperations: NodeOperations {
 
   package func restoreVolume(_ data: String) async throws { try await volumes.directories.trash.restore(data) }
 
-  package func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws {
+  package func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws -> [String] {
     try await restorer.fetch(fetch, report: report)
   }
 

@@ -21,8 +21,14 @@ struct SnapshotRestorer: Sendable {
     data = RestoredData(directories: directories)
   }
 
-  func fetch(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws {
-    let download: RestoredData.Download = { try await self.download(fetch, into: $0, report: report) }
+  /// - Returns: the files that a partial fetch could not read.
+  func fetch(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws -> [String] {
+    var unreadable: [String] = []
+    try await stage(fetch) { unreadable = try await download(fetch, into: $0, report: report) }
+    return unreadable
+  }
+
+  private func stage(_ fetch: SnapshotFetch, download: RestoredData.Download) async throws {
     if fetch.volume.path.isEmpty { return try await data.makeVolume(fetch, download: download) }
     try await exclusively(fetch.volume.dataID) {
       var writers: [String: String] = [:]
@@ -48,14 +54,16 @@ struct SnapshotRestorer: Sendable {
   }
 
   /// The services on this disk go on writing, so it must not be filled.
-  private func download(_ fetch: SnapshotFetch, into directory: String, report: @escaping FetchReport) async throws {
+  private func download(
+    _ fetch: SnapshotFetch, into directory: String, report: @escaping FetchReport
+  ) async throws -> [String] {
     do {
       let restic = Restic(fetch.access, .volumes)
-      let total = max(try await restic.size(of: fetch.snapshot), 0)
       let size = DiskSpace(of: directory)?.totalBytes ?? 0
       // On a disk that is low, Warren would give up the trash and copies of standbys for a drill.
       let reserve = Int64(fetch.isScratch ? min(size / 100 * 15, 10 << 30) : min(size / 50, 256 << 20))
       let room: @Sendable () -> Int64 = { Int64(clamping: DiskSpace(of: directory)?.freeBytes ?? .max) - reserve }
+      let (total, holesAdvice) = try await need(of: fetch, in: restic, room: room())
       if total > room() { await copies.removeIdleCopies() }
       if total > room(), !fetch.isScratch { await standbys?.giveWay(toBytes: total) }
       let before = max(room(), 0)
@@ -63,9 +71,9 @@ struct SnapshotRestorer: Sendable {
         .resourceExhausted,
         "it needs \(ByteCount.text(total)) beside the present data, and the disk has room for "
           + "\(ByteCount.text(before)); free some space (see: warren volume list --deleted)"
-          + (fetch.isScratch ? "" : ", or use --node"))
+          + (fetch.isScratch ? "" : ", or use --node") + holesAdvice)
       guard total <= before else { throw full }
-      try await withCancellation(
+      return try await withCancellation(
         when: {
           while case let left = room(), left >= 0 {
             try await report(min(max(before - left, 0), total), total)
@@ -73,11 +81,29 @@ struct SnapshotRestorer: Sendable {
           }
           return full
         },
-        { try await restic.restore(fetch.snapshot, into: directory) })
+        { try await restic.restore(fetch.snapshot, into: directory, isPartial: fetch.isPartial) })
     } catch let error as WarrenError where [.unavailable, .conflict].contains(error.code) {
       // The leader would take these for a lost session, and try again.
       throw WarrenError(.failedPrecondition, error.message)
     }
+  }
+
+  /// The room that the snapshot's files need, and what to add to an error about that.
+  private func need(
+    of fetch: SnapshotFetch, in restic: Restic, room: Int64
+  ) async throws -> (bytes: Int64, advice: String) {
+    var size: Int64?
+    do { size = max(try await restic.size(of: fetch.snapshot), 0) } catch let error as WarrenError {
+      // restic cannot add up a snapshot with a damaged directory.
+      guard fetch.isPartial, error.code == .dataLoss else { throw error }
+    }
+    if let size, size <= room { return (size, "") }
+    let listed = try await restic.listing().snapshots.first { $0.id == fetch.snapshot.id }
+    guard let allocated = listed?.allocatedBytes, allocated >= 0, allocated < size ?? .max else {
+      return (size ?? 0, "")
+    }
+    guard let size, try await !restic.restoresHoles() else { return (allocated, "") }
+    return (size, "; with restic 0.15 or later, its sparse files would need only \(ByteCount.text(allocated))")
   }
 
   private func activeTasks(onlyUnwanted: Bool = false) async throws -> [ClusterTask] {

@@ -164,7 +164,10 @@ struct OperationServer: Sendable {
     case .restoreVolume(let volume):
       try await operations.restoreVolume(volume.dataID)
     case .fetchSnapshot(let fetch):
-      try await operations.fetchSnapshot(SnapshotFetch(wire: fetch), report: Self.progress(to: writer))
+      let unreadable = try await operations.fetchSnapshot(SnapshotFetch(wire: fetch), report: Self.progress(to: writer))
+      for file in unreadable.prefix(SnapshotFetch.mostNamedFiles + 1) {
+        try await writer.write(.with { $0.note = file })
+      }
     case .switchPath(let request):
       let note = try await operations.switchPath(request.dataID, try PathSwitchStep(wire: request.step))
       try await writer.write(.with { $0.note = note })

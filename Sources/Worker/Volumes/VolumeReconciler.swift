@@ -96,6 +96,11 @@ package struct VolumeReconciler: NodeReconciler {
       inputs.mounts += $0
       inputs.volumes = bindings
       inputs.livePaths = try await livePaths(of: task, besides: inputs.mounts)
+      if task.spec.container.labels[Drill.label] != nil {
+        let exposed = inputs.livePaths.reduce(binds) { $1.replacingCopy(in: $0) }
+        inputs.mounts += try await PipeMasks.mounts(
+          for: exposed, among: exposed + task.spec.container.mounts + inputs.mounts)
+      }
       for binding in task.paths + task.volumes { await note(binding) }
       return try await create(inputs)
     }

@@ -4,7 +4,7 @@ package import ClusterModel
 package protocol WithoutRestores: RestoreOperations {}
 
 extension WithoutRestores {
-  package func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) throws {
+  package func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) throws -> [String] {
     throw WarrenError(.unimplemented, "this fake node reads no backups")
   }
 

@@ -53,6 +53,16 @@ struct BackupSite {
     view.set(task)
   }
 
+  var listing: RestoreSources.Listing { .init(snapshots: snapshots, read: [destination.id]) }
+
+  /// Stores that the snapshot of this day is the volume's last good one.
+  mutating func recordSuccess(_ id: VolumeID, day: Double) {
+    var record = view.backupRecord(id.rawValue, at: destination.id)
+    record.succeed(at: Self.day(day))
+    record.snapshotID = "\(day)"
+    view.set(record)
+  }
+
   /// A snapshot of the record as it is now. Its id is its day.
   mutating func save(_ id: VolumeID, day: Double, _ change: (inout BackupSnapshot) -> Void = { _ in }) {
     let record = view.volume(id)

@@ -13,7 +13,7 @@ import Testing
   }
 
   private func plan() throws -> DrillPlan {
-    try DrillPlan(of: "shop", as: "drill-1", from: site.destination, site.snapshots, in: site.view)
+    try DrillPlan(of: "shop", as: "drill-1", from: site.destination, site.listing, in: site.view)
   }
 
   @Test mutating func theCopyHasNoWayToTheRealDataOrTheOutside() throws {
@@ -30,7 +30,8 @@ import Testing
     let mounts = web.spec.task.container.mounts
     #expect(mounts.filter { !$0.readOnly }.allSatisfy { $0.kind == .volume && $0.source.hasPrefix("drill-1_") })
     #expect(mounts.last?.source == plan.volumes.first { $0.source == "rows" }?.record.name)
-    #expect(web.spec.task.ports.isEmpty && web.spec.task.container.labels.isEmpty && web.spec.labels.count == 2)
+    #expect(web.spec.task.ports.isEmpty && web.spec.labels.count == 2)
+    #expect(web.spec.task.container.labels == [Drill.label: "drill-1"])
     #expect(web.spec.task.networks.allSatisfy { $0.name.hasPrefix("drill-1_") && $0.address == nil })
     #expect(web.spec.task.networks.first?.aliases == ["web", "shop_web"])
     #expect(web.spec.startsAfter == ["drill-1_db"])
@@ -64,6 +65,24 @@ import Testing
 
   @Test mutating func dataWithoutASnapshotFailsTheDrill() {
     site.run("web", ["files:/files"])
+    #expect(throws: WarrenError.self) { _ = try plan() }
+  }
+
+  @Test mutating func anEmptyBackupOfAVolumeThatHadDataFailsTheDrill() {
+    site.run("web", ["files:/files"])
+    site.save("files", day: 1.5)
+    site.save("rows", day: 2) { $0.isEmpty = true }
+    let error = #expect(throws: WarrenError.self) { _ = try plan() }
+    #expect(error?.message.contains("restore rows --at \(BackupSite.day(1).inWholeSeconds)") == true)
+  }
+
+  @Test mutating func aDrillOfOnlyEmptyBackupsFails() {
+    site.snapshots[0].isEmpty = true
+    #expect(throws: WarrenError.self) { _ = try plan() }
+  }
+
+  @Test mutating func aDrillDoesNotFallBackToAnOlderSnapshot() {
+    site.recordSuccess("rows", day: 2)
     #expect(throws: WarrenError.self) { _ = try plan() }
   }
 

@@ -126,6 +126,7 @@ extension VolumeFixture {
       }
       var request = RestoreRequest(.volume, name: "data")
       var listing = try await fixture.disks.backups.list(for: request, in: fixture.view)
+      listing.read.removeAll { $0 == "d2" }
       listing.errors = [WarrenError(.failedPrecondition, "remote cannot be read")]
       let refusal = #expect(throws: WarrenError.self) { try RestorePlan(request, from: listing, in: fixture.view) }
       #expect(refusal?.message.contains("--destination") == true)

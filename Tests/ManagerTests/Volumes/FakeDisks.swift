@@ -1,6 +1,7 @@
 import ClusterModel
 import ClusterStore
 import NIOConcurrencyHelpers
+import Restic
 import TestKit
 
 @testable import ManagerCore
@@ -43,7 +44,7 @@ final class FakeDisks: Sendable {
   var backups: RestoreSources {
     RestoreSources(
       access: { BackupAccess(repository: $0.repository, password: "secret") },
-      snapshots: { _ in self.state.withLockedValue { $0.snapshots } })
+      snapshots: { _ in .init(self.state.withLockedValue { $0.snapshots }) })
   }
 
   func change(_ body: (inout State) -> Void) { state.withLockedValue(body) }
@@ -104,11 +105,12 @@ final class FakeDisks: Sendable {
       return []
     }
 
-    func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws {
+    func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws -> [String] {
       if fetch.volume.path.isEmpty {
         _ = try await importVolume(VolumeImport(fetch.volume)) { try await $0(Array(fetch.snapshot.id.utf8)) }
       }
       try await begin("fetch")
+      return []
     }
 
     func switchPath(_ id: String, _ step: PathSwitchStep) async throws -> String {

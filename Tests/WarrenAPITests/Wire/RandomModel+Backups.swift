@@ -55,6 +55,8 @@ extension RandomModel {
     value.sizeBytes = Int64(count())
     value.frozenFor = duration()
     value.sharesDisk = bool()
+    value.warning = text()
+    value.lastDataAt = optional { $0.time() }
     value.damage = optional { BackupDamage($0.text(), foundAt: $0.time()) }
     value.progress = optional { random in
       var progress = CheckProgress()

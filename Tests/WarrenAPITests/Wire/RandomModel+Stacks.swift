@@ -5,7 +5,7 @@ extension RandomModel {
   static let findingKinds: [Finding.Kind] = [
     .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .missingExternal, .unplaceable, .orphaned,
     .dataLeft,
-    .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound,
+    .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .fileUnreadable,
     .standby, .portYielded, .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged,
     .drillHealthy, .drillStarted, .drillSkipped,
   ]
@@ -79,6 +79,7 @@ extension RandomModel {
     value.node = pick([nil, "n1"])
     value.isAlone = bool()
     value.acceptsRewritten = bool()
+    value.isPartial = bool()
     value.choices = labels().mapValues { NodeID($0) }
     return value
   }

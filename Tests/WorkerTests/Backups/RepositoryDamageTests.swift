@@ -6,9 +6,10 @@ import Testing
 /// The lines are those of restic 0.14.0 and 0.19.1.
 @Suite struct RepositoryDamageTests {
   private static let pack = String(repeating: "9a", count: 32)
+  private let restic = Restic(BackupAccess(repository: "/mnt/access denied", password: "p"), .volumes)
 
   private func read(_ lines: String...) -> ResticMessages {
-    var messages = ResticMessages(hiding: "p%40ss")
+    var messages = ResticMessages(of: restic.repository, hiding: "p%40ss")
     for line in lines { messages.add(line) }
     return messages
   }
@@ -19,25 +20,45 @@ import Testing
   ])
   func aCorruptPackIsNamed(line: String) {
     #expect(read(line).damage.corruptPacks == [Self.pack])
-    #expect(read(line).error(status: 1, repository: "/r").cause is RepositoryDamage)
+    #expect(read(line).error(status: 1, of: restic).cause is RepositoryDamage)
   }
 
   @Test func aMissingPackIsNotDeleted() {
     let damage = read("pack \(Self.pack): does not exist").damage
-    #expect(damage.hasMissingPacks && damage.corruptPacks.isEmpty)
+    #expect(damage.missingPacks == [Self.pack] && damage.corruptPacks.isEmpty)
   }
 
-  @Test func aCorruptSnapshotIsNamed() {
-    #expect(read("error: load <snapshot/35e57f00ec>: invalid data returned").damage.corruptSnapshots == ["35e57f00ec"])
+  @Test(arguments: [
+    "error: load <snapshot/35e57f00ec>: invalid data returned",
+    "ignoring error for /data/signature.png: ciphertext verification failed",
+    "ignoring error for /data/no space left: wrong password: ciphertext verification failed",
+    #"  tree 12: file "forbidden \" x509: " blob \#(pack) not found in index"#,
+    "Load(<data/99da7c43f8>, 0, 0) failed: open /mnt/access denied/volumes/data/99/99da: no such file or directory",
+  ])
+  func theNamesOfFilesDoNotHideDamage(line: String) {
+    #expect(read(line).error(status: 1, of: restic).cause is RepositoryDamage)
+  }
+
+  @Test func theNameOfAFileDoesNotFeignDamage() {
+    let messages = read("ignoring error for /data/unknown blob: write /t/data/unknown blob: read-only file system")
+    #expect(messages.error(status: 1, of: restic).code == .failedPrecondition)
+  }
+
+  @Test func aPackOnBadSectorsIsDamage() {
+    let messages = read(
+      "Load(<data/99da7c43f8>, 9, 0) returned error, retrying after 5ms: read /b/data/99/99da: input/output error",
+      "pack \(Self.pack) failed to download: input/output error")
+    #expect(messages.error(status: 1, of: restic).code == .dataLoss)
+    #expect(messages.damage.unreadablePacks == ["99da7c43f8"] && !messages.damage.affectsNoFile(besides: []))
   }
 
   @Test func aLostConnectionIsNoDamage() {
     let messages = read("Load(<data/99da7c43f8>): dial tcp: connection refused", "Fatal: repository contains errors")
-    #expect(messages.error(status: 1, repository: "s3:x").code == .failedPrecondition)
+    #expect(messages.error(status: 1, of: restic).code == .failedPrecondition)
   }
 
   @Test func aPasswordInTheURLIsHidden() {
-    let error = read("Fatal: cannot open rest:http://me:p%40ss@host/").error(status: 1, repository: "rest:http://host")
+    let error = read("Fatal: cannot open rest:http://me:p%40ss@host/").error(status: 1, of: restic)
     #expect(!error.description.contains("p%40ss"))
   }
 }

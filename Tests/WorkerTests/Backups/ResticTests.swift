@@ -34,13 +34,15 @@ import Testing
   }
 
   @Test func deletedFilesAreToldFromUnreadableOnes() {
-    var messages = ResticMessages(directory: "/usr")
+    var messages = ResticMessages(of: "/r", directory: "/usr")
     messages.add(#"{"error":{"Op":"lstat","Err":2},"during":"archival","item":"/a"}"#)
     messages.add(#"{"error":{"message":"lstat b: no such file or directory"},"during":"archival","item":"/b"}"#)
     messages.add(#"{"error":{"Op":"read","Err":5},"during":"archival","item":"/c"}"#)
     messages.add(#"{"error":{},"during":"archival","item":"deleted"}"#)
     messages.add(#"{"error":{},"during":"archival","item":"bin/env"}"#)
-    #expect(messages.hasVanishedFiles && messages.unreadFiles == ["/c", "bin/env"])
+    messages.add(#"{"error":{"message":"d: parts of d not found; storing the file again"},"during":"x","item":"/d"}"#)
+    let errors = messages.backupErrors
+    #expect(errors.hasVanishedFiles && errors.unread == ["/c"] && errors.doubtful == ["bin/env", "/d"])
   }
 
   @Test(arguments: ["", "[0:00] 100.00%  1 / 1 snapshots, 1 files, 3 B\n", "[0:01]\n\n[0:02]\n"])
@@ -57,7 +59,7 @@ import Testing
     ("Load(<lock/bca8>, 0, 0) failed: open /b/locks/bca8: no such file or directory", false),
   ])
   func aRemovedLockIsNoticed(line: String, isLost: Bool) {
-    var messages = ResticMessages()
+    var messages = ResticMessages(of: "/b")
     messages.add(line)
     #expect(messages.hasLostLock == isLost)
   }
@@ -81,7 +83,8 @@ import Testing
     snapshot.volume = volume
     snapshot.top = "-file"
     snapshot.epochStart = .epoch
+    snapshot.allocatedBytes = 4096
     snapshot.id = try await Restic(node, .volumes).backUp([1, 2], named: snapshot.top, as: snapshot).id
-    #expect(try await Restic(owner, .volumes).snapshots() == [snapshot])
+    #expect(try await Restic(owner, .volumes).listing().snapshots == [snapshot])
   }
 }

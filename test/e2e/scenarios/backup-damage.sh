@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
-# Packs are lost or damaged, in a directory and on SFTP, with the packaged and the current restic.
+# Files of a repository are lost or damaged, in a directory, on SFTP and on S3, with the packaged and the current
+# restic.
 machine_power_off
 for library in data backup-servers; do
   # shellcheck source=/dev/null
@@ -11,26 +12,45 @@ backup_password
 check "a cluster" starts h1 cluster init --node-id h1
 check "with an image" load_image h1
 check "and a service" create db --mount rows:/rows
-fill() { run db 'busybox head -c 300000 /dev/urandom >/rows/table && busybox md5sum /rows/table'; }
+fill() { run db 'busybox head -c 300000 /dev/urandom >/rows/signature.png && busybox md5sum /rows/signature.png'; }
 add() { api backup add "$@" --password-file "$FLEET/password" --schedule '0 0 29 2 *' --keep 10; }
-restores() { api backup restore rows --yes && eventually 30 prints db 'busybox md5sum /rows/table' "$sum"; }
+restores() { api backup restore rows --yes && eventually 30 prints db 'busybox md5sum /rows/signature.png' "$sum"; }
 largest_pack() { find "$1/data" -type f -printf '%s %p\n' | sort -n | tail -1 | cut -d' ' -f2-; }
 
 sum=$(fill)
+run db 'busybox cat /rows/signature.png' >"$FLEET/first"
+for directory in local sftp s3/bucket; do quick_repository "$FLEET/$directory"; done
 check "a directory" add local "$FLEET/local"
 check "a backup" api backup run rows
 rm "$(largest_pack "$FLEET/local/volumes")"
 check "after a pack is lost, the next one fails" refuses 1 'backup repair' api backup run rows
-check "repair loses nothing that the volume still has" says '0 snapshots lost' api backup repair local --yes
+check "repair loses nothing that the volume still has" says 'is whole' api backup repair local --yes
 check "the backup restores" restores
 
 flip_byte "$FLEET/local/volumes"
-check "a restore that meets damage fails" refuses 1 'is damaged' api backup restore rows --yes
+check "a restore that meets damage fails" refuses 1 'repeat the command with --partial' api backup restore rows --yes
 check "and leaves a condition" backup_conditions backup-damaged
 sum=$(fill)
+check "nothing is pruned meanwhile" refuses 1 'backup repair local' api backup prune
+declines() { api backup repair local <<<n; }
+check "a repair shows what it would drop, and asks" refuses 1 'drop 1 unreadable blob' declines
 check "repair" tell api backup repair local --yes
-check "names the snapshots whose data has changed since" told 'rows .*lost: snapshot' '3 snapshots lost'
+check "names the snapshots whose data has changed since" told 'rows .*damaged: snapshot' '3 snapshots could not be'
 check "the new backup restores" restores
+check "a prune keeps the damaged snapshots" says '0 snapshots removed' api backup prune
+check "and a check knows them" says '3 snapshots marked as damaged' api backup check --read-data
+run db 'busybox cp /rows/signature.png /rows/later'
+on h1 cp "$FLEET/first" "$(on h1 find /var/lib/warren/volumes -path '*/data/later' -not -path '*.copy/*')"
+check "a backup of the lost data does not rely on its placeholder" refuses 1 'backup repair local' api backup run rows
+check "the repair then heals all snapshots" says 'is whole' api backup repair local --yes
+
+older=$(api backup snapshots rows -o json | jq -r '.[-1].time[:19]')Z
+sleep 1
+newest=$(api backup run rows -q)
+flip_at "$FLEET/local/volumes/snapshots/$newest" 40
+check "a restore does not pass over an unreadable snapshot" refuses 1 "backup restore rows --at $older" restores
+check "the older one can be chosen" api backup restore rows --yes --at "$older"
+check "a repair drops that file" says "drop the file of snapshot ${newest:0:8}" api backup repair local --yes
 
 for file in "$FLEET"/local/volumes/{index,snapshots}; do
   printf XXXX | dd of="$(find "$file" -type f | head -1)" bs=1 seek=40 conv=notrunc status=none
@@ -45,16 +65,29 @@ check "as a destination" add nas "sftp://root@store:2222/$FLEET/sftp" --ssh-key 
   --known-hosts "$FLEET/ssh/known_hosts"
 check "a backup" api backup run rows
 flip_byte "$FLEET/sftp/volumes"
-check "a flipped byte is repaired there" says '0 snapshots lost' api backup repair nas --yes
+check "a flipped byte is repaired there" says 'is whole' api backup repair nas --yes
+
+check "an S3 server" s3_up store
+check "as a destination" add cloud s3:http://store:9000/bucket --env-file "$FLEET/s3.env"
+check "a backup" api backup run rows --destination cloud
+flip_byte "$FLEET/s3/bucket/volumes"
+check "a flipped byte is repaired there too" says 'is whole' api backup repair cloud --yes
+api backup delete cloud >/dev/null
+
+own_repair() { on h1 restic --no-cache --password-file "$FLEET/password" -r "$FLEET/sftp/volumes" "$@"; }
+rm "$(largest_pack "$FLEET/sftp/volumes")"
+check "after restic's own repair of the index" own_repair rebuild-index
+check "the next backup is complete" api backup run rows
+check "and the repository whole" api backup check --read-data
 
 check "the current restic" use_current_restic h1
 flip_byte "$FLEET/sftp/volumes"
-check "repairs one too" says '0 snapshots lost' api backup repair nas --yes
+check "repairs one too" says 'is whole' api backup repair nas --yes
 check "the backup restores" restores
 rm "$(largest_pack "$FLEET/sftp/volumes")"
-own_repair() { on h1 restic --no-cache --password-file "$FLEET/password" -r "$FLEET/sftp/volumes" repair "$@"; }
-check "restic's own repair of the index" own_repair index
-check "and of the snapshots" own_repair snapshots --forget
+check "restic's own repair of the index" own_repair repair index
+check "and of the snapshots" own_repair repair snapshots --forget
 check "leaves none that is restored" refuses 3 'accept-rewritten' api backup restore rows --yes
+check "the next backup is complete" api backup run rows
 find "$FLEET/sftp" -mindepth 1 -delete
 check "an emptied server is not taken for a disk" refuses 1 'if it was emptied' api backup run rows

@@ -1,0 +1,52 @@
+import ClusterModel
+import ClusterStore
+
+/// Refuses a chosen snapshot that would give its owner less than they expect. Restores and drills share it. Pure.
+struct SnapshotFitness {
+  let listing: RestoreSources.Listing
+  let view: StoreView
+
+  /// Throws if a newer backup of the record may exist and cannot be read, or is gone.
+  /// - Parameter chosen: nil if no snapshot of the record is listed.
+  func requireNewest(_ chosen: BackupSnapshot?, of record: ClusterVolume) throws(WarrenError) {
+    let newest = listing.snapshots.filter { $0.volumeID == record.id }.map(\.time).max() ?? .epoch
+    let lastGood = listing.read.compactMap { view.backupRecord(record.id.rawValue, at: $0).succeededAt }.max()
+    let unreadable = listing.unreadable.map { String($0.prefix(8)) }.abridgedList
+    let problem: String
+    if let lastGood, lastGood > newest + .seconds(1) {
+      let fate = listing.unreadable.isEmpty ? "is gone from its repository" : "cannot be read"
+      problem = "the newest backup of \(record.backupName), of \(lastGood.inWholeSeconds), \(fate)"
+    } else if !listing.unreadable.isEmpty, record.hold == .lost || lastGood == nil && chosen != nil {
+      // A restored cluster does not know of the backups that ended after that of its state.
+      problem = "snapshot \(unreadable) cannot be read, and may be the newest backup of \(record.backupName)"
+    } else {
+      return
+    }
+    let way = chosen.map {
+      "to restore the one of \($0.timeText): warren backup restore \(record.backupName) --at \($0.timeText)"
+    }
+    let search = "it has no other; 'restic recover' may find its data in the repository"
+    throw WarrenError(.failedPrecondition, "\(problem); \(way ?? search)")
+  }
+
+  /// Throws if a repair has marked the snapshot as damaged.
+  func requireWhole(_ snapshot: BackupSnapshot) throws(WarrenError) {
+    guard snapshot.isDamaged else { return }
+    throw WarrenError(
+      .dataLoss,
+      "snapshot \(snapshot.shortID) of \(snapshot.name) is damaged; to get all that can be read: "
+        + "warren backup restore \(snapshot.name) --at \(snapshot.timeText) --partial; "
+        + "for other snapshots, see: warren backup snapshots")
+  }
+
+  /// Throws if the snapshot is empty although an earlier one had data. A database starts well on an empty directory.
+  func requireData(in snapshot: BackupSnapshot, of record: ClusterVolume) throws(WarrenError) {
+    let recorded = listing.read.compactMap { view.backupRecord(record.id.rawValue, at: $0).lastDataAt }.max()
+    let earlier = listing.snapshots.filter { snapshot.isEmpty && $0.volumeID == record.id && !$0.isEmpty }
+    guard let time = recorded ?? earlier.map(\.time).max() else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "the newest backup of \(record.backupName) is empty, and that of \(time.inWholeSeconds) had data; "
+        + "if the data was lost: warren backup restore \(record.backupName) --at \(time.inWholeSeconds)")
+  }
+}

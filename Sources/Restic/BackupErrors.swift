@@ -1,0 +1,45 @@
+import ClusterModel
+import Foundation
+
+/// The files that `restic backup --json` has reported errors about.
+struct BackupErrors {
+  private static let mostDoubtful = 1_000_000
+
+  /// The first files that could not be read, besides those that were deleted meanwhile.
+  private(set) var unread: [String] = []
+  /// Files that may have been saved in spite of their error. restic also reports one when the parent snapshot is
+  /// damaged and it stores a file again, and 0.14 does not say which error it reports.
+  private(set) var doubtful: Set<String> = []
+  private(set) var hasVanishedFiles = false
+  private let directory: String
+  private let start = Date()
+
+  /// - Parameter directory: restic's working directory.
+  init(directory: String) { self.directory = directory }
+
+  mutating func add(_ item: String, error: [String: Any]) {
+    // 0.14 has no message, and leaves out the number for most errors.
+    let message = error["message"] as? String
+    let number = error["Err"] as? Int
+    let isGone =
+      message?.hasSuffix("no such file or directory") ?? number.map { $0 == Int(ENOENT) }
+      ?? wasDeleted(item.hasPrefix("/") ? item : "\(directory)/\(item)")
+    let mayBeAboutParent =
+      message.map { $0.hasSuffix("storing the file again") || $0.contains("the repository could be damaged") }
+      ?? (number == nil)
+    if isGone {
+      hasVanishedFiles = true
+    } else if mayBeAboutParent, doubtful.count < Self.mostDoubtful {
+      doubtful.insert(item)
+    } else if unread.count < 3 {
+      unread.append(item.clipped(toBytes: 300))
+    }
+  }
+
+  /// A file that is newer than the backup may have been deleted and made again.
+  private func wasDeleted(_ path: String) -> Bool {
+    var status = stat()
+    guard lstat(path, &status) == 0 else { return errno == ENOENT }
+    return Double(status.st_ctim.tv_sec) + Double(status.st_ctim.tv_nsec) / 1e9 > start.timeIntervalSince1970
+  }
+}

@@ -1,0 +1,71 @@
+import Crypto
+import Foundation
+
+/// An entry of the index: one encrypted piece of a file or of a directory, and its place in a pack.
+struct Blob: Decodable, Sendable {
+  enum Kind: String, Decodable {
+    case data, tree
+  }
+
+  enum CodingKeys: String, CodingKey {
+    case id, offset, length
+    case kind = "type"
+    case uncompressedLength = "uncompressed_length"
+  }
+
+  var id: String
+  var kind: Kind
+  var offset: UInt32
+  var length: UInt32
+  /// Nil unless the blob is compressed.
+  var uncompressedLength: UInt32?
+
+  var plaintextLength: UInt32 { uncompressedLength ?? UInt32(clamping: Int(length) - MasterKey.overheadBytes) }
+
+  /// Fewer than `length` bytes if the pack is cut short.
+  func bytes(in pack: [UInt8]) -> ArraySlice<UInt8> { pack.dropFirst(Int(offset)).prefix(Int(length)) }
+}
+
+/// A new pack: sealed blobs, a sealed header that lists them, and the length of that header.
+/// See "Pack Format" in https://restic.readthedocs.io/en/stable/100_references.html.
+struct PackFile: Sendable {
+  /// restic reads no header over 16 MiB.
+  static let mostBlobs = 100_000
+
+  let bytes: [UInt8]
+  let id: String
+
+  /// - Parameter blobs: each with its sealed bytes.
+  init(_ blobs: [(blob: Blob, sealed: ArraySlice<UInt8>)], key: MasterKey) throws {
+    var header: [UInt8] = []
+    for (blob, sealed) in blobs {
+      header.append((blob.kind == .tree ? 1 : 0) + (blob.uncompressedLength == nil ? 0 : 2))
+      header += Self.littleEndian(UInt32(sealed.count))
+      header += blob.uncompressedLength.map(Self.littleEndian) ?? []
+      header += Self.bytes(ofHex: blob.id)
+    }
+    let sealedHeader = try key.seal(header)
+    bytes = blobs.flatMap(\.sealed) + sealedHeader + Self.littleEndian(UInt32(sealedHeader.count))
+    id = Self.id(of: bytes)
+  }
+
+  /// A pack that lists data blobs, but whose contents fail authentication. See `DamageMarks`.
+  /// - Parameter lengths: the plaintext length of each blob, by its id.
+  init(placeholders lengths: [String: UInt32], key: MasterKey) throws {
+    let zeros = [UInt8](repeating: 0, count: MasterKey.overheadBytes + 1)[...]
+    let blobs = lengths.map { Blob(id: $0.key, kind: .data, offset: 0, length: 0, uncompressedLength: $0.value) }
+    try self.init(blobs.map { ($0, zeros) }, key: key)
+  }
+
+  /// The name of a repository's file is the SHA-256 of its contents.
+  static func id(of bytes: [UInt8]) -> String { SHA256.hash(data: bytes).map { String(format: "%02x", $0) }.joined() }
+
+  private static func littleEndian(_ number: UInt32) -> [UInt8] {
+    withUnsafeBytes(of: number.littleEndian) { Array($0) }
+  }
+
+  private static func bytes(ofHex text: String) -> [UInt8] {
+    let digits = text.compactMap(\.hexDigitValue)
+    return stride(from: 1, to: digits.count, by: 2).map { UInt8(digits[$0 - 1] * 16 + digits[$0]) }
+  }
+}

@@ -1,0 +1,97 @@
+import ClusterModel
+import Testing
+
+@testable import ClusterStore
+@testable import Protection
+
+/// What restores, retention and the records make of snapshots that are damaged, unreadable or empty.
+@Suite struct DamagedBackupTests {
+  private var site = BackupSite()
+  private let day = BackupSite.day
+
+  init() {
+    site.run("db", ["rows:/rows"])
+    site.destination.keep = "1"
+    site.view.set(site.destination)
+  }
+
+  private func restored(
+    unreadable: [String] = [], _ change: (inout RestoreRequest) -> Void = { _ in }
+  ) throws -> String {
+    var request = RestoreRequest(.volume, name: "rows")
+    change(&request)
+    var listing = site.listing
+    listing.unreadable = unreadable
+    return try RestorePlan(request, from: listing, in: site.view).items.map(\.snapshot.id).joined()
+  }
+
+  private func expired(on count: Double) throws -> [String] {
+    try BackupPruning.expired(of: site.snapshots, at: "d", now: day(count), in: site.view).map(\.id).sorted()
+  }
+
+  @Test(arguments: [["2.0"], []])
+  mutating func aRestoreStopsIfTheLastGoodSnapshotIsNotListed(unreadable: [String]) throws {
+    site.save("rows", day: 1)
+    site.recordSuccess("rows", day: 2)
+    let error = #expect(throws: WarrenError.self) { _ = try restored(unreadable: unreadable) }
+    #expect(error?.message.hasSuffix("restore rows --at \(day(1).inWholeSeconds)") == true)
+    #expect(try restored(unreadable: unreadable) { $0.at = day(1) } == "1.0")
+  }
+
+  @Test mutating func anotherUnreadableSnapshotStopsOnlyTheRestoreOfLostData() throws {
+    site.save("rows", day: 1)
+    site.recordSuccess("rows", day: 1)
+    #expect(try restored(unreadable: ["other"]) == "1.0")
+    var record = try #require(site.view.volume("rows"))
+    record.hold = .lost
+    site.view.set(record)
+    let error = #expect(throws: WarrenError.self) { _ = try restored(unreadable: ["other"]) }
+    #expect(error?.message.contains("may be the newest") == true)
+  }
+
+  @Test mutating func aDamagedSnapshotIsRestoredOnlyInPart() throws {
+    site.save("rows", day: 1)
+    site.save("rows", day: 2) { $0.markedDamagedAt = BackupSite.day(3) }
+    let error = #expect(throws: WarrenError.self) { _ = try restored() }
+    #expect(error?.message.contains("--partial") == true)
+    #expect(try restored { $0.isPartial = true } == "2.0")
+  }
+
+  @Test mutating func aDamagedSnapshotIsKeptUntilAWeekHasPassedAndItsDataHasAWholeOne() throws {
+    site.save("rows", day: 1)
+    site.save("rows", day: 2) { $0.markedDamagedAt = BackupSite.day(3) }
+    site.recordSuccess("rows", day: 2)
+    #expect(try expired(on: 400) == [])
+    site.save("rows", day: 4) { $0.isEmpty = true }
+    site.save("rows", day: 5) { $0.cluster = "other" }
+    site.recordSuccess("rows", day: 4)
+    #expect(try expired(on: 400) == [])
+    site.save("rows", day: 6)
+    site.recordSuccess("rows", day: 6)
+    #expect(try expired(on: 9) == ["1.0"])
+    #expect(try expired(on: 11) == ["1.0", "2.0"])
+  }
+
+  @Test mutating func aDamagedSnapshotOfAnotherClusterNeverExpires() throws {
+    site.save("rows", day: 1) {
+      $0.cluster = "other"
+      $0.markedDamagedAt = BackupSite.day(2)
+    }
+    site.save("rows", day: 3)
+    site.recordSuccess("rows", day: 3)
+    #expect(try expired(on: 400) == [])
+  }
+
+  @Test mutating func theRecordRemembersTheLastDataWhileBackupsAreEmpty() throws {
+    try site.update { _ in }
+    var seen: [Timestamp?] = []
+    for (count, size) in [0, 9, 0, 0, 9].enumerated() {
+      var record = BackupRecord("rows", at: "d")
+      record.succeed(at: day(Double(count)))
+      record.sizeBytes = Int64(size)
+      try site.update { try BackupRecords.report(record, in: &$0) }
+      seen.append(site.view.backupRecord("rows", at: "d").lastDataAt)
+    }
+    #expect(seen == [nil, nil, day(1), day(1), nil])
+  }
+}
