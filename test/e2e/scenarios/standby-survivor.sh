@@ -38,4 +38,14 @@ check "it starts" starts h2 start
 check "its container has run on" eventually 30 still_run h2 "$running"
 check "the volume fails over" eventually 60 api volume failover rows --yes --timeout 2m
 check "with the row that no backup has" has db /rows newer
+
+fleet_boot h1
+launches h1 start
+check "the old manager returns, and is told to become a worker" \
+  eventually 120 refuses 3 'warren leave --force' on h1 timeout 20 "$WARREN" start
+check "it leaves" w h1 leave --force
+check "and joins as the runbook says" starts h1 worker start --manager h2:8080 --node-id h1 \
+  --token "$(api cluster join-token worker -q)"
+check "the cluster has it again" eventually 30 node_is h1 READY
+check "and the service keeps its data" has db /rows newer
 fleet_down
