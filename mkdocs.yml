@@ -89,6 +89,7 @@ nav:
       - design/network.md
       - design/data.md
       - design/copies.md
+      - design/backup-repair.md
       - design/failover.md
       - design/security.md
       - design/takeover.md
