@@ -11,7 +11,9 @@ package struct RepositoryDamage: Error, CustomStringConvertible {
   private(set) var unindexedBlobs: Set<String> = []
   /// The index names data that the repository lacks, and that a backup therefore does not upload.
   private(set) var lacksIndexedData = false
-  package private(set) var hasUnreadableIndex = false
+  private(set) var hasUnreadableIndex = false
+  /// A snapshot needs something that the index does not list, as after the loss of an index file.
+  private var lacksIndexEntries = false
   /// A pack could not be checked, whatever the reason.
   private var hasFailedDownload = false
   private var firstLine: String?
@@ -28,6 +30,9 @@ package struct RepositoryDamage: Error, CustomStringConvertible {
   init(_ description: String) { firstLine = description }
 
   var isFound: Bool { firstLine != nil }
+
+  /// Whether `restic rebuild-index` may make the data readable again.
+  package var concernsIndex: Bool { hasUnreadableIndex || lacksIndexEntries }
 
   package var description: String { firstLine ?? "" }
 
@@ -58,7 +63,10 @@ package struct RepositoryDamage: Error, CustomStringConvertible {
       isDamage = isDamage || ["no such file", "not exist", "not found"].contains(where: text.contains)
     }
     if text.contains("failed to download") || text.contains("download error") { hasFailedDownload = true }
-    if text.contains("error loading index") { hasUnreadableIndex = true }
+    if text.contains("error loading index") || isDamage && text.contains("<index/") { hasUnreadableIndex = true }
+    if ["not found in repository", "not found in index", "unknown blob"].contains(where: text.contains) {
+      lacksIndexEntries = true
+    }
     if isDamage, firstLine == nil { firstLine = line.clipped(toBytes: 200) }
   }
 

@@ -10,6 +10,8 @@ extension Restic {
   package struct Saved: Sendable {
     package var id: String
     package var sizeBytes: Int64
+    /// Set if the snapshot is empty: the time of the last one of this data that was not.
+    package var lastDataAt: Timestamp?
   }
 
   /// The files that could be read were saved, in a snapshot that restores pass over.
@@ -83,7 +85,8 @@ extension Restic {
     // Live files may be deleted while they are read.
     let isExplained = report.hasVanishedFiles ? snapshot.kind == .live : !report.doubtful.isEmpty
     if exit.status == 0 || unread.isEmpty && isExplained {
-      return Saved(id: id, sizeBytes: summary?.totalBytesProcessed ?? 0)
+      let lastDataAt = listing.snapshots.lastData(before: snapshot)
+      return Saved(id: id, sizeBytes: summary?.totalBytesProcessed ?? 0, lastDataAt: lastDataAt)
     }
     var message = "some files could not be read (\(unread.joined(separator: ", "))); check the node's disk"
     do { try await run(["tag", "--add", BackupSnapshot.incompleteTag, id], timeout: Self.shortTimeout) } catch {

@@ -22,14 +22,17 @@ extension Restic {
     guard isPartial, error.code == .dataLoss else { throw error }
     let top = "/\(snapshot.top)"
     let unrestored = exit.messages.unrestoredFiles
+    // A repair may heal what the index lacks, so nothing is given up before one has tried.
+    let isRepairDue = exit.messages.damage.concernsIndex || !exit.messages.hasFinishedRestore
+    if isRepairDue, try await listing().marks.time(of: snapshot.id) == nil { throw error }
     var status = stat()
-    // restic gives up at a blob that the index lacks. A repair helps then, unless it has tried already.
-    if !exit.messages.hasFinishedRestore, try await listing().marks.time(of: snapshot.id) == nil { throw error }
-    guard exit.messages.hasFinishedRestore, !unrestored.contains(top), lstat(directory + top, &status) == 0 else {
+    guard exit.messages.hasFinishedRestore, lstat(directory + top, &status) == 0,
+      !unrestored.contains(top) || status.st_mode & S_IFMT == S_IFREG
+    else {
       throw WarrenError(
         .failedPrecondition,
         "nothing of snapshot \(snapshot.shortID) can be read; choose an earlier one with --at "
-          + "(see: warren backup snapshots)")
+          + "(see: warren backup snapshots), or restore the other data by name with --alone")
     }
     return unrestored.map { String($0.trimmingPrefix("\(top)/")) }.sorted()
   }

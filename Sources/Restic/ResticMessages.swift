@@ -47,10 +47,9 @@ struct ResticMessages {
       // Go's stack traces.
       if part.hasPrefix("\t") || !part.contains(" ") { continue }
       var text = withoutNames(part)
-      if let match = part.wholeMatch(of: /ignoring error for (.*?): (?:.*: )?(.*)/) {
-        if unrestoredFiles.count < Self.mostUnrestoredFiles { unrestoredFiles.insert(String(match.1)) }
-        // Go puts the root cause last. All before it may be a file's name.
-        text = withoutNames(match.2)
+      if let (file, cause) = Self.fileError(in: part) {
+        if unrestoredFiles.count < Self.mostUnrestoredFiles { unrestoredFiles.insert(String(file)) }
+        text = withoutNames(cause)
       }
       if text.contains("remove(<lock/"), text.contains("no such file") || text.contains("not exist") {
         hasLostLock = true
@@ -59,6 +58,14 @@ struct ResticMessages {
       if lines.count == Self.mostLines { lines.remove(at: Self.mostLines / 2) }
       lines.append(Line(printed: String(part).clipped(toBytes: 400), text: text))
     }
+  }
+
+  /// Splits a restore's error about one file. Go puts the root cause last, and a file's name may contain ": " too.
+  private static func fileError(in line: Substring) -> (file: Substring, cause: Substring)? {
+    guard let match = line.wholeMatch(of: /ignoring error for (.*): (.*)/) else { return nil }
+    let start = /: (decrypting|decompressing|StreamPack|ReadFull|UtimesNano|[Ll]?[Cc]h(own|mod)|[Ll]ink|open|xattr)\b/
+    let end = match.1.firstMatch(of: start)?.range.lowerBound ?? match.1.endIndex
+    return (match.1[..<end], match.2)
   }
 
   /// Removes the repository's location, quoted names and absolute paths, so that no word in them decides anything.
@@ -127,9 +134,9 @@ struct ResticMessages {
         : "check the path; if it was emptied, run 'warren backup delete', and add it again"
       return WarrenError(.notFound, "there is no repository at \(repository); \(advice)")
     }
-    if line(with: "config or key") != nil {
+    if let line = line(with: "config or key") ?? (damage.isFound ? line(with: "<key/", "<config/") : nil) {
       return failure(
-        "the file 'config' or a key of \(repository) is damaged, which no repair can heal; "
+        "the file 'config' or a key of \(repository) is damaged (\(line)), which no repair can heal; "
           + "put it back from a copy, or use another destination")
     }
     return damage.isFound ? restic.damaged(damage) : nil

@@ -5,4 +5,11 @@ package enum DiskUsage {
     let text = try await Program.text("du", arguments, to: "measure \(path)", tolerating: 1)
     return Int64(text.prefix(while: \.isNumber))
   }
+
+  /// Whether the path is an empty file, or a tree of nothing but directories.
+  package static func isEmpty(_ path: String) async throws -> Bool {
+    let isContent = ["!", "-type", "d", "!", "(", "-samefile", path, "-empty", ")"]
+    let arguments = [path, "-ignore_readdir_race"] + isContent + ["-print", "-quit"]
+    return try await Program.text("find", arguments, to: "search \(path) for files").isEmpty
+  }
 }

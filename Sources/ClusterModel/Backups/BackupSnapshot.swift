@@ -23,6 +23,7 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
   package var moment = ""
   /// How many those were.
   package var members = 1
+  /// It has at most directories.
   package var isEmpty = false
   /// The room that its files took on their disk, which is less than their size if they are sparse. Nil before 0.5.0.
   package var allocatedBytes: Int64?
@@ -55,4 +56,13 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
 extension ClusterVolume {
   /// Its name, made unique in the cluster: an absolute path is written `NODE:PATH`.
   package var backupName: String { name == path ? "\(nodeID?.rawValue ?? ""):\(path)" : name }
+}
+
+extension [BackupSnapshot] {
+  /// Nil unless the snapshot is empty. Then it is the time of the last one of the same data that was not, if any.
+  package func lastData(before snapshot: BackupSnapshot) -> Timestamp? {
+    guard snapshot.isEmpty else { return nil }
+    let earlier = filter { !$0.isEmpty && $0.time < snapshot.time && $0.cluster == snapshot.cluster }
+    return earlier.filter { $0.volumeID == snapshot.volumeID || $0.name == snapshot.name }.map(\.time).max()
+  }
 }

@@ -53,7 +53,7 @@ enum BackupConditions {
       "backup-empty", .critical, ConditionSubject("backup", name), incident: volume.id.rawValue, since: time,
       summary: "\(entry.name) had data, and its newest backup in \(name) is empty",
       nextStep: "if the data was lost: warren backup restore \(entry.name) --at \(time.inWholeSeconds); "
-        + "if it is often empty: warren volume update \(entry.name) --no-backup")
+        + "if not, put a file such as .keep into it, and run: warren backup run")
     if !entry.stack.isEmpty { condition.stacks = [entry.stack] }
     return condition
   }

@@ -45,7 +45,12 @@ package struct NodeDeparture: Sendable {
     var wasTold = true
     do { try await leave(own, try await addresses(directory, own), directory, mayDrain: isServed) } catch  where force && !isServed {
       wasTold = false
-      console.note("Note: the cluster is unchanged: \(error); remove the node there: warren node remove \(own.identity.node) --force")
+      // The recovery or restore has removed a superseded manager already.
+      if (try? SupersededMark(directory.path).check()) != nil {
+        console.note(
+          "Note: the cluster is unchanged: \(error); "
+            + "remove the node there: warren node remove \(own.identity.node) --force")
+      }
     }
     if isServed {
       // The drain has trapped these. After a failure they stay so, or a second Ctrl-C would leave the node drained.

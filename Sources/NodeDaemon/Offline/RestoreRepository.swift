@@ -71,11 +71,10 @@ package struct RestoreRepository: Sendable {
     _ error: WarrenError, at snapshot: BackupSnapshot, among snapshots: [BackupSnapshot]
   ) -> WarrenError {
     let older = snapshots.last { $0.kind == .state && $0.cluster == snapshot.cluster && $0.time < snapshot.time }
-    let next =
-      (error.cause as? RepositoryDamage)?.hasUnreadableIndex == true
-      ? "run 'restic rebuild-index' on it, and then this again"
-      : older.map(advice(toRestore:)) ?? "it has no older state; use another destination"
-    return WarrenError(.dataLoss, "\(error); \(next)")
+    let other = older.map(advice(toRestore:)) ?? "it has no older state; use another destination"
+    let index = "run 'restic rebuild-index' on it, and then this again; if that does not help: "
+    let concernsIndex = (error.cause as? RepositoryDamage)?.concernsIndex == true
+    return WarrenError(.dataLoss, "\(error); \(concernsIndex ? index : "")\(other)")
   }
 
   private static func advice(toRestore state: BackupSnapshot) -> String {

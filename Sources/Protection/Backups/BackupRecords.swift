@@ -40,8 +40,7 @@ package enum BackupRecords {
     record.isIncomplete = reported.isIncomplete
     record.failures = reported.failures
     if reported.succeededAt != nil {
-      let isEmptied = reported.sizeBytes == 0 && stored.sizeBytes > 0
-      if isEmptied || reported.sizeBytes > 0 { record.lastDataAt = isEmptied ? stored.succeededAt : nil }
+      record.lastDataAt = reported.lastDataAt
       record.warning = reported.warning.clipped(toBytes: 512)
       record.succeededAt = reported.succeededAt
       record.snapshotID = reported.snapshotID.clipped(toBytes: 64)

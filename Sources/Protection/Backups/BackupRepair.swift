@@ -54,8 +54,7 @@ package struct BackupRepair: Sendable {
       let restic = try context.restic(part, of: destination)
       try await restic.probe()
       guard var repair = try await RepositoryRepair(restic) else { continue }
-      // A snapshot file that cannot be read may be all that refers to the newest data of a lost machine.
-      repair.mayDropSnapshotFiles = part == .cluster || !context.store.view.volumes.contains { $0.hold == .lost }
+      repair.reasonToKeepSnapshotFiles = reasonToKeep(unreadableIn: repair.listing, of: part)
       repairs.append(repair)
       for change in repair.changes { try await report(.change("\(part.rawValue): \(change)")) }
     }
@@ -87,11 +86,21 @@ package struct BackupRepair: Sendable {
     if let failure { throw failure }
     let listed = try await BackupRepository(destination, context).snapshots().indexed(by: \.id)
     for id in try marking.get() { try await report(.damaged(listed[id] ?? Self.foreignSnapshot(id))) }
-    guard repairs.contains(where: \.keepsUnreadableSnapshots) else { return }
+    guard let kept = repairs.compactMap(\.keptSnapshotFiles).first else { return }
     throw WarrenError(
-      .failedPrecondition,
-      "the repair of \(destination.name) is not complete; snapshot files that cannot be read are kept while data is "
-        + "not restored; run 'warren backup restore --lost', and then repair again")
+      .failedPrecondition, "the repair of \(destination.name) is not complete; it has kept \(kept), and repair again")
+  }
+
+  /// A snapshot file that cannot be read may be all that refers to the newest data of a lost machine or cluster.
+  private func reasonToKeep(unreadableIn listing: Restic.Listing, of part: Restic.Part) -> String? {
+    let view = context.store.view
+    if part == .volumes, view.volumes.contains(where: { $0.hold == .lost }) {
+      return "data is not restored yet; run 'warren backup restore --lost'"
+    }
+    let own = Set(view.backupRecords.map(\.snapshotID))
+    let isShared = listing.snapshots.contains { $0.cluster != view.cluster?.id }
+    guard isShared, !own.isSuperset(of: listing.unreadable) else { return nil }
+    return "it may be another cluster's; if 'restic recover' finds no data that is needed, delete it"
   }
 
   /// A backup that fails is reported, and stops nothing: another repair can heal what it would have healed.

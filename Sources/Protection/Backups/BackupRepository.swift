@@ -121,13 +121,22 @@ package struct BackupRepository: Sendable {
       }
       let entries = BackupStatus(of: destination, in: context.store.view, now: context.store.now()).entries
       let snapshots = try await snapshots()
-      let damaged = snapshots.count(where: \.isDamaged)
+      let damaged = snapshots.filter(\.isDamaged)
       record.warning =
-        damaged == 0 ? "" : "\(counted(damaged, "snapshot")) marked as damaged; see: warren backup snapshots"
+        damaged.isEmpty ? "" : "\(counted(damaged.count, "snapshot")) marked as damaged; see: warren backup snapshots"
       let ids = Set(snapshots.map(\.id) + [""])
       let lost = entries.filter { !ids.contains($0.record.snapshotID) }.map(\.name).joined(separator: ", ")
-      if lost.isEmpty { return }
-      throw WarrenError(.dataLoss, "the last good backup of \(lost) is gone; run 'warren backup run', and check again")
+      guard lost.isEmpty else {
+        throw WarrenError(
+          .dataLoss, "the last good backup of \(lost) is gone; run 'warren backup run', and check again")
+      }
+      let damagedIDs = Set(damaged.map(\.id))
+      let unusable = entries.filter { damagedIDs.contains($0.record.snapshotID) }.map(\.name).joined(separator: ", ")
+      if unusable.isEmpty { return }
+      throw WarrenError(
+        .dataLoss,
+        "the last backup of \(unusable) is damaged; bring its node up, or load the image again; "
+          + "then run 'warren backup repair \(destination.name)'")
     }
   }
 }

@@ -66,7 +66,12 @@ package enum ImageBackups {
     snapshot.top = fileName
     var restic = try context.restic(.cluster, of: destination)
     restic.bandwidth = 0
-    try await restic.dump(snapshot, to: write)
+    do { try await restic.dump(snapshot, to: write) } catch let error as WarrenError {
+      // Without a node that has the image, a repair can heal only the index.
+      guard let damage = error.cause as? RepositoryDamage, !damage.concernsIndex else { throw error }
+      throw WarrenError(
+        .dataLoss, "its backup in \(destination.name) is damaged; load or build it again", cause: damage)
+    }
   }
 }
 

@@ -59,7 +59,14 @@ struct DrillPlan: Sendable {
     let originals = view.services(ofStack: stack).filter { !$0.deleting }
     let resolver = MountResolver(view)
     let mounted = originals.flatMap(resolver.data).map(\.record)
-    let needed = covered.filter { record in mounted.contains { $0.id == record.id || $0.isInside(record) } }
+    // A read-only path has no claim on a record, and may have a backup all the same.
+    let read = originals.flatMap(view.wantedTasks).flatMap { task in
+      task.spec.container.mounts.compactMap(\.dataPath).map { (node: task.nodeID, path: $0) }
+    }
+    let needed = covered.filter { record in
+      mounted.contains { $0.id == record.id || $0.isInside(record) }
+        || read.contains { $0.node == record.nodeID && record.hostPath.map($0.path.isWithin) == true }
+    }
     let choice = SnapshotChoice(listing.snapshots, for: RestoreRequest(.stack, name: stack), in: view)
     snapshots = choice.snapshots(of: needed)
     let fitness = SnapshotFitness(listing: listing, view: view)

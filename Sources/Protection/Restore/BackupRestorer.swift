@@ -67,11 +67,11 @@ package struct BackupRestorer {
 
   private func advice(onDamageTo item: RestorePlan.Item, at destination: BackupDestination) -> String {
     let repair = "warren backup repair \(destination.name)"
-    if request.isPartial { return "restic cannot restore even a part of it; run '\(repair)', and then this again" }
+    if request.isPartial { return "its index needs a repair first; run '\(repair)', and then this again" }
     if request.scope == .lost { return "to get all that can be read: warren backup restore --lost --partial" }
     let hasLiveData = item.record.hasData && item.record.hold != .lost && store.view.isReady(item.record.nodeID)
-    return "to get all that can be read, repeat the command with --partial"
-      + (hasLiveData ? "; '\(repair)' may heal the snapshot from the live data" : "")
+    return (hasLiveData ? "first run '\(repair)', which may heal it from the live data; " : "")
+      + "to get all that can be read, repeat the command with --partial"
   }
 
   private static func findings(about files: [String], of item: RestorePlan.Item) -> [Finding] {

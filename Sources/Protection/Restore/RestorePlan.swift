@@ -81,8 +81,12 @@ package struct RestorePlan: Sendable {
     let chosen = choice.snapshots(of: records)
     let fitness = SnapshotFitness(listing: listing, view: view)
     for record in records {
-      if !choice.hasTimeLimit(for: record) { try fitness.requireNewest(chosen[record.id], of: record) }
-      if !request.isPartial, let snapshot = chosen[record.id] { try fitness.requireWhole(snapshot) }
+      let wantsNewest = !choice.hasTimeLimit(for: record)
+      if wantsNewest { try fitness.requireNewest(chosen[record.id], of: record) }
+      guard let snapshot = chosen[record.id] else { continue }
+      if !request.isPartial { try fitness.requireWhole(snapshot) }
+      // Nobody sees the plan for lost data, and its warnings, before the services start.
+      if wantsNewest, request.scope == .lost { try fitness.requireData(in: snapshot, of: record) }
     }
     if request.at != nil, let id = listing.unreadable.first {
       let text = "snapshot \(id.prefix(8)) cannot be read, and may be closer to the time of --at"

@@ -41,12 +41,11 @@ struct SnapshotFitness {
 
   /// Throws if the snapshot is empty although an earlier one had data. A database starts well on an empty directory.
   func requireData(in snapshot: BackupSnapshot, of record: ClusterVolume) throws(WarrenError) {
-    let recorded = listing.read.compactMap { view.backupRecord(record.id.rawValue, at: $0).lastDataAt }.max()
-    let earlier = listing.snapshots.filter { snapshot.isEmpty && $0.volumeID == record.id && !$0.isEmpty }
-    guard let time = recorded ?? earlier.map(\.time).max() else { return }
+    guard let time = listing.snapshots.lastData(before: snapshot) else { return }
+    let release = record.hold == .lost ? "; to start without it: warren volume release \(record.backupName)" : ""
     throw WarrenError(
       .failedPrecondition,
       "the newest backup of \(record.backupName) is empty, and that of \(time.inWholeSeconds) had data; "
-        + "if the data was lost: warren backup restore \(record.backupName) --at \(time.inWholeSeconds)")
+        + "if the data was lost: warren backup restore \(record.backupName) --at \(time.inWholeSeconds)\(release)")
   }
 }

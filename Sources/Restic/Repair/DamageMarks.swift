@@ -31,7 +31,7 @@ struct DamageMarks: Sendable {
   /// Nil unless the snapshot is marked.
   func time(of snapshot: String) -> Timestamp? { times[String(snapshot.prefix(Self.idLength))] }
 
-  static func tags(damaged: [String], placeholderPacks: [String]) -> [String] {
+  static func tags(damaged: [String] = [], placeholderPacks: [String] = []) -> [String] {
     [recordTag] + damaged.map { "damaged=\($0.prefix(idLength))" } + placeholderPacks.map { "placeholders=\($0)" }
   }
 }

@@ -30,7 +30,7 @@ struct Blob: Decodable, Sendable {
 /// See "Pack Format" in https://restic.readthedocs.io/en/stable/100_references.html.
 struct PackFile: Sendable {
   /// restic reads no header over 16 MiB.
-  static let mostBlobs = 100_000
+  private static let mostBlobs = 100_000
 
   let bytes: [UInt8]
   let id: String
@@ -49,12 +49,14 @@ struct PackFile: Sendable {
     id = Self.id(of: bytes)
   }
 
-  /// A pack that lists data blobs, but whose contents fail authentication. See `DamageMarks`.
+  /// Packs that list data blobs, but whose contents fail authentication. See `DamageMarks`.
   /// - Parameter lengths: the plaintext length of each blob, by its id.
-  init(placeholders lengths: [String: UInt32], key: MasterKey) throws {
+  static func placeholders(for lengths: [String: UInt32], key: MasterKey) throws -> [PackFile] {
     let zeros = [UInt8](repeating: 0, count: MasterKey.overheadBytes + 1)[...]
     let blobs = lengths.map { Blob(id: $0.key, kind: .data, offset: 0, length: 0, uncompressedLength: $0.value) }
-    try self.init(blobs.map { ($0, zeros) }, key: key)
+    return try stride(from: 0, to: blobs.count, by: mostBlobs).map { start in
+      try PackFile(blobs[start...].prefix(mostBlobs).map { ($0, zeros) }, key: key)
+    }
   }
 
   /// The name of a repository's file is the SHA-256 of its contents.

@@ -10,6 +10,7 @@ struct RepositoryFiles: Sendable {
   enum Kind: String {
     case pack = "data"
     case snapshot = "snapshots"
+    case index
   }
 
   private enum Transfer {
@@ -45,6 +46,8 @@ struct RepositoryFiles: Sendable {
     let file = try name(.pack, pack.id)
     let local = try scratch.write(pack.bytes, as: "upload")
     var failure = try await perform(.upload(from: local, id: pack.id), on: file, scratch)
+    // The part that was written may have filled the disk.
+    if failure != nil { _ = try? await perform(.delete, on: "\(file)-tmp", scratch) }
     if failure == nil, try await read(.pack, pack.id) != pack.bytes { failure = "it reads back with other contents" }
     guard let failure else { return }
     throw WarrenError(
@@ -56,9 +59,17 @@ struct RepositoryFiles: Sendable {
     defer { scratch.remove() }
     let file = try name(kind, id)
     guard let reason = try await perform(.delete, on: file, scratch) else { return }
-    if restic.repository.hasPrefix("rest:"), reason.contains("403") { throw restic.appendOnly }
     throw WarrenError(
       .failedPrecondition, "cannot delete \(restic.repository)/\(file) (\(reason)); delete that file, and repair again")
+  }
+
+  /// Throws if the server is append-only, which it shows by refusing to delete even a pack that does not exist.
+  func requireDeletions() async throws {
+    guard restic.repository.hasPrefix("rest:") else { return }
+    let scratch = PrivateDirectory(for: "restic")
+    defer { scratch.remove() }
+    let reason = try await perform(.delete, on: try name(.pack, PackFile.id(of: [])), scratch)
+    if reason?.contains("403") == true { throw restic.appendOnly }
   }
 
   private func name(_ kind: Kind, _ id: String) throws -> String {

@@ -20,16 +20,16 @@ package struct RepositoryRepair: Sendable {
   private let restic: Restic
   private let files: RepositoryFiles
   private let key: MasterKey
-  private var damage: RepositoryDamage
   private var packs: [DamagedPack] = []
+  private var corruptIndexFiles: [String] = []
+  private var corruptSnapshotFiles: [String] = []
   /// The readable blobs of every damaged pack are safe, so the index may be rebuilt.
   private var hasSalvaged = false
-  /// The ids of the snapshot files that cannot be read.
-  private var unreadableSnapshots: [String] = []
-  /// False leaves those files, and restic then prunes nothing.
-  package var mayDropSnapshotFiles = true
   /// What restic has reported, as an error for people.
   package let finding: WarrenError
+  package let listing: Restic.Listing
+  /// For people, with advice. Unless it is nil, the snapshot files that cannot be read stay, and with them their data.
+  package var reasonToKeepSnapshotFiles: String?
 
   /// Nil if restic finds no damage.
   package init?(_ repository: Restic) async throws {
@@ -37,64 +37,55 @@ package struct RepositoryRepair: Sendable {
     guard let (finding, damage) = try await restic.findDamage(reading: .all) else { return nil }
     self.restic = restic
     self.finding = finding
-    self.damage = damage
     files = RepositoryFiles(restic: restic)
     key = try await restic.masterKey()
-    for id in try await restic.listing().unreadable {
-      if PackFile.id(of: try await readTwice(.snapshot, id)) != id { unreadableSnapshots.append(id) }
+    listing = try await restic.listing()
+    corruptSnapshotFiles = try await corrupt(.snapshot, among: listing.unreadable)
+    if damage.hasUnreadableIndex {
+      corruptIndexFiles = try await corrupt(.index, among: restic.ids(of: "index"))
+      if corruptIndexFiles.isEmpty { throw unstable("an index file") }
+    } else {
+      packs = try await examinePacks(namedIn: damage)
     }
-    try await examinePacks()
   }
 
-  package var keepsUnreadableSnapshots: Bool { !mayDropSnapshotFiles && !unreadableSnapshots.isEmpty }
+  /// For people: the snapshot files that stay although they cannot be read, and why.
+  package var keptSnapshotFiles: String? {
+    guard let reason = reasonToKeepSnapshotFiles, !corruptSnapshotFiles.isEmpty else { return nil }
+    let names = corruptSnapshotFiles.prefix(5).map { "snapshots/\($0)" }.joined(separator: ", ")
+    return "\(names) of \(restic.repository), which cannot be read, because \(reason)"
+  }
 
   /// For people: what `dropDamage` would do.
   package var changes: [String] {
-    let index = damage.hasUnreadableIndex ? "rebuild the index, which is damaged, and then read all data" : nil
-    let snapshots = unreadableSnapshots.map {
-      let file = "the file of snapshot \($0.prefix(8)), which cannot be read"
-      return mayDropSnapshotFiles
-        ? "drop \(file); 'restic recover' finds its data until the next prune"
-        : "keep \(file), because data is not restored yet"
+    let indexes = corruptIndexFiles.map {
+      "replace index file \($0.prefix(8)), which cannot be read; the packs can be examined only after that"
+    }
+    let dropped = corruptSnapshotFiles.map {
+      "drop the file of snapshot \($0.prefix(8)), which cannot be read; "
+        + "'restic recover' finds its data until the next prune"
     }
     let pieces = packs.map { pack in
       let size = ByteCount.text(pack.lost.reduce(0) { $0 + Int64($1.plaintextLength) })
       return "drop \(counted(pack.lost.count, "unreadable blob")) (\(size)) of \(pack.digest == nil ? "missing " : "")"
         + "pack \(pack.id.prefix(8)), and keep \(counted(pack.intact.count, "readable blob"))"
     }
-    let all = [index].compactMap(\.self) + snapshots + pieces
+    let all = indexes + (keptSnapshotFiles.map { ["keep \($0)"] } ?? dropped) + pieces
     return all.isEmpty ? ["rebuild the index, which lacks data that snapshots need"] : all
   }
 
   /// Whatever its outcome, `markRemainingDamage` has to follow.
   package mutating func dropDamage() async throws {
-    if damage.hasUnreadableIndex {
-      // restic reads no packs while it cannot read the index.
-      try await restic.rebuildIndex()
-      damage = try await restic.findDamage(reading: .all)?.damage ?? RepositoryDamage()
-      try await examinePacks()
+    try await files.requireDeletions()
+    for id in corruptSnapshotFiles where reasonToKeepSnapshotFiles == nil { try await files.delete(.snapshot, id) }
+    for id in corruptIndexFiles { try await files.delete(.index, id) }
+    if corruptIndexFiles.isEmpty { return try await replaceDamagedPacks() }
+    // First the packs that the other index files list, and then those that the rebuilt index has added.
+    for _ in 1...2 {
+      hasSalvaged = false
+      packs = try await examinePacks(namedIn: restic.findDamage(reading: .all)?.damage ?? RepositoryDamage())
+      try await replaceDamagedPacks()
     }
-    // Before the index is rebuilt, which forgets the blobs of a pack that is cut short.
-    var salvaged: [String: Set<String>] = [:]
-    for pack in packs where !pack.intact.isEmpty {
-      let contents = try await files.read(.pack, pack.id)
-      guard PackFile.id(of: contents) == pack.digest else { throw unstable(pack.id) }
-      let copy = try PackFile(pack.intact.map { ($0, $0.bytes(in: contents)) }, key: key)
-      try await files.write(copy)
-      salvaged[copy.id] = Set(pack.intact.map(\.id))
-    }
-    hasSalvaged = true
-    try await restic.rebuildIndex()
-    guard try await restic.index(of: Set(salvaged.keys)).mapValues({ Set($0.map(\.id)) }) == salvaged else {
-      throw WarrenError(
-        .failedPrecondition,
-        "restic has not indexed the blobs that were saved from damaged packs of \(restic.repository); "
-          + "no pack was deleted; stop other programs that use the repository, and repair again")
-    }
-    for id in unreadableSnapshots where mayDropSnapshotFiles { try await files.delete(.snapshot, id) }
-    let present = packs.filter { $0.digest != nil }
-    for pack in present { try await files.delete(.pack, pack.id) }
-    if !present.isEmpty { try await restic.rebuildIndex() }
   }
 
   /// Gives each blob that is still lost a placeholder, and replaces the earlier marks.
@@ -107,8 +98,13 @@ package struct RepositoryRepair: Sendable {
     let kept = try await restic.existingPlaceholderPacks(of: listing.marks)
     let damaged = try await restic.damagedSnapshots(among: listing.readable, placeholderPacks: kept)
     if !damaged.isEmpty {
-      let placeholders = try await placeholderPacks()
-      try await restic.saveMarks(DamageMarks.tags(damaged: damaged, placeholderPacks: kept + placeholders.map(\.id)))
+      let known = try await restic.lostLengths(in: listing.marks)
+      let missing = try await restic.findDamage(reading: nil)?.damage.unindexedBlobs ?? []
+      // The length is unknown if another program has dropped the blob.
+      let lengths = Dictionary(uniqueKeysWithValues: missing.map { ($0, max(known[$0] ?? 1, 1)) })
+      let placeholders = try PackFile.placeholders(for: lengths, key: key)
+      let tags = DamageMarks.tags(damaged: damaged, placeholderPacks: kept + placeholders.map(\.id))
+      try await restic.saveMarks(tags, lostLengths: lengths)
       for pack in placeholders { try await files.write(pack) }
       if !placeholders.isEmpty { try await restic.rebuildIndex() }
     }
@@ -116,31 +112,54 @@ package struct RepositoryRepair: Sendable {
     return damaged
   }
 
-  private func placeholderPacks() async throws -> [PackFile] {
-    let missing = Array(try await restic.findDamage(reading: nil)?.damage.unindexedBlobs ?? [])
-    let known = Dictionary(packs.flatMap(\.lost).map { ($0.id, $0.plaintextLength) }) { first, _ in first }
-    return try stride(from: 0, to: missing.count, by: PackFile.mostBlobs).map { start in
-      // The length is unknown if another program, or a repair that crashed, has dropped the blob.
-      let lengths = missing[start...].prefix(PackFile.mostBlobs).map { ($0, max(known[$0] ?? 1, 1)) }
-      return try PackFile(placeholders: Dictionary(uniqueKeysWithValues: lengths), key: key)
+  private mutating func replaceDamagedPacks() async throws {
+    // Both before the index is rebuilt, which forgets all blobs of a pack that is missing or cut short.
+    let lost = Dictionary(packs.flatMap(\.lost).map { ($0.id, $0.plaintextLength) }) { first, _ in first }
+    if !lost.isEmpty { try await restic.saveMarks(DamageMarks.tags(), lostLengths: lost) }
+    let salvaged = try await salvage()
+    hasSalvaged = true
+    try await restic.rebuildIndex()
+    guard try await restic.index(of: Set(salvaged.keys)).mapValues({ Set($0.map(\.id)) }) == salvaged else {
+      throw WarrenError(
+        .failedPrecondition,
+        "restic has not indexed the blobs that were saved from damaged packs of \(restic.repository); "
+          + "no pack was deleted; stop other programs that use the repository, and repair again")
     }
+    let present = packs.filter { $0.digest != nil }
+    for pack in present { try await files.delete(.pack, pack.id) }
+    if !present.isEmpty { try await restic.rebuildIndex() }
   }
 
-  /// Sorts the blobs of each pack that restic has named into intact and lost ones.
-  private mutating func examinePacks() async throws {
-    if damage.hasUnreadableIndex { return }
+  /// Writes the intact blobs of each damaged pack to a new one.
+  /// - Returns: the ids of the blobs, by the id of their new pack.
+  private func salvage() async throws -> [String: Set<String>] {
+    var salvaged: [String: Set<String>] = [:]
+    for pack in packs where !pack.intact.isEmpty {
+      let contents = try await files.read(.pack, pack.id)
+      guard PackFile.id(of: contents) == pack.digest else { throw unstable("pack \(pack.id.prefix(8))") }
+      let copy = try PackFile(pack.intact.map { ($0, $0.bytes(in: contents)) }, key: key)
+      try await files.write(copy)
+      salvaged[copy.id] = Set(pack.intact.map(\.id))
+    }
+    return salvaged
+  }
+
+  private func examinePacks(namedIn damage: RepositoryDamage) async throws -> [DamagedPack] {
     var named = damage.corruptPacks.union(damage.missingPacks)
     if !damage.unreadablePacks.isEmpty {
       named.formUnion(try await restic.ids(of: "packs").filter { damage.unreadablePacks.contains(where: $0.hasPrefix) })
     }
     let index = try await restic.index(of: named)
+    var packs: [DamagedPack] = []
     for id in named.sorted() {
-      guard let blobs = index[id] else { throw unstable(id) }
+      guard let blobs = index[id] else { throw unstable("the index") }
       let isMissing = damage.missingPacks.contains(id)
       packs.append(isMissing ? DamagedPack(id: id, lost: blobs) : try await examine(id, blobs))
     }
+    return packs
   }
 
+  /// Sorts a pack's blobs into intact and lost ones.
   private func examine(_ id: String, _ blobs: [Blob]) async throws -> DamagedPack {
     let contents = try await readTwice(.pack, id)
     var pack = DamagedPack(id: id, digest: PackFile.id(of: contents))
@@ -148,21 +167,28 @@ package struct RepositoryRepair: Sendable {
       if try key.authenticates(blob.bytes(in: contents)) { pack.intact.append(blob) } else { pack.lost.append(blob) }
     }
     // restic has read something else, as when its download broke off.
-    if pack.digest == id, pack.lost.isEmpty { throw unstable(id) }
+    if pack.digest == id, pack.lost.isEmpty { throw unstable("pack \(id.prefix(8))") }
     return pack
+  }
+
+  /// The files whose contents do not match their names.
+  private func corrupt(_ kind: RepositoryFiles.Kind, among ids: [String]) async throws -> [String] {
+    var found: [String] = []
+    for id in ids where PackFile.id(of: try await readTwice(kind, id)) != id { found.append(id) }
+    return found
   }
 
   /// One reading could be wrong while the file is whole.
   private func readTwice(_ kind: RepositoryFiles.Kind, _ id: String) async throws -> [UInt8] {
     let contents = try await files.read(kind, id)
-    guard try await files.read(kind, id) == contents else { throw unstable(id) }
+    guard try await files.read(kind, id) == contents else { throw unstable("file \(id.prefix(8))") }
     return contents
   }
 
-  private func unstable(_ id: String) -> WarrenError {
+  private func unstable(_ file: String) -> WarrenError {
     WarrenError(
       .failedPrecondition,
-      "file \(id.prefix(8)) of \(restic.repository) does not read the same way twice, so it was left as it is; "
+      "\(file) of \(restic.repository) does not read the same way twice, so it was left as it is; "
         + "check the connection and the server's disk, and repair again")
   }
 }

@@ -13,6 +13,14 @@ extension Restic {
     var packs: [Pack]?
   }
 
+  private struct MarksFile: Codable {
+    static let name = "damage.json"
+
+    var lostLengths: [String: UInt32]
+    /// Keeps the file from sharing a damaged blob.
+    var nonce = UUID()
+  }
+
   /// Adds the packs that the index lacks, and removes those that the repository lacks.
   func rebuildIndex() async throws {
     // Newer versions call it "repair index", and still accept this name.
@@ -30,12 +38,25 @@ extension Restic {
     return found.mapValues { $0.distinct(by: \.offset).sorted(on: \.offset) }
   }
 
-  func saveMarks(_ tags: [String]) async throws {
+  /// - Parameter lostLengths: the plaintext length of each dropped blob, by its id.
+  func saveMarks(_ tags: [String], lostLengths: [String: UInt32]) async throws {
     let scratch = PrivateDirectory(for: "restic")
     defer { scratch.remove() }
-    // The random text keeps the file from sharing a damaged blob.
-    let text = "The tags of this snapshot name the snapshots that 'warren backup repair' could not heal. \(UUID())\n"
-    let file = try scratch.write(Array(text.utf8), as: "README")
-    try await run(["backup", "--force", "--host=warren-damage"] + tags.map { "--tag=\($0)" } + ["--", file])
+    try scratch.write(Array(try JSONEncoder().encode(MarksFile(lostLengths: lostLengths))), as: MarksFile.name)
+    let arguments = ["backup", "--force", "--host=warren-damage"] + tags.map { "--tag=\($0)" } + [MarksFile.name]
+    let exit = try await runUnlocked(arguments, in: scratch.path, timeout: Self.longTimeout)
+    if exit.status != 0 { throw exit.messages.error(status: exit.status, of: self) }
+  }
+
+  /// What `saveMarks` has stored. A record that is damaged itself is left out.
+  func lostLengths(in marks: DamageMarks) async throws -> [String: UInt32] {
+    var lengths: [String: UInt32] = [:]
+    for record in marks.records {
+      do {
+        let file: MarksFile = try decode(try await output(of: ["dump", "--no-lock", record, "/\(MarksFile.name)"]))
+        lengths.merge(file.lostLengths) { max($0, $1) }
+      } catch let error as WarrenError where error.code == .dataLoss {}
+    }
+    return lengths
   }
 }

@@ -60,6 +60,7 @@ struct BackupJob: Sendable {
         $0.frozenFor = upload.frozenFor
         $0.sharesDisk = sharesDisk == true
         $0.warning = upload.warning
+        $0.lastDataAt = upload.saved.lastDataAt
       }
       progress(BackupProgress(upload.item.volume.backupName, result: record))
     }
@@ -162,9 +163,7 @@ struct BackupJob: Sendable {
     snapshot.name = name
     snapshot.volume = item.volume
     snapshot.stack = item.stack
-    snapshot.isEmpty =
-      (try? FileManager.default.contentsOfDirectory(atPath: path).isEmpty)
-      ?? ((try? FileManager.default.attributesOfItem(atPath: path))?[.size] as? UInt64 == 0)
+    snapshot.isEmpty = (try? await DiskUsage.isEmpty(path)) == true
     snapshot.allocatedBytes = try? await DiskUsage.bytes(of: path)
     report("uploading", of: [item])
     do {

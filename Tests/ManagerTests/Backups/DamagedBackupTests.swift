@@ -1,4 +1,5 @@
 import ClusterModel
+import Orchestration
 import Testing
 
 @testable import ClusterStore
@@ -82,16 +83,17 @@ import Testing
     #expect(try expired(on: 400) == [])
   }
 
-  @Test mutating func theRecordRemembersTheLastDataWhileBackupsAreEmpty() throws {
-    try site.update { _ in }
-    var seen: [Timestamp?] = []
-    for (count, size) in [0, 9, 0, 0, 9].enumerated() {
-      var record = BackupRecord("rows", at: "d")
-      record.succeed(at: day(Double(count)))
-      record.sizeBytes = Int64(size)
-      try site.update { try BackupRecords.report(record, in: &$0) }
-      seen.append(site.view.backupRecord("rows", at: "d").lastDataAt)
+  @Test mutating func lostDataIsNotRestoredFromAnEmptySnapshotUnasked() throws {
+    site.save("rows", day: 1)
+    site.save("rows", day: 2) { $0.isEmpty = true }
+    var record = try #require(site.view.volume("rows"))
+    record.hold = .lost
+    site.view.set(record)
+    let request = RestoreRequest(.lost)
+    let choice = SnapshotChoice(site.snapshots, for: request, in: site.view)
+    let error = #expect(throws: WarrenError.self) { [site] in
+      _ = try RestorePlan([record], for: request, choice, from: site.listing, DataGraph(site.view), in: site.view)
     }
-    #expect(seen == [nil, nil, day(1), day(1), nil])
+    #expect(error?.message.contains("--at \(day(1).inWholeSeconds)") == true)
   }
 }

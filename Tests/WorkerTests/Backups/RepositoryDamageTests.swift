@@ -44,6 +44,24 @@ import Testing
     #expect(messages.error(status: 1, of: restic).code == .failedPrecondition)
   }
 
+  @Test func aFileWithAColonInItsNameIsNamedWhole() {
+    let messages = read(
+      "ignoring error for /data/a: b: ciphertext verification failed",
+      "ignoring error for /data/a: b: lchown /t/data/a: b: no such file or directory",
+      "ignoring error for /data/c: decrypting blob <data/7a295496> from pack 31 failed: nonce is invalid")
+    #expect(messages.unrestoredFiles == ["/data/a: b", "/data/c"])
+  }
+
+  @Test(arguments: [
+    "Fatal: load <index/61996038f5>: invalid data returned", "Fatal: id 61996038 not found in repository",
+  ])
+  func damageToTheIndexIsToldFromLostData(line: String) { #expect(read(line).damage.concernsIndex) }
+
+  @Test func aDamagedKeyIsNotForARepair() {
+    let error = read("Fatal: LoadRaw(<key/d549cb2427>): invalid data returned").error(status: 1, of: restic)
+    #expect(error.code == .failedPrecondition && error.message.contains("no repair can heal"))
+  }
+
   @Test func aPackOnBadSectorsIsDamage() {
     let messages = read(
       "Load(<data/99da7c43f8>, 9, 0) returned error, retrying after 5ms: read /b/data/99/99da: input/output error",

@@ -58,6 +58,17 @@ done
 check "a damaged index and snapshot file are found" not api backup check
 check "and repaired" api backup repair local --yes
 check "the backup restores" restores
+
+run db 'busybox cp /rows/signature.png /rows/cut && echo cut >>/rows/cut'
+check "another backup" api backup run rows
+pack=$(find "$FLEET/local/volumes/data" -type f -size +100k -printf '%T@ %p\n' | sort -n | tail -1 | cut -d' ' -f2-)
+truncate -s -10 "$pack"
+run db 'busybox rm /rows/cut'
+for file in "$FLEET"/local/volumes/index/*; do
+  restic_alone "$FLEET/local/volumes" cat index "${file##*/}" | grep -q "${pack##*/}" || other_index=$file
+done
+flip_at "$other_index" 40
+check "a pack that is cut short loses nothing beside a damaged index" says 'is whole' api backup repair local --yes
 api backup delete local >/dev/null
 
 check "an SFTP server" sftp_up store
@@ -73,6 +84,17 @@ check "a backup" api backup run rows --destination cloud
 flip_byte "$FLEET/s3/bucket/volumes"
 check "a flipped byte is repaired there too" says 'is whole' api backup repair cloud --yes
 api backup delete cloud >/dev/null
+
+quick_repository "$FLEET/rest"
+rest_up() { server_up store 8000 "$(program rclone)" --config /dev/null serve restic --addr :8000 "$@" "$FLEET/rest"; }
+check "an append-only REST server" rest_up --append-only
+check "as a destination" add vault rest:http://store:8000/
+check "a backup" api backup run rows --destination vault
+flip_byte "$FLEET/rest/volumes"
+check "its repair is refused" refuses 1 'without --append-only' api backup repair vault --yes
+server_down store 8000 && rest_up
+check "until it allows deletions" says 'is whole' api backup repair vault --yes
+api backup delete vault >/dev/null
 
 own_repair() { on h1 restic --no-cache --password-file "$FLEET/password" -r "$FLEET/sftp/volumes" "$@"; }
 rm "$(largest_pack "$FLEET/sftp/volumes")"

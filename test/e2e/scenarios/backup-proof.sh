@@ -17,19 +17,18 @@ put h1 shop/compose.yaml 'services:
     image: web:demo
     stop_grace_period: 0s
     ports: ["8000:80"]
-    volumes: [rows:/rows, ./files:/files, /srv/spool:/spool:ro]
+    volumes: [rows:/rows, ./files:/files, ./spool:/near:ro, /srv/spool:/spool:ro]
     healthcheck: {test: "grep ${WORD} /rows/marker || [ ! -e /rows/table ]", interval: 1s}
     x-warren:
       backup:
         verify: >-
           grep saved /files/marker && echo drill >>/rows/marker && echo drill >>/files/marker &&
-          [ -f /spool/note ] && [ ! -p /spool/jobs ] &&
+          [ -f /spool/note ] && [ ! -p /spool/jobs ] && [ -f /near/note ] &&
           busybox wget -q -O - http://db/ && ! busybox timeout 2 busybox wget -q -O - http://$$(cat /rows/node):8000/
   agent: {image: "web:demo", privileged: true, stop_grace_period: 0s}
 volumes:
   rows:'
-put h1 spool/note plain
-on h1 mkfifo /srv/spool/jobs
+for spool in spool shop/spool; do put h1 $spool/note plain && on h1 mkfifo /srv/$spool/jobs; done
 check "a stack" api stack deploy -c /srv/shop/compose.yaml shop
 node=$(on h1 ip -j -4 address show eth0 | jq -r '.[0].addr_info[0].local')
 check "which reaches its node's port" run shop_db "busybox wget -q -O - http://$node:8000/"
@@ -75,4 +74,4 @@ check "is a condition" backup_conditions backup-empty
 check "and fails the drill" refuses 1 'is empty' api backup drill
 
 check "stack export" api stack export shop /srv/copy
-check "writes the project's files" on h1 diff -r -x files /srv/shop /srv/copy
+check "writes the project's files" on h1 diff -r -x files -x spool /srv/shop /srv/copy
