@@ -1,4 +1,5 @@
 import ClusterModel
+import DataRules
 import Orchestration
 import Testing
 
@@ -91,7 +92,7 @@ import Testing
     site.view.set(record)
     let request = RestoreRequest(.lost)
     let choice = SnapshotChoice(site.snapshots, for: request, in: site.view)
-    let error = #expect(throws: WarrenError.self) { [site] in
+    let error = #expect(throws: WarrenError.self) {
       _ = try RestorePlan([record], for: request, choice, from: site.listing, DataGraph(site.view), in: site.view)
     }
     #expect(error?.message.contains("--at \(day(1).inWholeSeconds)") == true)
