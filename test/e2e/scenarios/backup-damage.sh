@@ -86,13 +86,13 @@ check "a flipped byte is repaired there too" says 'is whole' api backup repair c
 api backup delete cloud >/dev/null
 
 quick_repository "$FLEET/rest"
-rest_up() { server_up store 8000 "$(program rclone)" --config /dev/null serve restic --addr :8000 "$@" "$FLEET/rest"; }
-check "an append-only REST server" rest_up --append-only
+rest_server=("$(program rclone)" --config /dev/null serve restic --addr :8000 "$FLEET/rest")
+check "an append-only REST server" server_up store 8000 "${rest_server[@]}" --append-only
 check "as a destination" add vault rest:http://store:8000/
 check "a backup" api backup run rows --destination vault
 flip_byte "$FLEET/rest/volumes"
 check "its repair is refused" refuses 1 'without --append-only' api backup repair vault --yes
-server_down store 8000 && rest_up
+server_down store 8000 && server_up store 8000 "${rest_server[@]}"
 check "until it allows deletions" says 'is whole' api backup repair vault --yes
 api backup delete vault >/dev/null
 
