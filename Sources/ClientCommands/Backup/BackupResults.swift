@@ -33,7 +33,7 @@ struct BackupResults: Sendable {
   private var results: [Warren_V1_BackupProgress] = []
 
   var damagedCount: Int { results.count(where: \.hasDamaged) }
-  /// What a repair drops or rebuilds.
+  /// A description of each change that a repair makes to the repository.
   var changes: [String] { results.map(\.change).filter { !$0.isEmpty } }
 
   /// Shows the progress until the call ends.

@@ -25,7 +25,7 @@ package struct RepositoryRepair: Sendable {
   private var corruptSnapshotFiles: [String] = []
   /// The readable blobs of every damaged pack are safe, so the index may be rebuilt.
   private var hasSalvaged = false
-  /// What restic has reported, as an error for people.
+  /// The error of the `restic check` that found the damage.
   package let finding: WarrenError
   package let listing: Restic.Listing
   /// For people, with advice. Unless it is nil, the snapshot files that cannot be read stay, and with them their data.
@@ -56,7 +56,7 @@ package struct RepositoryRepair: Sendable {
     return "\(names) of \(restic.repository), which cannot be read, because \(reason)"
   }
 
-  /// For people: what `dropDamage` would do.
+  /// A description of each change that `dropDamage` would make.
   package var changes: [String] {
     let indexes = corruptIndexFiles.map {
       "replace index file \($0.prefix(8)), which cannot be read; the packs can be examined only after that"

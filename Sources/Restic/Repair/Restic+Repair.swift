@@ -48,7 +48,7 @@ extension Restic {
     if exit.status != 0 { throw exit.messages.error(status: exit.status, of: self) }
   }
 
-  /// What `saveMarks` has stored. A record that is damaged itself is left out.
+  /// The lengths of dropped blobs that `saveMarks` has stored, by blob id. Damaged records are skipped.
   func lostLengths(in marks: DamageMarks) async throws -> [String: UInt32] {
     var lengths: [String: UInt32] = [:]
     for record in marks.records {

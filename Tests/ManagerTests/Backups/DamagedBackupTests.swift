@@ -6,7 +6,7 @@ import Testing
 @testable import ClusterStore
 @testable import Protection
 
-/// What restores, retention and the records make of snapshots that are damaged, unreadable or empty.
+/// Tests of restore plans and retention with damaged, unreadable and empty snapshots.
 @Suite struct DamagedBackupTests {
   private var site = BackupSite()
   private let day = BackupSite.day
