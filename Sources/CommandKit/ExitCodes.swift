@@ -59,10 +59,15 @@ package enum ExitCodes {
     withoutTokens(TextTable.singleLine(text).split(separator: " ").joined(separator: " "), from: length)
   }
 
-  /// A join token that was given in the wrong place, or copied badly, is not shown. It looks like a digest but for what stands before that.
+  /// A join token that was given in the wrong place, or copied badly, is not shown. It looks like a digest but for what stands around that.
   /// - Parameter length: of the shortest hexadecimal number that is taken for one. Serial numbers have up to 40 characters.
   private static func withoutTokens(_ text: String, from length: Int) -> String {
-    text.split { !$0.isHexDigit }.filter { $0.count >= length && !text[..<$0.startIndex].hasSuffix("sha256:") }
+    func isDigest(_ number: Substring) -> Bool {
+      // Image archives name their files after digests.
+      ["sha256:", "sha256/"].contains(where: text[..<number.startIndex].hasSuffix)
+        || ["/layer.tar", ".tar", ".json"].contains(where: text[number.endIndex...].hasPrefix)
+    }
+    return text.split { !$0.isHexDigit }.filter { $0.count >= length && !isDigest($0) }
       .reduce(text) { $0.replacing($1, with: "<token>") }
   }
 }

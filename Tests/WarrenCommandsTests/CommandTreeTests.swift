@@ -65,8 +65,10 @@ import Testing
     #expect(ExitCodes.outcome(of: serial, root: WarrenCommand.self).message?.contains(half) == true)
     let file = WarrenError(.notFound, "--token-file \(token) cannot be read")
     #expect(ExitCodes.outcome(of: file, root: WarrenCommand.self).message == "error: --token-file <token> cannot be read")
-    let image = WarrenError(.notFound, "web@sha256:\(token) is not there")
-    #expect(ExitCodes.outcome(of: image, root: WarrenCommand.self).message?.contains(token) == true)
+    for name in ["web@sha256:\(token)", "blobs/sha256/\(token)", "\(token)/layer.tar"] {
+      let image = WarrenError(.notFound, "\(name) is not there")
+      #expect(ExitCodes.outcome(of: image, root: WarrenCommand.self).message?.contains(token) == true)
+    }
   }
 
   @Test(arguments: [

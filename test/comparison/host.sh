@@ -40,10 +40,18 @@ unpack_docker() {
   # Docker runs iptables several times for each port. With the nftables backend, 1,000 ports block it for minutes.
   ln -s /usr/sbin/iptables-legacy "$MACHINE/bin/iptables"
   mv "$MACHINE/bin/docker-buildx" "$MACHINE/.docker/cli-plugins"
-  echo '{"features": {"containerd-snapshotter": true}}' >"$MACHINE/docker.json"
+  jq -n --arg store "${DOCKER_STORE:-containerd}" '{features: {"containerd-snapshotter": ($store == "containerd")}}' \
+    >"$MACHINE/docker.json"
 }
+# As on a server, Docker uses the machine's containerd, and so does a Warren that starts later.
 docker_start() {
-  daemon docker dockerd --config-file "$MACHINE/docker.json" --data-root "$MACHINE/disk/docker"
+  if ! on_host test -S /run/containerd/containerd.sock; then
+    printf 'version = 2\ndisabled_plugins = ["io.containerd.grpc.v1.cri"]\n' >"$MACHINE/containerd.toml"
+    daemon containerd containerd --config "$MACHINE/containerd.toml"
+    eventually 60 on_host ctr --connect-timeout 1s version || return 1
+  fi
+  daemon docker dockerd --config-file "$MACHINE/docker.json" --data-root "$MACHINE/disk/docker" \
+    --containerd /run/containerd/containerd.sock
   eventually 60 on_host docker info
 }
 docker_load() { on_host docker load --input "$1"; }

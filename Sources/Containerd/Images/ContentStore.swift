@@ -56,7 +56,7 @@ struct ContentStore: Sendable {
     let ref = Ingest.reference(for: descriptor)
     do {
       try await Ingest(client: client, ref: ref, total: descriptor.size, expected: descriptor.digest, lease: lease).run { session in
-        if await session.offset == 0 { try await session.write(ByteBuffer(bytes: bytes)) }
+        try await session.writeSkippingStored(ByteBuffer(bytes: bytes))
         _ = try await session.commit(labels: labels)
       }
     } catch let error as WarrenError where error.code == .alreadyExists {

@@ -13,6 +13,7 @@ actor IngestSession {
   private let writer: RPCWriter<Ingest.Request>
   private let replies: AsyncThrowingStream<Ingest.Response, any Error>
   private var pending = ByteBuffer()
+  private var bytesToSkip: Int64 = 0
   /// Bytes safely in containerd.
   private(set) var offset: Int64 = 0
 
@@ -22,8 +23,22 @@ actor IngestSession {
     self.replies = replies
   }
 
-  func open() async throws { offset = try await exchange(.stat).offset }
+  func open() async throws {
+    offset = try await exchange(.stat).offset
+    bytesToSkip = offset
+  }
 
+  /// For a source that starts at the blob's first byte. containerd may have the beginning already, or all of the blob
+  /// if another namespace has it, such as Docker's.
+  func writeSkippingStored(_ chunk: ByteBuffer) async throws {
+    var rest = chunk
+    let skipped = min(bytesToSkip, Int64(rest.readableBytes))
+    bytesToSkip -= skipped
+    rest.moveReaderIndex(forwardBy: Int(skipped))
+    try await write(rest)
+  }
+
+  /// For a source that starts at `offset`.
   func write(_ chunk: ByteBuffer) async throws {
     pending.writeImmutableBuffer(chunk)
     while pending.readableBytes >= Self.messageSize { try await send(Self.messageSize) }

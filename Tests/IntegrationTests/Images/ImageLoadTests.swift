@@ -45,6 +45,18 @@ import Testing
     }
   }
 
+  @Test func loadsBlobsThatAnotherNamespaceHas() async throws {
+    let image = try ImageStoreFixture.image()
+    try await TemporaryContainerd.with { box async throws in
+      var docker = box.place
+      docker.namespace = "moby"
+      _ = try await TemporaryContainerd.join(docker) { try await $0.images.load(.pieces(of: image.ociArchive())) }
+      let loaded = try await box.images.load(.pieces(of: image.ociArchive(), size: 1000))
+      #expect(loaded.map(\.digest) == ["\(image.descriptor.digest)"])
+      #expect(try await box.images.ensure(image.name).config == image.config)
+    }
+  }
+
   @Test func looksAgainWhenANameMeansAnotherImage() async throws {
     let old = try ImageStoreFixture.image()
     let new = TestImage(name: old.name, layers: [old.layers[1], old.layers[0]], command: ["true"])

@@ -43,8 +43,8 @@ struct ImageLoader: Sendable {
     let ingest = Ingest(client: installer.client, ref: ref, total: entry.size, expected: expected, lease: lease)
     do {
       let digest = try await ingest.run { session in
-        try await session.write(first)
-        while let chunk = try await reader.read() { try await session.write(chunk) }
+        try await session.writeSkippingStored(first)
+        while let chunk = try await reader.read() { try await session.writeSkippingStored(chunk) }
         return try await session.commit(labels: [:])
       }
       return .init(digest: digest, size: entry.size, compression: compression)
