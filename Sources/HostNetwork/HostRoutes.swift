@@ -7,6 +7,21 @@ package enum HostRoutes {
     var interface: String
     var subnet: IPv4Subnet
     var metric: Int
+
+    /// A route larger than a /8 stands in for a default route, as VPNs install them.
+    var isSpecific: Bool { subnet.prefixLength >= 8 }
+  }
+
+  /// The default subnets of the bridge. Podman and buildah take 10.88.0.0/16 and what follows, and CRI-O 10.85.0.0/16.
+  /// The small ones are for machines that route all of 10.0.0.0/8. They lie at the end of their ranges, which Docker
+  /// and home networks fill from the start.
+  package static let bridgeSubnets = [
+    "10.87.0.0/16", "10.86.0.0/16", "10.84.0.0/16", "10.71.0.0/16", "192.168.252.0/22", "172.31.252.0/22",
+    "100.127.252.0/22",
+  ].compactMap { try? IPv4Subnet($0) }
+
+  package static func freeSubnet(avoiding used: [IPv4Subnet]) -> IPv4Subnet? {
+    bridgeSubnets.first { !used.contains(where: $0.overlaps) }
   }
 
   /// Fails when the subnet for the tasks overlaps one the machine uses for something else: traffic would go the wrong way.
@@ -18,15 +33,16 @@ package enum HostRoutes {
   }
 
   static func check(_ configuration: NetworkConfiguration, ignoring: Set<String>, table: String) throws {
-    for route in parse(table) where !configuration.links.owns(route.interface) && !ignoring.contains(route.interface) {
-      guard route.subnet.prefixLength > 0, route.subnet.overlaps(configuration.subnet) else { continue }
-      let isNextPodmans = configuration.subnet.neighbour.description == "10.88.0.0/16"
-      let example = isNextPodmans ? "192.168.240.0/24" : configuration.subnet.neighbour.description
+    let routes = parse(table).filter {
+      !configuration.links.owns($0.interface) && !ignoring.contains($0.interface) && $0.isSpecific
+    }
+    if let route = routes.first(where: { $0.subnet.overlaps(configuration.subnet) }) {
+      let example = freeSubnet(avoiding: routes.map(\.subnet)).map { ", for example \($0)" } ?? ""
       let owner = route.interface.contains("podman") ? " (podman's network has the same addresses by default)" : ""
       throw WarrenError(
         .failedPrecondition,
         "The container subnet \(configuration.subnet) overlaps \(route.subnet), which this machine reaches over \(route.interface)\(owner); "
-          + "choose another with --cni-subnet, for example \(example)")
+          + "choose another with --cni-subnet\(example)")
     }
   }
 
@@ -43,7 +59,7 @@ package enum HostRoutes {
   /// What this machine routes over other links than those of the daemon with this bridge.
   package static func subnets(besideBridge bridge: String) -> [IPv4Subnet] {
     let links = LinkNames(bridge: bridge)
-    return parse(table()).filter { !links.owns($0.interface) && $0.subnet.prefixLength > 0 }.map(\.subnet)
+    return parse(table()).filter { !links.owns($0.interface) && $0.isSpecific }.map(\.subnet)
   }
 
   /// The largest packet that leaves this machine whole: that of the link its default route takes. Nil without one.

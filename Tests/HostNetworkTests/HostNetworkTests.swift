@@ -19,8 +19,6 @@ import Testing
     #expect(subnet.overlaps(try IPv4Subnet("10.88.200.0/24")))
     #expect(subnet.overlaps(try IPv4Subnet("10.0.0.0/8")))
     #expect(!subnet.overlaps(try IPv4Subnet("10.89.0.0/16")))
-    #expect(subnet.neighbour.description == "10.89.0.0/16")
-    #expect(try IPv4Subnet("255.255.0.0/16").neighbour.description == "255.254.0.0/16")
   }
 }
 
@@ -48,7 +46,7 @@ import Testing
     }
     let error = try #require(throws: WarrenError.self) { try HostRoutes.check(try network("10.88.0.0/16"), ignoring: [], table: table) }
     #expect(error.code == .failedPrecondition)
-    for word in ["10.88.0.0/16", "podman0", "podman's", "--cni-subnet", "10.89.0.0/16"] { #expect(error.message.contains(word)) }
+    for word in ["10.88.0.0/16", "podman0", "podman's", "--cni-subnet", "10.87.0.0/16"] { #expect(error.message.contains(word)) }
     #expect(throws: WarrenError.self) { try HostRoutes.check(try network("192.168.0.0/16"), ignoring: [], table: table) }
     try HostRoutes.check(try network("10.89.0.0/16"), ignoring: [], table: table)
     try HostRoutes.check(try network("10.88.0.0/16", bridge: "podman0"), ignoring: [], table: table)

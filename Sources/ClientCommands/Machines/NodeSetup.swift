@@ -15,6 +15,12 @@ enum NodeSetup {
     var outcome: String
     var detail: String
     var fix: String
+
+    /// `cluster create` and `node add` lack the daemon's options, which some fixes name.
+    var advice: String {
+      guard fix.contains("with --") else { return fix }
+      return "\(fix); that option is of 'warren cluster init', 'manager join' and 'worker start', so run one of those there"
+    }
   }
 
   /// Installs and checks all machines at once.
@@ -44,9 +50,9 @@ enum NodeSetup {
     }
     // `NodeFirewalls` tries these ports from the other machines.
     for check in checks where check.outcome == "warning" && !["cluster ports", "mesh"].contains(check.name) {
-      Terminal.warn("\(node.id): \(check.name): \(check.detail); \(check.fix)")
+      Terminal.warn("\(node.id): \(check.name): \(check.detail); \(check.advice)")
     }
-    let failed = checks.filter { $0.outcome == "failure" }.map { "\($0.name): \($0.detail) (\($0.fix))" }
+    let failed = checks.filter { $0.outcome == "failure" }.map { "\($0.name): \($0.detail) (\($0.advice))" }
     if failed.isEmpty { return Terminal.safeLine("✓ Machine checked: \(node.id)") }
     throw WarrenError(.failedPrecondition, "\(machine) cannot be a node; \(failed.joined(separator: "; "))")
   }

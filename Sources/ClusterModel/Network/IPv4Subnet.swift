@@ -31,11 +31,6 @@ package struct IPv4Subnet: Hashable, Sendable, CustomStringConvertible {
 
   package var description: String { "\(network)/\(prefixLength)" }
 
-  /// The next one of the same size, or the one before at the end of the address space.
-  package var neighbour: Self {
-    Self(address: self[count] > network ? self[count] : self[-count], prefixLength: prefixLength)
-  }
-
   package func contains(_ address: IPv4Address) -> Bool { Self(address: address, prefixLength: prefixLength) == self }
 
   package func overlaps(_ other: Self) -> Bool { contains(other.network) || other.contains(network) }

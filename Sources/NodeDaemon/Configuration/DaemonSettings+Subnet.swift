@@ -2,12 +2,6 @@ import ClusterModel
 import HostNetwork
 
 extension DaemonSettings {
-  /// Podman and buildah take 10.88.0.0/16 and what follows, CRI-O 10.85.0.0/16, and Docker parts of 172.16.0.0/12 and
-  /// 192.168.0.0/16.
-  private static let bridgeSubnets = [87, 86, 84, 71].map {
-    IPv4Subnet(address: IPv4Address(bytes: [10, $0, 0, 0]), prefixLength: 16)
-  }
-
   /// Chooses the bridge's subnet of a new node, unless `--cni-subnet` has. The choice is stored like that option:
   /// settings without a subnet are those of an older node, which keeps 10.88.0.0/16.
   mutating func chooseSubnet(beside range: ClusterRange? = nil) {
@@ -18,7 +12,7 @@ extension DaemonSettings {
 
   mutating func chooseSubnet(avoiding used: [IPv4Subnet]) {
     // If none is free, the check of the first names the route that is in the way.
-    let chosen = Self.bridgeSubnets.first { !used.contains(where: $0.overlaps) } ?? Self.bridgeSubnets.first
+    let chosen = HostRoutes.freeSubnet(avoiding: used) ?? HostRoutes.bridgeSubnets.first
     subnet = subnet ?? chosen?.description
   }
 }

@@ -13,7 +13,7 @@ forms_cluster() {
     --node-id m2 --manager-only
   check "and votes" eventually 20 voters
   check "a worker joins" starts h3 worker start --manager h2:8080 --token "$(w h1 cluster join-token worker -q)" \
-    --node-id w3 --cni-subnet 10.99.0.0/24
+    --node-id w3
   c h3 images import "$MACHINE/web.tar" >/dev/null
   check "a service runs" w h2 service create web --image web:demo --publish 8088:80 --timeout 60s
   for address in "$@"; do check "metrics answer at $address" on h2 curl -gsf "http://$address:9090/live"; done
@@ -33,8 +33,9 @@ for n in 1 2 3; do on h$n ip -4 address flush dev eth0; done
 printf '%s\n' "127.0.0.1 localhost" "fd00::11 h1" "fd00::12 h2" "fd00::13 h3" >"$FLEET/hosts"
 forms_cluster '[fd00::11]'
 
-echo "  -- both, where IPv6 sockets take no IPv4 by default"
+echo "  -- both, where IPv6 sockets take no IPv4 by default, and all of 10.0.0.0/8 has a route"
 fleet_up h1 h2 h3
+for n in 1 2 3; do on h$n ip route add 10.0.0.0/8 dev eth0; done
 add_ipv6
 for n in 1 2 3; do on h$n sysctl -qw net.ipv6.bindv6only=1; done
 forms_cluster 10.250.0.11 '[fd00::11]'
