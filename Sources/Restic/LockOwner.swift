@@ -21,7 +21,9 @@ enum LockOwner {
     ln -sT "$random" $owner/suffix 2>/dev/null || true
     suffix=$(readlink $owner/suffix)
     exec 9<$owner
-    name_host() { printf '%.45s-%.\(suffixLength)s' "$host" "$1" >/proc/sys/kernel/hostname; }
+    # LXC mounts the file read-only, and hostname(1) refuses some names that the kernel takes.
+    set_host() { printf %s "$1" 2>/dev/null >/proc/sys/kernel/hostname || hostname "$1"; }
+    name_host() { set_host "$(printf '%.45s-%.\(suffixLength)s' "$host" "$1")"; }
 
     """
 
@@ -51,7 +53,7 @@ enum LockOwner {
   /// - Parameter earlierName: the name that this machine had in an earlier boot.
   static func unlocking(_ restic: [String], as earlierName: String? = nil) -> [String] {
     let script = """
-      if [ -n "$1" ]; then printf %s "$1" >/proc/sys/kernel/hostname
+      if [ -n "$1" ]; then set_host "$1"
       elif flock --exclusive --nonblock 9; then name_host "$suffix"
       else name_host "$random"
       fi

@@ -6,6 +6,9 @@ import Logging
 actor AppArmor {
   static let name = "warren-default"
 
+  /// The kernel may stack the profile with others, and sorts a stack by name: `unconfined//&warren-default`.
+  private static let ownLabels = "{,**//&}\(name){,//&**}"
+
   /// Capabilities and seccomp decide what a container may do, so a capability that is added must work here too. `file`
   /// makes every program inherit the profile. Syntax: apparmor.d(5).
   static let profile = """
@@ -18,9 +21,9 @@ actor AppArmor {
       umount,
       pivot_root,
       signal (receive),
-      signal (send) peer=\(name){,//&*},
+      signal (send) peer=\(ownLabels),
       ptrace (readby, tracedby),
-      ptrace (read, trace) peer=\(name){,//&*},
+      ptrace (read, trace) peer=\(ownLabels),
 
       deny /proc/{kcore,sysrq-trigger} rwklx,
       deny /proc/sys/kernel/{core_pattern,hotplug,modprobe} w,
@@ -35,6 +38,10 @@ actor AppArmor {
   /// The profile's name, or nil where it cannot be used. The first call replaces the profile of an earlier version.
   func ensureLoaded(logger: Logger) async -> String? {
     guard kernelText("/sys/module/apparmor/parameters/enabled").hasPrefix("Y") else { return nil }
+    // A guest of LXC sees that the module is on, but cannot load a profile. Its own profile confines its containers.
+    guard access("/sys/kernel/security/apparmor", F_OK) == 0 || IDMap(kernelText("/proc/self/uid_map")).isComplete else {
+      return nil
+    }
     if let loading {
       guard await loading.value else { return nil }
       // Restarting the host's AppArmor service may unload profiles that have no file.

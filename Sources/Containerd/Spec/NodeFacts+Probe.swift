@@ -12,7 +12,9 @@ extension NodeFacts {
     let status = fileText(daemon + "/status") ?? ""
     let mask = status.split(separator: "\n").first { $0.hasPrefix("CapEff:") }?.split(whereSeparator: \.isWhitespace).last
     let capabilities = mask.flatMap { UInt64($0, radix: 16) }.map(CapabilitySet.names(inMask:)) ?? Set(CapabilitySet.all)
-    let mayRaise = capabilities.contains("CAP_SYS_RESOURCE")
+    let groups = IDMap(fileText(daemon + "/gid_map") ?? "")
+    // The kernel asks for this capability in the machine's own user namespace.
+    let mayRaise = capabilities.contains("CAP_SYS_RESOURCE") && groups.isComplete
     let isV2 = access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0
     return NodeFacts(
       architecture: Platform.current.architecture,
@@ -23,7 +25,7 @@ extension NodeFacts {
       minimumOOMScoreAdjust: mayRaise
         ? -1000 : (fileText(daemon + "/oom_score_adj").flatMap { Int($0.filter { !$0.isWhitespace }) } ?? 0),
       initProgram: initProgram(),
-      hasRecursiveReadOnly: clinux_has_mount_setattr())
+      hasRecursiveReadOnly: clinux_has_mount_setattr(), highestGroupID: groups.highestID)
   }
 
   /// The devices at a path on this node: itself, or those in and below a folder. Paths are as on the node.

@@ -18,6 +18,8 @@ struct NodeFacts: Sendable {
   var initProgram: String?
   /// Whether the kernel can make a mount read-only together with those below it.
   var hasRecursiveReadOnly = false
+  /// The kernel accepts no higher one in `ping_group_range`. A user namespace has fewer groups than the machine.
+  var highestGroupID = Int(Int32.max)
   /// Nil where AppArmor is off.
   var appArmorProfile: String?
   /// What the paths of `--device` are, by path on the node. A folder's devices are listed one by one.

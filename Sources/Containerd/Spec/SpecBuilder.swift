@@ -90,7 +90,8 @@ struct SpecBuilder {
   /// The container's ports are its own, so that no user of it needs a privilege to serve on 80 or to ping: as Docker does. With the node's
   /// network, they are the node's.
   private var kernelSettings: [String: String]? {
-    let usual = recipe.network == .host ? [:] : ["net.ipv4.ip_unprivileged_port_start": "0", "net.ipv4.ping_group_range": "0 2147483647"]
+    let own = ["net.ipv4.ip_unprivileged_port_start": "0", "net.ipv4.ping_group_range": "0 \(facts.highestGroupID)"]
+    let usual = recipe.network == .host ? [:] : own
     let all = usual.merging(options.sysctls.map { ($0.keyAndValue.key, $0.keyAndValue.value) }) { $1 }
     return all.isEmpty ? nil : all
   }

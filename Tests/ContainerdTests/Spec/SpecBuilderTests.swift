@@ -35,6 +35,15 @@ import Testing
     try SpecBuilder(recipe: recipe(change), facts: facts, users: users, cgroupRoot: "warren").build()
   }
 
+  @Test("In a user namespace, ping is allowed to the groups that it has")
+  func userNamespace() throws {
+    let guest = IDMap("         0     100000      65536\n")
+    #expect(!guest.isComplete && IDMap("         0          0 4294967295\n").isComplete && IDMap("").isComplete)
+    var facts = Self.facts
+    facts.highestGroupID = guest.highestID
+    #expect(try Self.spec(facts: facts).linux.sysctl?["net.ipv4.ping_group_range"] == "0 65535")
+  }
+
   @Test("A plain service and one that uses everything, byte for byte", arguments: ["plain", "everything", "cgroup-v2"])
   func golden(name: String) throws {
     var facts = Self.facts

@@ -1,0 +1,18 @@
+/// The ids that a user namespace has: the content of `/proc/PID/uid_map` or `gid_map`. Format: user_namespaces(7).
+package struct IDMap: Equatable, Sendable {
+  private static let allIDs = Int(UInt32.max)
+
+  /// The length of the range that begins with id 0.
+  package let count: Int
+
+  /// - Parameter text: empty on a kernel without user namespaces.
+  package init(_ text: String) {
+    let ranges = text.split(separator: "\n").map { $0.split(separator: " ").compactMap { Int($0) } }
+    count = ranges.first { $0.count == 3 && $0[0] == 0 }?[2] ?? Self.allIDs
+  }
+
+  /// False in an unprivileged guest of LXC or Incus.
+  package var isComplete: Bool { count == Self.allIDs }
+
+  var highestID: Int { min(count - 1, Int(Int32.max)) }
+}
