@@ -119,7 +119,7 @@ let package = Package(
     .target(name: "CLinux"),
     library("FileCopy", ["ClusterModel", .systemPackage]),
     library("Lego", ["ChildProcess", "ClusterModel", .systemPackage], small),
-    library("Listeners", ["ClusterModel", .nioCore, .nioPosix]),
+    library("Listeners", ["CLinux", "ClusterModel", .nioCore, .nioPosix]),
     library("HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("DockerAPI", ["CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging, .nioCore], small),
     library("ProgramSupport", ["ClusterModel"]),

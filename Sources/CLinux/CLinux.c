@@ -6,6 +6,7 @@
 #include <grp.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <linux/capability.h>
 #include <linux/magic.h>
 #include <net/if.h>
 #include <poll.h>
@@ -169,6 +170,11 @@ static int enter_network_namespace(const char *path, const char **call) {
   return failure;
 }
 
+int clinux_enter_network_namespace(const char *path) {
+  const char *call;
+  return enter_network_namespace(path, &call);
+}
+
 struct socket_request {
   const char *path;
   int family, type, protocol;
@@ -240,6 +246,13 @@ long clinux_receive_descriptors(int socket, void *bytes, size_t size, int descri
 int clinux_drop_privileges(uint32_t id) {
   bool dropped = setgroups(0, NULL) == 0 && setgid(id) == 0 && setuid(id) == 0 && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
   return dropped ? 0 : errno;
+}
+
+int clinux_drop_capabilities(bool keeps_low_ports) {
+  struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+  uint32_t kept = keeps_low_ports ? CAP_TO_MASK(CAP_NET_BIND_SERVICE) : 0;
+  struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {{.effective = kept, .permitted = kept}};
+  return syscall(SYS_capset, &header, sets) == 0 ? 0 : errno;
 }
 
 bool clinux_has_exact_ctime(int descriptor) {

@@ -21,13 +21,15 @@ package struct ForwardFilter: Sendable, Hashable {
   /// Chains in the way of forwarded packets that drop or reject what they do not know, in tables that do not know all of
   /// the node's interfaces.
   ///
-  /// iptables' chain with a policy to drop is not among them as long as there is no bridge: `ForwardPolicy` will open it.
+  /// iptables' chain is not among them as long as there is no bridge: `ForwardPolicy` will open it.
   static func parse(_ json: String, links: LinkNames, hasBridge: Bool, own: String) -> [ForwardFilter] {
     Ruleset(json).chains(hook: "forward").compactMap { chain in
       guard chain.table != own, chain.table != Forwarding.table else { return nil }
       let isOpenedLater = !hasBridge && (chain.family, chain.table, chain.name) == ("ip", "filter", "FORWARD")
-      guard chain.endsInDrop || chain.hasDropPolicy && !isOpenedLater, !chain.reachedRules.contains(where: acceptsOtherLinks) else { return nil }
-      let unknown = [links.bridge, links.tasks, links.mesh].filter { !mentions(chain.reachedRules + chain.neighbourRules, $0) }
+      guard chain.endsInDrop || chain.hasDropPolicy, !isOpenedLater else { return nil }
+      if chain.reachedRules.contains(where: acceptsOtherLinks) { return nil }
+      let rules = chain.reachedRules + chain.neighbourRules
+      let unknown = [links.bridge, links.tasks, links.mesh].filter { !Ruleset.mentions(rules, $0) }
       return unknown.isEmpty ? nil : ForwardFilter(table: "\(chain.family) \(chain.table)", chain: chain.name, interfaces: unknown)
     }
   }
@@ -35,15 +37,6 @@ package struct ForwardFilter: Sendable, Hashable {
   /// `oifname != "br1" accept`: the chain guards one other link, as that of another Warren bridge does.
   private static func acceptsOtherLinks(_ rule: [Ruleset.Object]) -> Bool {
     guard rule.count == 2, rule[1].keys.contains("accept"), let match = rule[0]["match"] as? Ruleset.Object else { return false }
-    return match["op"] as? String == "!=" && mentions(match["left"] as Any, "oifname")
-  }
-
-  private static func mentions(_ value: Any, _ name: String) -> Bool {
-    switch value {
-    case let text as String: text == name
-    case let list as [Any]: list.contains { mentions($0, name) }
-    case let object as [String: Any]: object.values.contains { mentions($0, name) }
-    default: false
-    }
+    return match["op"] as? String == "!=" && Ruleset.mentions(match["left"] as Any, "oifname")
   }
 }

@@ -1,7 +1,9 @@
-/// Lets containers' packets through on machines where something else (Docker, ufw) set the policy of forwarded packets to drop.
-/// An accept in a table of our own cannot undo a drop in another, so these rules go where the policy is: behind every rule that is there,
-/// so that what an administrator wrote counts first, and no wider than the node's own table is: out of the containers everything, into
-/// them only answers and what was led to a published port.
+/// Lets containers' packets through where iptables drops forwarded packets by default: by its policy (Docker, ufw), or
+/// by a last rule (the images of Oracle Cloud).
+///
+/// An accept in Warren's own table cannot undo a drop in another, so these rules go into that chain. They stand behind
+/// the administrator's rules, which count first. They admit all that leaves a container, and towards it only answers
+/// and connections to published ports.
 struct ForwardPolicy: Sendable {
   /// Marks the rules.
   let bridge: String
@@ -11,21 +13,26 @@ struct ForwardPolicy: Sendable {
   init(_ links: LinkNames) { (bridge, interfaces) = (links.bridge, [links.bridge, "\(links.taskPrefix)+", links.mesh]) }
   init(relay device: String) { (bridge, interfaces) = (device, [device]) }
 
-  var rules: [[String]] {
-    let matches = interfaces.flatMap { [["-i", $0], ["-o", $0, "-m", "conntrack", "--ctstate", "RELATED,ESTABLISHED,DNAT"]] }
+  var rules: [[String]] { interfaces.flatMap(rules(for:)) }
+
+  private func rules(for interface: String) -> [[String]] {
+    let matches = [["-i", interface], ["-o", interface, "-m", "conntrack", "--ctstate", "RELATED,ESTABLISHED,DNAT"]]
     return matches.map { $0 + ["-m", "comment", "--comment", "warren \(bridge)", "-j", "ACCEPT"] }
   }
 
-  func allow() async throws {
-    guard try await IPTables.rules(of: "FORWARD").hasPrefix("-P FORWARD DROP") else { return }
-    for rule in rules where !(try await Tool.run("iptables", ["-w", "-C", "FORWARD"] + rule).succeeded) {
-      try await Tool.check("iptables", ["-w", "-A", "FORWARD"] + rule)
+  func commands(opening tables: IPTables) -> [[String]] {
+    guard case .finalRule(let index) = tables.ending(of: "FORWARD") else {
+      return tables.commands(adding: rules, to: "FORWARD")
     }
+    // An administrator who accepts some packets of an interface before that rule means it to reject the others.
+    let accepting = tables.rules(of: "FORWARD")[..<index].filter {
+      $0.hasSuffix("-j ACCEPT") && !$0.contains("\"warren \(bridge)\"")
+    }
+    let unknown = interfaces.filter { name in !accepting.contains { $0.contains(" \(name) ") } }
+    return tables.commands(adding: unknown.flatMap(rules(for:)), to: "FORWARD")
   }
 
-  func forbid() async throws {
-    guard try await IPTables.rules(of: "FORWARD").contains("warren \(bridge)") else { return }
-    // Two looks at the same time may have added a rule twice.
-    for rule in rules { while try await Tool.run("iptables", ["-w", "-D", "FORWARD"] + rule).succeeded {} }
-  }
+  func allow() async throws { try await IPTables.run(commands(opening: .current())) }
+
+  func forbid() async throws { try await IPTables.run(IPTables.current().commands(removing: rules, from: "FORWARD")) }
 }

@@ -1,10 +1,77 @@
 import ChildProcess
 
-enum IPTables {
+/// The filter table as `iptables -S` lists it, and the rules that Warren adds to chains of it that drop by default.
+struct IPTables {
+  /// How a chain treats the packets that no rule has matched.
+  enum Ending: Equatable {
+    case accepts
+    case dropPolicy
+    /// The rule at this index drops or rejects every packet.
+    case finalRule(Int)
+  }
+
+  private let lines: [Substring]
+
+  init(listing: String) { lines = listing.split(separator: "\n") }
+
   /// Empty where iptables is missing or does not work, since it cannot have set a policy. A timeout is an error.
-  static func rules(of chain: String) async throws -> String {
-    guard SearchPath().find("iptables") != nil else { return "" }
-    let listing = try await Tool.run("iptables", ["-w", "-S", chain], outputLimit: 1 << 26)
-    return listing.succeeded ? listing.output : ""
+  static func current() async throws -> IPTables {
+    guard SearchPath().find("iptables") != nil else { return IPTables(listing: "") }
+    let listing = try await Tool.run("iptables", ["-w", "-S"], outputLimit: 1 << 26)
+    return IPTables(listing: listing.succeeded ? listing.output : "")
+  }
+
+  /// Without the leading `-A CHAIN`.
+  func rules(of chain: some StringProtocol) -> [Substring] {
+    let prefix = "-A \(chain) "
+    return lines.filter { $0.hasPrefix(prefix) }.map { $0.dropFirst(prefix.count) }
+  }
+
+  func ending(of chain: String) -> Ending {
+    if let index = rules(of: chain).firstIndex(where: dropsAll) { return .finalRule(index) }
+    return lines.contains("-P \(chain) DROP") ? .dropPolicy : .accepts
+  }
+
+  /// A jump counts only if its chain does nothing else, as with ufw's policy "reject". A longer chain is the
+  /// administrator's list of clients, which must not be bypassed.
+  private func dropsAll(_ rule: Substring) -> Bool {
+    guard let target = Self.unconditionalTarget(of: rule) else { return false }
+    let verdict = rules(of: target).first.flatMap(Self.unconditionalTarget) ?? target
+    return verdict == "DROP" || verdict == "REJECT"
+  }
+
+  private static func unconditionalTarget(of rule: Substring) -> Substring? {
+    rule.prefixMatch(of: /(?:-m comment --comment (?:"(?:[^"\\]|\\.)*"|\S+) )?-j (\S+)/)?.1
+  }
+
+  /// The commands after which `wanted` stand where the chain's default would take effect: behind the administrator's
+  /// rules, and before a final rule. Empty if the chain accepts by default, or has them there.
+  /// - Parameter wanted: each rule's arguments. They begin with an interface, and have a comment.
+  func commands(adding wanted: [[String]], to chain: String) -> [[String]] {
+    let present = rules(of: chain)
+    switch ending(of: chain) {
+    case .accepts: return []
+    case .dropPolicy: return wanted.filter { !present.contains(where: Self.matcher(for: $0)) }.map { ["-A", chain] + $0 }
+    case .finalRule(let index):
+      let missing = wanted.filter { !present[..<index].contains(where: Self.matcher(for: $0)) }
+      return missing.enumerated().map { ["-I", chain, "\(index + $0 + 1)"] + $1 }
+    }
+  }
+
+  /// One command for each copy: two checks at the same time may have added a rule twice.
+  func commands(removing unwanted: [[String]], from chain: String) -> [[String]] {
+    let present = rules(of: chain)
+    return unwanted.flatMap { rule in present.filter(Self.matcher(for: rule)).map { _ in ["-D", chain] + rule } }
+  }
+
+  /// A rule is known by its interface and its comment, since versions of iptables list other arguments differently.
+  private static func matcher(for rule: [String]) -> (Substring) -> Bool {
+    let interface = rule.prefix(2).joined(separator: " ")
+    let comment = rule.drop { $0 != "--comment" }.dropFirst().first ?? ""
+    return { $0.hasPrefix("\(interface) ") && $0.contains("--comment \"\(comment)\"") }
+  }
+
+  static func run(_ commands: [[String]]) async throws {
+    for command in commands { try await Tool.check("iptables", ["-w"] + command) }
   }
 }

@@ -20,6 +20,12 @@ enum NetworkNamespace {
     }
   }
 
+  /// A crash between making the file and mounting the namespace on it leaves a plain file.
+  static func isMounted(at path: String) -> Bool {
+    func device(_ path: String) -> Int? { (try? FileManager.default.attributesOfItem(atPath: path))?[.systemNumber] as? Int }
+    return device(path).map { $0 != device(folder) } ?? false
+  }
+
   /// Takes its name away; it is gone when no process is in it any more.
   static func remove(_ name: String) throws {
     let failure = clinux_remove_network_namespace("\(folder)/\(name)")

@@ -31,6 +31,8 @@ package actor NodeFirewall {
   private var lastRelayUpdate: Task<Void, Never>?
   /// Before that the ports are not known, and a relay that runs keeps those that it has.
   private var isRestored = false
+  private var foreignFilters: [ForwardFilter] = []
+  private var haveForeignRulesChanged = true
 
   init(configuration: NetworkConfiguration, logger: Logger) {
     self.configuration = configuration
@@ -203,6 +205,11 @@ package actor NodeFirewall {
       }
   }
 
+  private var portScript: String {
+    let proxies = published.filter { portUsers[$0.key]?.spec.trustsLoopback == true }
+    return portRules.script(publishing: targets, trustingLoopback: proxies.map(\.value.address))
+  }
+
   private var udpPorts: Set<UInt16> { Self.udpPorts(of: targets) }
 
   private static func udpPorts(of tasks: [PublishedTask]) -> Set<UInt16> {
@@ -225,8 +232,7 @@ package actor NodeFirewall {
     forwardingRules = try forwarding.rules()
     try await write(ports: true)
     try forwarding.turnOn()
-    try await ForwardPolicy(configuration.links).allow()
-    try await PeerPort(configuration.links).allow()
+    try await openIPTables()
   }
 
   /// Puts back what a firewall that was started or reloaded has taken, and lets containers' packets through it. Writes
@@ -238,8 +244,21 @@ package actor NodeFirewall {
       isStale = true
       return try await rewrite()
     }
-    try await ForwardPolicy(configuration.links).allow()
-    try await PeerPort(configuration.links).allow()
+    try await openIPTables()
+  }
+
+  private func openIPTables() async throws {
+    let tables = try await IPTables.current()
+    let links = configuration.links
+    try await IPTables.run(ForwardPolicy(links).commands(opening: tables) + PeerPort(links).commands(opening: tables))
+  }
+
+  /// Whether another program's rules drop the packets of containers. It lists the rules only after they have changed.
+  package func isBlocked(hasPeers: Bool) async -> Bool {
+    guard isRestored else { return false }
+    if exchange(&haveForeignRulesChanged, with: false) { foreignFilters = await ForwardFilter.find(for: configuration) ?? [] }
+    let used = [configuration.links.tasks] + (hasPeers ? [configuration.links.mesh] : [])
+    return foreignFilters.contains { $0.interfaces.contains(where: used.contains) }
   }
 
   /// Calls `reopen` whenever another program changes nftables, until it is cancelled.
@@ -266,6 +285,7 @@ package actor NodeFirewall {
 
   private func reopen(after changes: AsyncStream<Void>) async {
     for await _ in changes {
+      defer { haveForeignRulesChanged = true }
       do {
         // A reload is a burst of transactions.
         try await Task.sleep(for: .milliseconds(100))
@@ -306,7 +326,7 @@ package actor NodeFirewall {
       havePortsChanged = true
     }
     let (changes, writesPorts) = (cluster.takeScript(), exchange(&havePortsChanged, with: false))
-    let script = (writesPorts ? portRules.script(publishing: targets) + forwardingRules : "") + changes.text
+    let script = (writesPorts ? portScript + forwardingRules : "") + changes.text
     if script.isEmpty { return }
     let isReported = writesPorts || !changes.isElementsOnly
     if isReported { ownTransactions += 1 }

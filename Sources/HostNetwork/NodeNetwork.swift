@@ -70,15 +70,10 @@ package final class NodeNetwork: Sendable {
     await keeper.forget(path)
     if let address { await UDPFlows.forget(to: address.description) }
     let exists = FileManager.default.fileExists(atPath: path)
-    // A crash between making the file and mounting the namespace on it leaves a plain file.
-    let isMounted = exists && Self.device(path) != Self.device(NetworkNamespace.folder)
+    let isMounted = NetworkNamespace.isMounted(at: path)
     try await offloaded { [links] in try links.remove(address, from: isMounted ? path : nil) }
     if let address { reservations.release(address) }
     if exists { try NetworkNamespace.remove(namespaceName(id)) }
-  }
-
-  private static func device(_ path: String) -> Int? {
-    (try? FileManager.default.attributesOfItem(atPath: path))?[.systemNumber] as? Int
   }
 
   /// Whether a namespace or an address of it exists.

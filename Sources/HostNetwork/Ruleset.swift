@@ -17,6 +17,8 @@ struct Ruleset {
     var neighbourRules: [[Object]]
     /// The rules of the chains that it jumps to, directly or not.
     var calledRules: [[Object]]
+    /// The names of the called chains that have a rule which drops.
+    var droppingChains: Set<String>
 
     var isUFW: Bool { Ruleset.targets(in: reachedRules).contains { $0.hasPrefix("ufw-") } }
   }
@@ -63,7 +65,8 @@ struct Ruleset {
       return Chain(
         family: family, table: table, name: name, hasDropPolicy: chain["policy"] as? String == "drop",
         reachedRules: Array(own.prefix { !Self.dropsAll($0) }), endsInDrop: own.contains(where: Self.dropsAll),
-        neighbourRules: statements { $0 != name }, calledRules: statements(ofChains: called.contains))
+        neighbourRules: statements { $0 != name }, calledRules: statements(ofChains: called.contains),
+        droppingChains: called.filter { target in statements { $0 == target }.joined().contains(where: Self.drops) })
     }
   }
 
@@ -74,9 +77,24 @@ struct Ruleset {
     return (object["target"] as? String).map { [$0] } ?? object.values.flatMap(targets)
   }
 
-  private static func dropsAll(_ rule: [Object]) -> Bool {
-    let statements = rule.filter { $0["counter"] == nil && $0["log"] == nil }
-    guard statements.count == 1, let verdict = statements.first else { return false }
-    return verdict.keys.contains("drop") || verdict.keys.contains("reject") || (verdict["xt"] as? Object)?["name"] as? String == "REJECT"
+  /// Whether the text occurs as a value, at any depth.
+  static func mentions(_ value: Any, _ name: String) -> Bool {
+    switch value {
+    case let text as String: text == name
+    case let list as [Any]: list.contains { mentions($0, name) }
+    case let object as Object: object.values.contains { mentions($0, name) }
+    default: false
+    }
   }
+
+  static func drops(_ statement: Object) -> Bool {
+    statement.keys.contains("drop") || statement.keys.contains("reject") || extensionName(of: statement) == "REJECT"
+  }
+
+  private static func dropsAll(_ rule: [Object]) -> Bool {
+    let statements = rule.filter { $0["counter"] == nil && $0["log"] == nil && extensionName(of: $0) != "comment" }
+    return statements.count == 1 && statements.allSatisfy(drops)
+  }
+
+  private static func extensionName(of statement: Object) -> String? { (statement["xt"] as? Object)?["name"] as? String }
 }

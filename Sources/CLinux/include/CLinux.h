@@ -59,6 +59,9 @@ int clinux_make_network_namespace(const char *folder, const char *name, const ch
 /// Unmounts a namespace and removes the file it was mounted on. 0, or errno.
 int clinux_remove_network_namespace(const char *path);
 
+/// Moves the calling thread into a network namespace (a file, as /run/netns/NAME). 0, or errno.
+int clinux_enter_network_namespace(const char *path);
+
 /// A socket that is closed on exec(2), in a network namespace (a file, as /run/netns/NAME; NULL for the caller's own),
 /// in which the caller itself never is.
 ///
@@ -76,6 +79,9 @@ long clinux_receive_descriptors(int socket, void *bytes, size_t size, int descri
 
 /// Makes this the process's only user and group, for good. 0, or errno.
 int clinux_drop_privileges(uint32_t id);
+
+/// Takes all capabilities from the calling thread, for good, or all but CAP_NET_BIND_SERVICE. 0, or errno.
+int clinux_drop_capabilities(bool keeps_low_ports);
 
 /// A copy of another process's descriptor, by pidfd_getfd(2); -1 when that fails.
 int clinux_take_descriptor(int pid, int descriptor);

@@ -9,6 +9,8 @@ package struct NodeFaults: Hashable, Sendable {
   package var unreachablePeers: [NodeID] = []
   /// Its own WireGuard device does not work.
   package var isMeshDown = false
+  /// A firewall that Warren cannot open drops the packets of containers.
+  package var isFirewallClosed = false
 
   package init() {}
 }

@@ -15,6 +15,8 @@ package enum IngressProxy {
   package static let challengePort: UInt16 = 8402
   /// The source of the connections that its node relays from IPv6, each of which begins with a PROXY header.
   package static let relaySource = "169.254.46.1"
+  /// The source of its node's loopback clients, if its arguments name this address. A container cannot see 127.0.0.1.
+  package static let loopbackSource = "169.254.46.3"
   /// The argument that makes Traefik read its node's files.
   package static let fileProviderArgument = "--providers.file.directory=\(directory)/config"
 }
@@ -24,5 +26,10 @@ extension TaskSpec {
   package var isIngressProxy: Bool {
     container.labels[ServiceSpec.stackLabel] == IngressProxy.stack
       && container.args.contains(IngressProxy.fileProviderArgument)
+  }
+
+  /// Whether this is a proxy that lets the loopback clients of its node set forwarded headers.
+  package var trustsLoopback: Bool {
+    isIngressProxy && container.args.contains { $0.split { $0 == "=" || $0 == "," }.contains("\(IngressProxy.loopbackSource)") }
   }
 }

@@ -29,7 +29,4 @@ package struct RelayedPort: Hashable, Sendable, CustomStringConvertible {
   }
 
   package var description: String { "\(address) \(port) \(isUDP ? "udp" : sendsHeader ? "proxy" : "tcp")" }
-
-  /// The IPv4 address of this node at which the kernel's rules lead the port to its tasks.
-  package var target: String { sendsHeader || address != "::" ? IngressProxy.relaySource : "127.0.0.1" }
 }

@@ -57,6 +57,9 @@ enum NodeConditions {
     if let problem = AddressRules.networkProblem(of: node, in: view) {
       found.append(node.warning("outside-network", "is outside the cluster network", detail: problem))
     }
+    if node.reportedFaults.isFirewallClosed {
+      found.append(node.warning("firewall-closed", "has a firewall that drops the packets of containers"))
+    }
     if let broken = brokenPaths(of: node, in: view) { found.append(broken) }
     for index in found.indices {
       let running = view.tasks(onNode: node.id).filter(\.isMeantToRun)

@@ -21,6 +21,9 @@ package struct LinkNames: Sendable, Equatable {
   /// The label of the floating address. getifaddrs(3) gives it as the interface's name.
   var floatingLabel: String { bridge == "warren0" ? "warren-float" : "wfloat\(Self.tag(bridge))" }
 
+  /// The node's end of the link of the IPv6 relay.
+  package var ipv6: String { bridge == "warren0" ? "warren-ipv6" : "wipv6\(Self.tag(bridge))" }
+
   /// Matches the links of all tasks, in nftables.
   package var tasks: String { taskPrefix + "*" }
 
@@ -36,7 +39,8 @@ package struct LinkNames: Sendable, Equatable {
   }
 
   func owns(_ name: String) -> Bool {
-    [bridge, mesh, floatingLabel].contains(name) || name.hasPrefix(Self.relayPrefix) || address(ofTaskLink: name) != nil
+    [bridge, mesh, ipv6, floatingLabel].contains(name) || name.hasPrefix(Self.relayPrefix)
+      || address(ofTaskLink: name) != nil
   }
 
   /// Four digits of an FNV-1a hash.

@@ -5,26 +5,17 @@ package struct PeerPort: Sendable {
   /// With this owner and `SO_REUSEPORT` its socket counts as a reservation, so a task can publish the same number.
   package static let owner: UInt32 = PortReservations.owner
 
-  private let comment: String
   private let rule: [String]
 
   init(_ links: LinkNames) {
-    comment = "warren \(links.bridge)"
     rule = [
-      "INPUT", "-i", links.mesh, "-p", "tcp", "--dport", "\(Self.number)", "-m", "comment", "--comment", comment,
-      "-j", "ACCEPT",
+      "-i", links.mesh, "-p", "tcp", "-m", "tcp", "--dport", "\(Self.number)", "-m", "comment", "--comment",
+      "warren \(links.bridge)", "-j", "ACCEPT",
     ]
   }
 
-  /// Opens it where the input policy is to drop, as ufw sets it. The administrator's own rules come first.
-  func allow() async throws {
-    let rules = try await IPTables.rules(of: "INPUT")
-    guard rules.hasPrefix("-P INPUT DROP"), !rules.contains("\"\(comment)\"") else { return }
-    try await Tool.check("iptables", ["-w", "-A"] + rule)
-  }
+  /// Opens it where iptables drops input by default, as with ufw. The administrator's own rules come first.
+  func commands(opening tables: IPTables) -> [[String]] { tables.commands(adding: [rule], to: "INPUT") }
 
-  func forbid() async throws {
-    guard try await IPTables.rules(of: "INPUT").contains(comment) else { return }
-    while try await Tool.run("iptables", ["-w", "-D"] + rule).succeeded {}
-  }
+  func forbid() async throws { try await IPTables.run(IPTables.current().commands(removing: [rule], from: "INPUT")) }
 }

@@ -93,9 +93,14 @@ struct RoutingSocket {
   }
 
   /// Makes a veth pair whose other end is `eth0` in the namespace that this descriptor is of.
-  func addVeth(_ name: String, hardwareAddress: [UInt8], mtu: Int, namespace: Int32, bridge: Int32?) throws(SystemError) {
+  func addVeth(
+    _ name: String, hardwareAddress: [UInt8], peerHardwareAddress: [UInt8]? = nil, mtu: Int, namespace: Int32,
+    bridge: Int32?
+  ) throws(SystemError) {
     let size = Attribute.number(LinkField.mtu, UInt32(mtu))
-    let peer = Attribute.bytes(LinkField.peer, Self.link("eth0") + size + Attribute.number(LinkField.namespace, namespace))
+    let peerAddress = peerHardwareAddress.map { Attribute.bytes(LinkField.address, $0) } ?? []
+    let peerFields = [Self.link("eth0"), size, peerAddress, Attribute.number(LinkField.namespace, namespace)]
+    let peer = Attribute.bytes(LinkField.peer, peerFields.flatMap(\.self))
     let info = Attribute.nested(LinkField.info, [Attribute.text(LinkField.kind, "veth"), Attribute.nested(LinkField.data, [peer])])
     let master = bridge.map { Attribute.number(LinkField.master, $0) } ?? []
     let fields = [Self.link(name), size, Attribute.bytes(LinkField.address, hardwareAddress), master, info]

@@ -16,6 +16,8 @@ enum HostAddress {
     return true
   }
 
+  static func isIPv6Loopback(_ text: String) -> Bool { ipv6Bytes(text) == ipv6Bytes("::1") }
+
   private static func ipv6Bytes(_ text: String) -> [UInt8]? {
     var bytes = [UInt8](repeating: 0, count: 16)
     return inet_pton(AF_INET6, text, &bytes) == 1 ? bytes : nil

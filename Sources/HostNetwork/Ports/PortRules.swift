@@ -31,8 +31,14 @@ package struct PortRules: Sendable {
   /// The bridge's IPv4 subnet: `10.88.0.0/16`.
   package var subnet: String
 
+  private var relayLink: String { LinkNames(bridge: bridge).ipv6 }
+
   /// The transaction for `nft -f -` after which exactly these tasks are published, and all tasks reach the outside.
-  package func script(publishing tasks: [PublishedTask]) -> String {
+  /// - Parameter trustingLoopback: the addresses of proxies that must tell the node's loopback clients from others.
+  package func script(publishing tasks: [PublishedTask], trustingLoopback: [String] = []) -> String {
+    let loopbackRules = trustingLoopback.sorted().map {
+      "    ct status dnat ip saddr 127.0.0.0/8 ip daddr \($0) snat to \(IngressProxy.loopbackSource)\n"
+    }
     let publish = publishRules(tasks).map { "    \($0)\n" }.joined()
     return Ruleset.removal(of: table) + """
       table ip \(table) {
@@ -41,12 +47,16 @@ package struct PortRules: Sendable {
         chain prerouting {
           type nat hook prerouting priority -100; policy accept;
           ip daddr 127.0.0.0/8 return
+          iifname "\(relayLink)" goto publish
           fib daddr type local jump publish
         }
         chain output {
           type nat hook output priority -100; policy accept;
           fib daddr type local jump publish
         }
+        chain loopback {
+          type nat hook postrouting priority 99; policy accept;
+      \(loopbackRules.joined())  }
         chain postrouting {
           type nat hook postrouting priority 100; policy accept;
           ip saddr \(subnet) oifname != "\(bridge)" masquerade
@@ -58,6 +68,16 @@ package struct PortRules: Sendable {
           iifname "\(bridge)" ip daddr 127.0.0.0/8 drop
           iifname "\(bridge)" ip saddr != \(subnet) drop
           iifname != { "\(bridge)", "lo" } ip saddr \(subnet) drop
+          iifname "\(relayLink)" ip daddr != \(RelayNetwork.gateway) drop
+          iifname != "\(relayLink)" ip saddr \(IngressProxy.relaySource) drop
+          ip saddr \(IngressProxy.loopbackSource) drop
+        }
+        chain relayed {
+          type filter hook forward priority -2; policy accept;
+          iifname != "\(relayLink)" accept
+          ct status dnat accept
+          meta l4proto tcp reject with tcp reset
+          reject
         }
         chain tickle {
           type filter hook output priority -300; policy accept;
@@ -77,9 +97,16 @@ package struct PortRules: Sendable {
   }
 
   private struct Listener: Hashable {
-    var ip: String
+    /// The start of its rules; empty for all addresses.
+    var selector: String
     var transport: PublishedPort.TransportProtocol
     var port: UInt16
+  }
+
+  /// A port of one IPv6 address is reached through the relay alone, at no address that others could route to.
+  private func selector(of port: PublishedPort) -> String {
+    guard port.isIPv6Only else { return ["", "0.0.0.0", "::"].contains(port.hostIP) ? "" : "ip daddr \(port.hostIP) " }
+    return HostAddress.isIPv6Loopback(port.hostIP) ? "ip daddr \(RelayNetwork.loopbackTarget) " : "iifname \"\(relayLink)\" "
   }
 
   /// The most specific listening address comes first.
@@ -87,13 +114,13 @@ package struct PortRules: Sendable {
     var targets: [Listener: [(address: String, port: UInt16)]] = [:]
     for task in tasks {
       for port in task.ports {
-        let named = port.isIPv6Only ? IngressProxy.relaySource : port.hostIP
-        let ip = named == "0.0.0.0" || named == "::" ? "" : named
-        targets[Listener(ip: ip, transport: port.transport, port: port.hostPort), default: []].append((task.address, port.containerPort))
+        let listener = Listener(selector: selector(of: port), transport: port.transport, port: port.hostPort)
+        targets[listener, default: []].append((task.address, port.containerPort))
       }
     }
     let order = targets.keys.sorted {
-      ($0.ip.isEmpty ? 1 : 0, $0.ip, $0.transport.rawValue, $0.port) < ($1.ip.isEmpty ? 1 : 0, $1.ip, $1.transport.rawValue, $1.port)
+      ($0.selector.isEmpty ? 1 : 0, $0.selector, $0.transport.rawValue, $0.port)
+        < ($1.selector.isEmpty ? 1 : 0, $1.selector, $1.transport.rawValue, $1.port)
     }
     var runs: [Run] = []
     for listener in order {
@@ -115,10 +142,10 @@ package struct PortRules: Sendable {
     var containerPorts: [[UInt16]] = []
 
     private var hostPorts: Range<Int> { Int(first.port)..<Int(first.port) + containerPorts.count }
-    private var match: String { (first.ip.isEmpty ? "" : "ip daddr \(first.ip) ") + "\(first.transport) dport" }
+    private var match: String { "\(first.selector)\(first.transport) dport" }
 
     func isContinued(by next: Listener, to others: [String]) -> Bool {
-      next.ip == first.ip && next.transport == first.transport && next.port == hostPorts.upperBound
+      next.selector == first.selector && next.transport == first.transport && next.port == hostPorts.upperBound
         && others == addresses
     }
 

@@ -5,14 +5,14 @@ import Foundation
 package struct RelaySupervisor: Sendable {
   private let file: String
   private let lock: String
-  private let bridge: String
+  private let link: RelayLink
   private let program: String
 
   /// - Parameter program: needed only to start the process.
   package init(_ network: NetworkConfiguration, program: String = "") {
     file = network.runPath("relay")
     lock = network.runPath("relay.lock")
-    bridge = network.bridge
+    link = RelayLink(network: RelayNetwork(bridge: network.bridge))
     self.program = program
   }
 
@@ -21,7 +21,7 @@ package struct RelaySupervisor: Sendable {
     let ports = listed
     let kept = ports.filter { $0.isUDP || !numbers.contains(Int($0.port)) }
     guard kept.count < ports.count else { return }
-    try write(kept)
+    try write(kept, header: RelayNetwork(file: KernelFile.text(file))?.header ?? "")
     // The relay reads its file twice a second.
     usleep(1_500_000)
   }
@@ -30,8 +30,8 @@ package struct RelaySupervisor: Sendable {
     KernelFile.text(file).split(separator: "\n").compactMap { RelayedPort(line: $0) }
   }
 
-  private func write(_ ports: some Collection<RelayedPort>) throws {
-    let text = ports.map { "\($0)\n" }.sorted().joined()
+  private func write(_ ports: some Collection<RelayedPort>, header: String) throws {
+    let text = header + ports.map { "\($0)\n" }.sorted().joined()
     guard KernelFile.text(file) != text else { return }
     try Data(text.utf8).write(to: URL(filePath: file), options: .atomic)
     chmod(file, 0o644)
@@ -39,29 +39,51 @@ package struct RelaySupervisor: Sendable {
 
   /// Returns when the relay has had the time to close its other ports. With no ports the process ends.
   func serve(_ ports: Set<RelayedPort>) async throws {
+    guard !ports.isEmpty, FileManager.default.fileExists(atPath: "/proc/net/if_inet6") else { return try await stop() }
+    // A relay that runs may be of an earlier release, or in a namespace that has lost its name.
+    if RelayNetwork(file: KernelFile.text(file)) == nil || !link.hasNamespace { try await stop() }
     let closesPorts = !ports.isSuperset(of: listed)
-    try await start(serving: ports)
+    try await link.ensure()
+    try write(ports, header: link.network.header)
+    try await start()
     if closesPorts { try? await Task.sleep(for: .milliseconds(700)) }
   }
 
-  private func start(serving ports: Set<RelayedPort>) async throws {
-    guard !ports.isEmpty, FileManager.default.fileExists(atPath: "/proc/net/if_inet6") else { return _ = unlink(file) }
-    try write(ports)
-    // The route goes with the bridge. The kernel drops packets from outside that claim a local address.
-    if ports.contains(where: { $0.target == IngressProxy.relaySource }),
-      !HostAddress.canListen(on: IngressProxy.relaySource)
-    {
-      try await Tool.check("ip", ["route", "replace", "local", IngressProxy.relaySource, "dev", bridge])
-    }
-    let descriptor = open(lock, O_RDONLY | O_CREAT | O_CLOEXEC, 0o600)
+  private func start() async throws {
+    guard let descriptor = takeLock() else { return }
     defer { close(descriptor) }
-    guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else { return }
-    // It keeps the lock as its standard input. It has only the right to bind low ports.
+    // It keeps the lock as its standard input. Once in its namespace it keeps only the right to bind low ports.
     let owner = PortReservations.owner
+    let capabilities = "+net_bind_service,+sys_admin,+dac_read_search"
     let confined = [
-      "--reuid=\(owner)", "--regid=\(owner)", "--clear-groups", "--no-new-privs", "--inh-caps=-all,+net_bind_service",
-      "--ambient-caps=+net_bind_service",
+      "--reuid=\(owner)", "--regid=\(owner)", "--clear-groups", "--no-new-privs", "--inh-caps=-all,\(capabilities)",
+      "--ambient-caps=\(capabilities)",
     ]
     try await Tool.detach("setpriv", confined + [program, "relay", file], input: descriptor)
+  }
+
+  private func stop() async throws {
+    unlink(file)
+    for _ in 0..<200 {
+      if !isRunning { return try await link.remove() }
+      try await Task.sleep(for: .milliseconds(50))
+    }
+    throw WarrenError(.deadlineExceeded, "the process 'warren relay' does not end; kill it")
+  }
+
+  private var isRunning: Bool {
+    guard access(lock, F_OK) == 0 else { return false }
+    guard let descriptor = takeLock() else { return true }
+    flock(descriptor, LOCK_UN)
+    close(descriptor)
+    return false
+  }
+
+  /// Nil while the relay runs.
+  private func takeLock() -> Int32? {
+    let descriptor = open(lock, O_RDONLY | O_CREAT | O_CLOEXEC, 0o600)
+    if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return descriptor }
+    close(descriptor)
+    return nil
   }
 }

@@ -62,13 +62,19 @@ package struct IngressStack {
 
   static func trustedProxies(in arguments: [String]) -> [String] {
     values(of: "--entrypoints.web.forwardedHeaders.trustedIPs", in: arguments)
+      .filter { $0 != IngressProxy.loopbackSource }
   }
 
   /// The arguments, with these as the only networks that may set a client's address and scheme.
   package static func arguments(_ arguments: [String], trusting networks: [String]) -> [String] {
-    ["web", "websecure"].reduce(arguments) {
-      setting("--entrypoints.\($1).forwardedHeaders.trustedIPs", to: networks, in: $0)
+    let trusted = networks + (includesLoopback(networks) ? [IngressProxy.loopbackSource] : [])
+    return ["web", "websecure"].reduce(arguments) {
+      setting("--entrypoints.\($1).forwardedHeaders.trustedIPs", to: trusted, in: $0)
     }
+  }
+
+  package static func includesLoopback(_ networks: [String]) -> Bool {
+    networks.contains { $0.hasPrefix("127.") || $0 == "::1" || $0 == "::1/128" }
   }
 
   /// The proxy as it also serves IPv6, whose clients' addresses the node's relay passes on by the PROXY protocol.

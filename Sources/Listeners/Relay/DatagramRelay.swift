@@ -7,6 +7,8 @@ final class DatagramRelay: ChannelInboundHandler {
 
   static let largestDatagram = 65_536
   private static let mostClients = 2048
+  /// IP_MTU_DISCOVER of ip(7). Turned off, a datagram that is too large for the mesh is fragmented and not lost.
+  private static let discoversMTU = ChannelOptions.Types.SocketOption(level: .ip, name: .init(rawValue: 10))
 
   private final class Answers: ChannelInboundHandler {
     typealias InboundIn = AddressedEnvelope<ByteBuffer>
@@ -32,11 +34,11 @@ final class DatagramRelay: ChannelInboundHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
   }
 
-  private let target: SocketAddress
+  private let route: RelayRoute
   private var flows: [SocketAddress: (channel: EventLoopFuture<any Channel>, lastUse: UInt64)] = [:]
   private var datagrams: UInt64 = 0
 
-  init(to target: SocketAddress) { self.target = target }
+  init(_ route: RelayRoute) { self.route = route }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let datagram = unwrapInboundIn(data)
@@ -51,8 +53,8 @@ final class DatagramRelay: ChannelInboundHandler {
       }
     }
     flows[client]?.lastUse = datagrams
-    flows[client]?.channel.whenSuccess { [target] flow in
-      if flow.isWritable {
+    flows[client]?.channel.whenSuccess { flow in
+      if flow.isWritable, let target = flow.remoteAddress {
         flow.writeAndFlush(AddressedEnvelope(remoteAddress: target, data: datagram.data), promise: nil)
       }
     }
@@ -67,13 +69,17 @@ final class DatagramRelay: ChannelInboundHandler {
   }
 
   private func open(for client: SocketAddress, through listener: any Channel) -> EventLoopFuture<any Channel> {
-    DatagramBootstrap(group: listener.eventLoop)
-      .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Self.largestDatagram))
-      .channelInitializer { channel in
-        channel.eventLoop.makeCompletedFuture {
-          try channel.pipeline.syncOperations.addHandlers(
-            IdleStateHandler(allTimeout: .seconds(120)), Answers(through: listener, to: client))
+    route.connect(for: client, on: listener.eventLoop) { ends in
+      DatagramBootstrap(group: listener.eventLoop).channelOption(Self.discoversMTU, value: 0)
+        .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Self.largestDatagram))
+        .channelInitializer { channel in
+          channel.eventLoop.makeCompletedFuture {
+            try channel.pipeline.syncOperations.addHandlers(
+              IdleStateHandler(allTimeout: .seconds(120)), Answers(through: listener, to: client))
+          }
+        }.bind(to: ends.source).flatMap { flow in
+          flow.connect(to: ends.target).map { flow }.always { if case .failure = $0 { flow.close(promise: nil) } }
         }
-      }.connect(to: target)
+    }
   }
 }

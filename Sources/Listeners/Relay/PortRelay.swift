@@ -6,7 +6,7 @@ import NIOPosix
 /// The process `warren relay FILE`, which leads a node's published ports from IPv6 to the same ports on IPv4.
 ///
 /// Containers have no IPv6 address, and the kernel does not translate between the two. The process outlives the daemon,
-/// and ends when the file that lists its ports is gone.
+/// and ends when the file that lists its ports is gone, or was written by a daemon of an earlier release.
 package enum PortRelay {
   /// The first argument; `main` looks for it before anything else, to keep the process small.
   package static let argument = "relay"
@@ -20,10 +20,14 @@ package enum PortRelay {
   package static func run(_ arguments: [String]) -> Int32? {
     guard arguments.count == 3, arguments[1] == argument, arguments[2].hasPrefix("/") else { return nil }
     signal(SIGPIPE, SIG_IGN)
+    func list() -> String { (try? String(contentsOfFile: arguments[2], encoding: .utf8)) ?? "" }
+    guard let network = RelayNetwork(file: list()), let namespace = RelayRoute.enterNamespace(of: network) else {
+      return 1
+    }
     let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
     var channels: [Listener: any Channel] = [:]
     var served: (text: String, own: [SocketAddress])?
-    while let text = try? String(contentsOfFile: arguments[2], encoding: .utf8) {
+    while case let text = list(), RelayNetwork(file: text) == network {
       defer { usleep(500_000) }
       let own = ((try? System.enumerateDevices()) ?? []).compactMap(\.address).filter { $0.protocol == .inet6 }
       if let served, served == (text, own) { continue }
@@ -33,7 +37,8 @@ package enum PortRelay {
         try? channels.removeValue(forKey: listener)?.close().wait()
       }
       for listener in wanted where channels[listener] == nil {
-        channels[listener] = try? bind(listener, on: loop).wait()
+        let route = RelayRoute(port: listener.port, network: network, namespace: namespace)
+        channels[listener] = try? bind(listener, to: route, on: loop).wait()
       }
       // A port that another program has is tried again each time.
       served = channels.count == wanted.count ? (text, own) : nil
@@ -52,15 +57,16 @@ package enum PortRelay {
     }
   }
 
-  private static func bind(_ listener: Listener, on loop: any EventLoop) throws -> EventLoopFuture<any Channel> {
-    let target = try SocketAddress(ipAddress: listener.port.target, port: Int(listener.port.port))
+  private static func bind(
+    _ listener: Listener, to route: RelayRoute, on loop: any EventLoop
+  ) -> EventLoopFuture<any Channel> {
     let onlyIPv6 = ChannelOptions.Types.SocketOption(level: .ipv6, name: .ipv6_v6only)
     if listener.port.isUDP {
       return DatagramBootstrap(group: loop).channelOption(onlyIPv6, value: 1)
         .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: DatagramRelay.largestDatagram))
         .channelInitializer { channel in
           channel.eventLoop.makeCompletedFuture {
-            try channel.pipeline.syncOperations.addHandler(DatagramRelay(to: target))
+            try channel.pipeline.syncOperations.addHandler(DatagramRelay(route))
           }
         }.bind(to: listener.address)
     }
@@ -69,7 +75,7 @@ package enum PortRelay {
       .childChannelOption(.allowRemoteHalfClosure, value: true).childChannelOption(
         .socketOption(.so_keepalive), value: 1
       )
-      .childChannelInitializer { StreamRelay.connect($0, to: target, sendsHeader: listener.port.sendsHeader) }
+      .childChannelInitializer { StreamRelay.connect($0, route) }
       .bind(to: listener.address)
   }
 }

@@ -12,26 +12,36 @@ final class StreamRelay: ChannelDuplexHandler {
   private var hasPendingRead = false
   private var hasInputEnded = false
 
+  /// With IP_BIND_ADDRESS_NO_PORT of ip(7) a source port is chosen by connect(2), which reuses ports as bind(2) cannot.
+  private static let bindsNoPort = ChannelOptions.Types.SocketOption(level: .ip, name: .init(rawValue: 24))
+
   /// The client is not read before the returned future has succeeded.
-  static func connect(_ client: any Channel, to target: SocketAddress, sendsHeader: Bool) -> EventLoopFuture<Void> {
-    // The kernel takes the target's own address as the source, by which the proxy trusts the header.
-    ClientBootstrap(group: client.eventLoop).channelOption(.allowRemoteHalfClosure, value: true)
-      .channelOption(.autoRead, value: false).connect(to: target).flatMapThrowing { server in
-        if sendsHeader, let from = client.remoteAddress, let to = client.localAddress {
-          // Version 1 of https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt
-          let header = "PROXY TCP6 \(from.ipAddress ?? "") \(to.ipAddress ?? "") \(from.port ?? 0) \(to.port ?? 0)\r\n"
-          server.writeAndFlush(ByteBuffer(string: header), promise: nil)
+  static func connect(_ client: any Channel, _ route: RelayRoute) -> EventLoopFuture<Void> {
+    let server = route.connect(for: client.remoteAddress, on: client.eventLoop) { ends in
+      ClientBootstrap(group: client.eventLoop).channelOption(.allowRemoteHalfClosure, value: true)
+        .channelOption(.autoRead, value: false).channelOption(bindsNoPort, value: 1).bind(to: ends.source)
+        .connect(to: ends.target).always { result in
+          if route.port.sendsHeader, !ends.isLoopback, let server = try? result.get() { sendHeader(of: client, to: server) }
         }
-        let near = StreamRelay()
-        let far = StreamRelay()
-        near.other = far
-        far.other = near
-        try server.pipeline.syncOperations.addHandler(far)
-        do { try client.pipeline.syncOperations.addHandler(near) } catch {
-          server.close(promise: nil)
-          throw error
-        }
+    }
+    return server.flatMapThrowing { server in
+      let near = StreamRelay()
+      let far = StreamRelay()
+      near.other = far
+      far.other = near
+      try server.pipeline.syncOperations.addHandler(far)
+      do { try client.pipeline.syncOperations.addHandler(near) } catch {
+        server.close(promise: nil)
+        throw error
       }
+    }
+  }
+
+  /// Version 1 of https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt
+  private static func sendHeader(of client: any Channel, to server: any Channel) {
+    guard let from = client.remoteAddress, let to = client.localAddress else { return }
+    let header = "PROXY TCP6 \(from.ipAddress ?? "") \(to.ipAddress ?? "") \(from.port ?? 0) \(to.port ?? 0)\r\n"
+    server.writeAndFlush(ByteBuffer(string: header), promise: nil)
   }
 
   func handlerAdded(context: ChannelHandlerContext) { self.context = context }

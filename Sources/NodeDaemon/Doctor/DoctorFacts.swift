@@ -51,6 +51,13 @@ struct DoctorFacts: Sendable, Equatable {
     var isSynchronised: Bool?
   }
 
+  /// An unprivileged container of LXC or Incus.
+  struct Guest: Sendable, Equatable {
+    var idCount: Int
+    var nesting: Trial
+    var hasTunDevice: Bool
+  }
+
   var isRoot: Bool
   var kernel: String
   var overlay: Trial
@@ -86,6 +93,7 @@ struct DoctorFacts: Sendable, Equatable {
   /// The same for WireGuard's UDP port.
   var meshFilters: [InputFilter] = []
   var probeFilter: ProbeFilter?
+  var ipv4OnlyFilter: IPv4OnlyFilter?
   var kernelWireGuard = Trial.untried("needs root")
   /// From the daemon; nil when none has run since the machine started.
   var network: NetworkReport?
@@ -97,4 +105,6 @@ struct DoctorFacts: Sendable, Equatable {
   /// Set while keepalived runs for the floating address.
   var vrrp: VRRPInstance?
   var vrrpFilter: VRRPFilter?
+  /// Nil outside a user namespace.
+  var guest: Guest?
 }

@@ -31,6 +31,7 @@ struct DoctorProbe: Sendable {
     async let meshFilters = isRoot ? InputFilter.find(closing: [Int(report?.port ?? meshPort)], transport: "udp") : nil
     async let probeFilter = isRoot ? ProbeFilter.find(device: network.links.mesh, range: report?.range ?? "") : nil
     async let filters = isRoot ? ForwardFilter.find(for: network) : nil
+    async let ipv4OnlyFilter = isRoot ? IPv4OnlyFilter.find(for: network) : nil
     async let inputFilters = isRoot ? InputFilter.find(closing: clusterPorts) : nil
     let vrrp = Keepalived(network: network).running
     async let vrrpFilter = isRoot ? VRRPFilter.find(for: vrrp) : nil
@@ -53,9 +54,19 @@ struct DoctorProbe: Sendable {
       hasNameServer: !network.nameServers.isEmpty || ResolverConfiguration.hasNameServer(HostFiles.nodeResolver()),
       ports: ports.map { DoctorFacts.Port(number: $0.port.hostPort, use: $0.use, holder: HostPorts.holder(of: $0.port)) }, disk: disk(),
       clock: Self.clock(), inputFilters: await inputFilters ?? [], meshFilters: await meshFilters ?? [],
-      probeFilter: await probeFilter, kernelWireGuard: await wireGuard,
+      probeFilter: await probeFilter, ipv4OnlyFilter: await ipv4OnlyFilter, kernelWireGuard: await wireGuard,
       network: report, routes: HostRoutes.occupied(beside: network), yieldedPorts: yieldedPorts,
-      secondPortFilters: isRoot ? await secondPortFilters() : [:], vrrp: vrrp, vrrpFilter: await vrrpFilter)
+      secondPortFilters: isRoot ? await secondPortFilters() : [:], vrrp: vrrp, vrrpFilter: await vrrpFilter,
+      guest: await guest(isRoot))
+  }
+
+  private func guest(_ isRoot: Bool) async -> DoctorFacts.Guest? {
+    let ids = IDMap(Self.text("/proc/self/uid_map"))
+    if ids.isComplete { return nil }
+    // A runtime mounts both for each container.
+    let mounts = ["--mount-proc", "--pid", "--fork", "--net", "mount", "-t", "sysfs", "none", "/sys"]
+    return DoctorFacts.Guest(
+      idCount: ids.count, nesting: await trial(isRoot, "unshare", mounts), hasTunDevice: access("/dev/net/tun", F_OK) == 0)
   }
 
   private func secondPortFilters() async -> [OwnPort: InputFilter] {

@@ -1,6 +1,11 @@
 /// Decides what the facts about a machine mean for running Warren on it.
 enum DoctorRules {
   static func checks(_ facts: DoctorFacts) -> [DoctorCheck] {
+    let general = generalChecks(facts)
+    return facts.guest.map { checks(general, inGuest: $0, facts) } ?? general
+  }
+
+  private static func generalChecks(_ facts: DoctorFacts) -> [DoctorCheck] {
     [
       root(facts), trial("overlayfs", facts.overlay, fix: "load it with 'modprobe overlay', or use a kernel that has it"),
       namespaces(facts), trial("bridge and veth", facts.links, fix: "load them with 'modprobe bridge veth', or use a kernel that has them"),

@@ -3,24 +3,27 @@ import ClusterSecurity
 import ClusterStore
 import ClusterTLS
 import Conditions
+import HostNetwork
 import NodeMembership
 import ProgramSupport
 import ServiceLifecycle
 import Worker
 
-/// Checks what only this node can see: its disk, its certificate and its paths in the mesh.
+/// Checks what only this node can see: its disk, its certificate, its firewall and its paths in the mesh.
 struct FaultWatch: Service {
   private static let interval = Duration.seconds(10)
 
   private let role: any NodeRole
   /// Nil when the mesh does not work on this node.
   private let peers: @Sendable () async -> [MeshPeerStatus]?
+  private let isFirewallClosed: @Sendable (_ hasPeers: Bool) async -> Bool
   /// Called after every check. It passes on only changes.
   private let report: @Sendable (NodeFaults) async -> Void
 
   init(_ role: any NodeRole, worker: WorkerNode) {
     self.role = role
     peers = { try? await worker.operations.listPeers() }
+    isFirewallClosed = { await worker.firewall.isBlocked(hasPeers: $0) }
     report = { await worker.agent.report($0) }
   }
 
@@ -29,6 +32,7 @@ struct FaultWatch: Service {
     let id = role.configuration.nodeID
     self.role = role
     peers = { [] }
+    isFirewallClosed = { _ in false }
     report = { faults in
       if faults == store.view.node(id)?.faults ?? NodeFaults() { return }
       // The next check tries again.
@@ -55,6 +59,7 @@ struct FaultWatch: Service {
         let confirmed = unreachable.intersection(suspects ?? unreachable)
         faults.unreachablePeers = Array(confirmed.sorted().prefix(NodeFaults.mostPeers))
         faults.isMeshDown = statuses == nil
+        faults.isFirewallClosed = await isFirewallClosed(statuses?.isEmpty == false)
         suspects = unreachable
         await report(faults)
       }

@@ -21,6 +21,7 @@ struct WorkerNode: Service {
   /// The session to managers on other machines.
   let session: NetworkSession
   let client: ContainerdClient
+  let firewall: NodeFirewall
   private let containerd: ContainerdDaemon
   private let containers: Containers
   private let routing: ClusterRouting
@@ -61,7 +62,8 @@ struct WorkerNode: Service {
       client: client, registry: registry,
       owner: "\(cluster)/\(nodeID)", logger: logger)
     let network = NodeNetwork(configuration: try configuration.network(), logger: logger)
-    await network.firewall.relayIPv6(with: try Self.ownProgram())
+    firewall = network.firewall
+    await firewall.relayIPv6(with: try Self.ownProgram())
     let key = try MeshKey(dataDirectory: data)
     let resolver = ResolverSupervisor(
       program: try Self.ownProgram(), path: network.configuration.runPath("names"), servers: configuration.nameServers, logger: logger)

@@ -48,7 +48,9 @@ package struct IngressChange: Sendable {
     var spec = old?.spec ?? IngressStack().spec
     spec.task.container.image = settings.image
     spec.task.placement.constraints = settings.constraints
-    if settings.trustedProxies != view.ingressSettings?.trustedProxies ?? [] {
+    // Release 0.4.0 stored a loopback address without the argument that makes it work.
+    let lacksLoopback = IngressStack.includesLoopback(settings.trustedProxies) && !spec.task.trustsLoopback
+    if lacksLoopback || settings.trustedProxies != view.ingressSettings?.trustedProxies ?? [] {
       spec.task.container.args = IngressStack.arguments(spec.task.container.args, trusting: settings.trustedProxies)
     }
     if view.supports(.verification) { spec.task = IngressStack.withIPv6(spec.task) }

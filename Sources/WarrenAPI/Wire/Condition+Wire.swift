@@ -67,6 +67,7 @@ extension NodeFaults {
     self.init()
     isDiskLow = wire.diskLow
     isMeshDown = wire.meshDown
+    isFirewallClosed = wire.firewallClosed
     if wire.hasCertificateExpiresAt { certificateExpiresAt = Timestamp(wire: wire.certificateExpiresAt) }
     unreachablePeers = wire.unreachablePeers.map { NodeID($0) }
   }
@@ -75,6 +76,7 @@ extension NodeFaults {
     .with {
       $0.diskLow = isDiskLow
       $0.meshDown = isMeshDown
+      $0.firewallClosed = isFirewallClosed
       if let certificateExpiresAt { $0.certificateExpiresAt = certificateExpiresAt.wire }
       $0.unreachablePeers = unreachablePeers.map(\.rawValue)
     }

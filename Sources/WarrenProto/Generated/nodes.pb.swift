@@ -628,6 +628,9 @@ package nonisolated struct Warren_V1_NodeFaults: Sendable {
   /// its own WireGuard device does not work
   package var meshDown: Bool = false
 
+  /// a firewall that Warren cannot open drops the packets of containers
+  package var firewallClosed: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1557,7 +1560,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeFaults"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1569,6 +1572,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
       case 2: try { try decoder.decodeSingularMessageField(value: &self._certificateExpiresAt) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.unreachablePeers) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.meshDown) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.firewallClosed) }()
       default: break
       }
     }
@@ -1591,6 +1595,9 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if self.meshDown != false {
       try visitor.visitSingularBoolField(value: self.meshDown, fieldNumber: 4)
     }
+    if self.firewallClosed != false {
+      try visitor.visitSingularBoolField(value: self.firewallClosed, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1599,6 +1606,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if lhs._certificateExpiresAt != rhs._certificateExpiresAt {return false}
     if lhs.unreachablePeers != rhs.unreachablePeers {return false}
     if lhs.meshDown != rhs.meshDown {return false}
+    if lhs.firewallClosed != rhs.firewallClosed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

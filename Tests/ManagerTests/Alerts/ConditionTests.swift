@@ -224,9 +224,10 @@ import Testing
     try site.cluster.update { try NodeReports.record(faults, of: "n1", in: &$0) }
     faults.unreachablePeers = ["n1"]
     faults.isDiskLow = true
+    faults.isFirewallClosed = true
     faults.certificateExpiresAt = site.cluster.now + .seconds(86_400)
     try site.cluster.update { try NodeReports.record(faults, of: "n2", in: &$0) }
-    #expect(site.kinds.sorted() == ["certificate-expiring", "disk-low", "mesh-broken"])
+    #expect(site.kinds.sorted() == ["certificate-expiring", "disk-low", "firewall-closed", "mesh-broken"])
     try site.lose("n2")
     #expect(site.kinds == ["node-down"])
   }

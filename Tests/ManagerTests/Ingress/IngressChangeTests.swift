@@ -24,6 +24,21 @@ import WarrenProto
     #expect(fixture.view.ingressSettings?.constraints == [])
   }
 
+  @Test func aTrustedLoopbackAddressIsTranslatedForTheProxy() throws {
+    var fixture = try StackFixture()
+    try fixture.enableIngress { $0.trustedProxies = ["127.0.0.1"] }
+    #expect(fixture.view.ingressProxy?.spec.task.trustsLoopback == true)
+    #expect(fixture.view.ingressSettings?.trustedProxies == ["127.0.0.1"])
+    // As release 0.4.0 has stored it.
+    try fixture.update(IngressProxy.service) {
+      $0.task.container.args = $0.task.container.args.map { $0.replacing(",\(IngressProxy.loopbackSource)", with: "") }
+    }
+    try fixture.enableIngress()
+    #expect(fixture.view.ingressProxy?.spec.task.trustsLoopback == true)
+    try fixture.enableIngress { $0.trustedProxies = ["192.0.2.7"] }
+    #expect(fixture.view.ingressProxy?.spec.task.trustsLoopback == false)
+  }
+
   @Test func badSettingsStoreNothing() throws {
     let changes: [(inout Warren_V1_EnableIngressRequest) -> Void] = [
       { $0.email = "" }, { $0.email = "../a@example.com" }, { $0.email = "a@b@example.com" },

@@ -27,6 +27,7 @@ extension RandomModel {
     var value = NodeFaults()
     value.isDiskLow = bool()
     value.isMeshDown = bool()
+    value.isFirewallClosed = bool()
     value.certificateExpiresAt = optional { $0.time() }
     value.unreachablePeers = texts().map { NodeID($0) }
     return value

@@ -26,6 +26,18 @@ import Testing
     #expect(DoctorRules.secondPorts(facts) == .ok("second ports", text))
   }
 
+  @Test func aGuestIsToldWhatItsHostMustChange() {
+    var facts = Self.healthy
+    facts.guest = .init(idCount: 65536, nesting: .works(), hasTunDevice: false)
+    #expect(DoctorRules.checks(facts).allSatisfy { $0.outcome == .ok })
+    facts.guest?.nesting = .fails("mount: permission denied")
+    facts.kernelWireGuard = .fails("unknown device type")
+    facts.tools.insert("wireguard-go")
+    facts.clock.isSynchronised = false
+    let problems = DoctorRules.checks(facts).filter { $0.outcome != .ok }
+    #expect(problems.map(\.name) == ["nesting", "WireGuard", "time"] && problems.allSatisfy { $0.fix.contains("host") })
+  }
+
   @Test func aHealthyMachinePasses() {
     #expect(DoctorRules.checks(Self.healthy).allSatisfy { $0.outcome == .ok && $0.fix.isEmpty })
   }

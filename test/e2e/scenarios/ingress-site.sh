@@ -21,7 +21,7 @@ check "a service speaks gRPC's protocol" api service create rpc --image "$(traef
 check "a service has private names and a port" \
   echo_service web --https nas.lan:8000 --https nas:8000 --http plain.lan:8000 --publish 8088:8000
 check "the ingress is enabled" api ingress enable --email admin@example.com --trusted-proxy 10.250.0.12 \
-  --acme-server https://127.0.0.1:1/dir
+  --trusted-proxy 127.0.0.1 --acme-server https://127.0.0.1:1/dir
 prints_root() { api certificate ca >"$MACHINE/root.pem"; }
 check "the cluster has an authority" eventually 30 prints_root
 for name in nas.lan nas; do
@@ -49,6 +49,9 @@ echo "  -- behind a proxy"
 forwarded=(-H 'Host: nas.lan' -H 'X-Forwarded-Proto: https' -H 'X-Forwarded-For: 192.0.2.7' -w '%{http_code}')
 check "a trusted one is served on port 80, and names the client" \
   eventually 20 says 192.0.2.7 get laptop "${forwarded[@]}" http://h1/
+for address in 127.0.0.1 '[::1]'; do
+  check "so is a tunnel on the node, at $address" says 192.0.2.7 get h1 "${forwarded[@]}" "http://$address/"
+done
 check "any other is redirected" says 301 get laptop "${forwarded[@]}" "http://[$(ipv6_of h1)]/"
 check "the challenge is served on port 443" says 'no such challenge' \
   get laptop -k https://h1/.well-known/acme-challenge/.
@@ -56,7 +59,11 @@ check "the challenge is served on port 443" says 'no such challenge' \
 echo "  -- IPv6"
 check "the ingress sees the client's address" says "$(ipv6_of laptop) " fetch laptop "[$(ipv6_of h1)]" nas.lan
 check "a published port answers" says /b get laptop "http://[$(ipv6_of h1)]:8088/b"
-check "also at ::1" says /c get h1 'http://[::1]:8088/c'
+check "to a client that is not private" eval 'on h1 conntrack -L -p tcp --dport 8088 | grep " dst=240\."'
+on h1 iptables -A FORWARD ! -s 192.0.2.7 -p tcp -m conntrack --ctorigdstport 8088 --ctdir ORIGINAL -j REJECT
+check "a forward rule for some clients only holds" not get laptop "http://[$(ipv6_of h1)]:8088/b"
+check "the port answers at ::1" says /c get h1 'http://[::1]:8088/c'
+on h1 iptables -F FORWARD
 head -c 20M /dev/urandom >"$MACHINE/upload"
 check "an upload arrives whole" says 20971520 \
   fetch laptop "[$(ipv6_of h1)]" nas.lan /up --data-binary "@$MACHINE/upload" -H Expect:

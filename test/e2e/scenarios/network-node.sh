@@ -44,6 +44,17 @@ check "moves to the host's network, start-first" \
   api service update direct --publish-rm 80:80 --network-add host --update-order start-first
 check "without a crash" equal "$(running direct '.[0].status.attempt // 0')" 0
 
+echo "  -- firewalls"
+on h1 iptables -A FORWARD -j REJECT --reject-with icmp-host-prohibited
+check "behind a last rule that rejects, a port answers" eventually 20 gets laptop h1:9100
+check "and tasks reach each other" reaches h1 client web
+on h1 nft 'add table inet own; add chain inet own forward { type filter hook forward priority 0; policy drop; }'
+check "a firewall that Warren cannot open is a condition" eventually 40 refuses 1 'has a firewall that drops' api status
+fix=$(w h1 doctor -o json | jq -r '.[] | select(.name == "firewall").fix | sub("and the same.*"; "")')
+check "doctor's advice is followed" on h1 sh -ec "$fix"
+check "the port answers again" gets laptop h1:9100
+check "and the condition ends" eventually 40 eval '! api status | grep firewall'
+
 echo "  -- deleted links"
 works() { reaches h1 client web && gets laptop h1:9100 && gets h1 127.0.0.1:9100 && gets h1 "$vip"; }
 vip=$(virtual_ip web)

@@ -58,6 +58,11 @@ in_machine iptables -P FORWARD DROP
 passes() { in_machine iptables -S FORWARD | grep -q 'warren warren0'; }
 check "a firewall that starts later does not cut containers off" eventually 60 passes
 in_machine iptables -P FORWARD ACCEPT
+# As on the images of Oracle Cloud.
+in_machine iptables -I FORWARD -j REJECT --reject-with icmp-host-prohibited
+passes_first() { in_machine iptables -S FORWARD | sed '/REJECT/,$d' | grep -c 'warren warren0' | grep -x 6; }
+check "nor does a rule that rejects everything" eventually 60 passes_first
+in_machine iptables -D FORWARD -j REJECT --reject-with icmp-host-prohibited
 printf 'nameserver 127.0.0.53\nsearch lan\n' >"$MACHINE/resolv.conf"
 in_machine dnsmasq --conf-file=/dev/null --pid-file=/run/dnsmasq.pid --no-resolv --no-hosts --host-record=printer.lan,203.0.113.5
 check "the node gets another name server" in_machine mount --bind "$MACHINE/resolv.conf" /etc/resolv.conf

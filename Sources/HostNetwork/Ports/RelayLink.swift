@@ -1,0 +1,57 @@
+import ClusterModel
+import Foundation
+import Sockets
+
+/// Makes and removes the namespace of `RelayNetwork`, and the veth pair that joins it to the node.
+struct RelayLink: Sendable {
+  /// Of both ends; locally administered.
+  private static let hardwareAddress: [UInt8] = [0x02, 0x77, 0, 0, 0, 6]
+
+  let network: RelayNetwork
+  private var name: String { LinkNames(bridge: network.bridge).ipv6 }
+
+  var hasNamespace: Bool { NetworkNamespace.isMounted(at: network.namespacePath) }
+
+  /// Also repairs a link or a route that another program has removed.
+  func ensure() async throws {
+    if HostRoutes.parse(HostRoutes.table()).count(where: { $0.interface == name }) == routed.count { return }
+    if !hasNamespace { try await NetworkNamespace.make(network.namespace) }
+    // Release 0.4.0 made this address local, and the kernel drops packets from a link that claim a local address.
+    _ = try await Tool.run("ip", ["route", "delete", "local", IngressProxy.relaySource, "table", "local"])
+    try await offloaded { try addLink() }
+  }
+
+  func remove() async throws {
+    try await offloaded { try RoutingSocket().deleteLink(name) }
+    if FileManager.default.fileExists(atPath: network.namespacePath) { try NetworkNamespace.remove(network.namespace) }
+  }
+
+  private var ownAddress: IPv4Address { IPv4Address(IngressProxy.relaySource) ?? RelayNetwork.gateway }
+  private var routed: [IPv4Subnet] { [IPv4Subnet(address: ownAddress, prefixLength: 32), network.clients] }
+
+  private func addLink() throws {
+    let descriptor = open(network.namespacePath, O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else { throw SystemError() }
+    defer { close(descriptor) }
+    let node = try RoutingSocket()
+    try node.deleteLink(name)
+    try node.addVeth(
+      name, hardwareAddress: Self.hardwareAddress, peerHardwareAddress: Self.hardwareAddress, mtu: 1500,
+      namespace: descriptor, bridge: nil)
+    try? KernelFile.set("net/ipv6/conf/\(name)/disable_ipv6", to: "1")
+    let outer = try node.bringUp(name)
+
+    let relay = try RoutingSocket(in: network.namespacePath)
+    let inner = try relay.bringUp("eth0")
+    try relay.add(LinkAddress(address: ownAddress), to: inner)
+    // On the loopback interface an address makes its whole subnet local, so the relay can bind any of them.
+    try relay.add(LinkAddress(address: network.clients.gateway, prefixLength: 8), to: try relay.bringUp("lo"))
+    try relay.addPermanentNeighbour(RelayNetwork.gateway, hardwareAddress: Self.hardwareAddress, link: inner)
+    let everywhere = IPv4Subnet(address: ownAddress, prefixLength: 0)
+    try relay.add(.init(destination: everywhere, link: inner, gateway: RelayNetwork.gateway))
+
+    // The routes come last, since `ensure` takes them as the sign that all is there.
+    try node.addPermanentNeighbour(ownAddress, hardwareAddress: Self.hardwareAddress, link: outer)
+    for subnet in routed { try node.add(.init(destination: subnet, link: outer, gateway: ownAddress)) }
+  }
+}

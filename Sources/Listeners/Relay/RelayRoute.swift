@@ -1,0 +1,52 @@
+import CLinux
+import ClusterModel
+import NIOCore
+import NIOPosix
+
+/// Decides from where, and to where, the relay connects for a client of one port.
+struct RelayRoute: Sendable {
+  struct Ends: Sendable {
+    var source: SocketAddress
+    var target: SocketAddress
+    /// The client is on this node, at `::1`.
+    var isLoopback: Bool
+  }
+
+  let port: RelayedPort
+  let network: RelayNetwork
+  /// A thread in the namespace of `network`.
+  let namespace: any EventLoop
+
+  /// Calls `open` on a thread of the right network namespace. NIO's bootstraps make their socket on the calling thread,
+  /// and a socket stays in the namespace in which it was made.
+  func connect(
+    for client: SocketAddress?, on loop: any EventLoop, _ open: @escaping @Sendable (Ends) -> EventLoopFuture<any Channel>
+  ) -> EventLoopFuture<any Channel> {
+    do {
+      let ends = try ends(for: client)
+      return ends.isLoopback ? open(ends) : namespace.flatSubmit { open(ends) }.hop(to: loop)
+    } catch { return loop.makeFailedFuture(error) }
+  }
+
+  private func ends(for client: SocketAddress?) throws -> Ends {
+    guard case .v6(let address)? = client else { throw SocketAddressError.unsupported }
+    let isLoopback = client?.ipAddress == "::1"
+    let bytes = withUnsafeBytes(of: address.address.sin6_addr) { Array($0) }
+    let outsideSource = port.sendsHeader ? IngressProxy.relaySource : network.source(for: bytes).description
+    let target = isLoopback ? RelayNetwork.loopbackTarget : RelayNetwork.gateway.description
+    return Ends(
+      source: try SocketAddress(ipAddress: isLoopback ? "127.0.0.1" : outsideSource, port: 0),
+      target: try SocketAddress(ipAddress: target, port: Int(port.port)), isLoopback: isLoopback)
+  }
+
+  /// Starts the thread for `namespace`. Afterwards that thread has no capability, and the caller only the one to bind
+  /// low ports. It must run before the process has other threads, since capabilities belong to threads.
+  /// - Returns: nil if a step fails.
+  static func enterNamespace(of network: RelayNetwork) -> (any EventLoop)? {
+    let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
+    let hasEntered = loop.submit {
+      clinux_enter_network_namespace(network.namespacePath) == 0 && clinux_drop_capabilities(false) == 0
+    }
+    return (try? hasEntered.wait()) == true && clinux_drop_capabilities(true) == 0 ? loop : nil
+  }
+}

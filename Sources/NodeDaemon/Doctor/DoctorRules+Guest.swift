@@ -1,0 +1,35 @@
+extension DoctorRules {
+  /// The checks as they apply to an unprivileged guest of LXC or Incus, where only the host can change the kernel and
+  /// the clock.
+  static func checks(_ checks: [DoctorCheck], inGuest guest: DoctorFacts.Guest, _ facts: DoctorFacts) -> [DoctorCheck] {
+    let ofHost = ["overlayfs", "namespaces", "bridge and veth", "seccomp", "cgroups", "time"]
+    let adapted = checks.map { check in
+      if check.name == "WireGuard" { return wireGuard(inGuest: guest, facts) ?? check }
+      var check = check
+      if check.outcome != .ok, ofHost.contains(check.name) { check.fix = "on the host of this container: \(check.fix)" }
+      return check
+    }
+    return [nesting(guest)] + adapted
+  }
+
+  private static func nesting(_ guest: DoctorFacts.Guest) -> DoctorCheck {
+    let name = "nesting"
+    switch guest.nesting {
+    case .works:
+      return .ok(name, "an unprivileged container with \(guest.idCount) ids; higher ids in images and volumes fail")
+    case .untried(let words): return .warning(name, "not tried: \(words)", fix: "run 'warren doctor' as root")
+    case .fails(let words):
+      return .failure(
+        name, "this unprivileged container may not run containers: \(words)",
+        fix: "on its host, set nesting=1 (Proxmox) or security.nesting=true (Incus), and restart it")
+    }
+  }
+
+  /// Nil if the usual check is right. wireguard-go needs a device that such guests lack by default.
+  private static func wireGuard(inGuest guest: DoctorFacts.Guest, _ facts: DoctorFacts) -> DoctorCheck? {
+    guard case .fails = facts.kernelWireGuard, !guest.hasTunDevice else { return nil }
+    return .warning(
+      "WireGuard", "this container has neither the kernel's nor /dev/net/tun; a cluster of several nodes needs one",
+      fix: "on the host of this container: modprobe wireguard")
+  }
+}

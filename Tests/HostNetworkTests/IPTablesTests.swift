@@ -1,0 +1,48 @@
+import Testing
+
+@testable import HostNetwork
+
+@Suite struct IPTablesTests {
+  private let policy = ForwardPolicy(relay: "wr0")
+  private let own = #"-A FORWARD -i wr0 -m comment --comment "warren wr0" -j ACCEPT"#
+  private let reject = "-A FORWARD -j REJECT --reject-with icmp-host-prohibited"
+
+  /// The start of each command, up to the interface.
+  private func commands(_ lines: String...) -> [String] {
+    policy.commands(opening: IPTables(listing: lines.joined(separator: "\n"))).map {
+      $0.prefix { $0 != "wr0" }.joined(separator: " ")
+    }
+  }
+
+  @Test func aChainThatAcceptsIsLeftAlone() {
+    #expect(commands("-P FORWARD ACCEPT", "-A FORWARD -s 192.0.2.7/32 -j DROP").isEmpty)
+    #expect(commands().isEmpty)
+  }
+
+  @Test func underADropPolicyMissingRulesAreAppended() {
+    #expect(commands("-P FORWARD DROP") == ["-A FORWARD -i", "-A FORWARD -o"])
+    #expect(commands("-P FORWARD DROP", own) == ["-A FORWARD -o"])
+  }
+
+  @Test func rulesGoBehindTheAdministratorsAndBeforeAFinalRule() {
+    let ban = "-A FORWARD -s 192.0.2.7/32 -j DROP"
+    #expect(commands("-P FORWARD ACCEPT", ban, reject) == ["-I FORWARD 2 -i", "-I FORWARD 3 -o"])
+    #expect(commands(#"-A FORWARD -m comment --comment "the rest" -j DROP"#) == ["-I FORWARD 1 -i", "-I FORWARD 2 -o"])
+    #expect(commands("-P FORWARD DROP", reject, own) == ["-I FORWARD 1 -i", "-I FORWARD 2 -o"])
+    #expect(commands(own, reject) == ["-I FORWARD 2 -o"])
+  }
+
+  @Test func aJumpIsFinalOnlyIfItsChainDoesNothingButReject() {
+    #expect(commands("-A FORWARD -j last", "-A last -j REJECT") == ["-I FORWARD 1 -i", "-I FORWARD 2 -o"])
+    #expect(commands("-A FORWARD -j list", "-A list -s 192.0.2.7/32 -j RETURN", "-A list -j DROP").isEmpty)
+  }
+
+  @Test func anAdministratorsListOfClientsIsNotWidened() {
+    #expect(commands("-A FORWARD -s 192.0.2.7/32 -o wr0 -j ACCEPT", reject).isEmpty)
+  }
+
+  @Test func everyCopyIsRemoved() {
+    let tables = IPTables(listing: [own, own, "-A FORWARD -i wr0 -j ACCEPT"].joined(separator: "\n"))
+    #expect(tables.commands(removing: policy.rules, from: "FORWARD").count == 2)
+  }
+}
