@@ -2,6 +2,7 @@ import ClusterModel
 import CommandKit
 import Foundation
 import Manifests
+import Subprocess
 import WarrenAPI
 
 /// `--build`: runs the builder that is installed, and loads its images on one node. The others get them from there.
@@ -59,25 +60,48 @@ struct ImageBuilder {
     // An attestation has the time of the build, and with Docker's containerd store it is part of the image's id.
     // Unlike --provenance=false, the variable does no harm to a Docker without buildx.
     environment["BUILDX_NO_DEFAULT_ATTESTATIONS"] = "1"
-    var arguments = ["build", "--iidfile=\(directory)/id"] + build.arguments + flags + variables.flags
+    var arguments = ["build"] + build.arguments + flags + variables.flags
+    let archive = "\(directory)/image.tar"
+    if tool == "docker" {
+      let image = try await buildWithDocker(build, arguments, environment, to: what, name)
+      try await LocalProgram.writeOutput(tool, ["save", image], toFile: archive, to: what)
+      return image
+    }
     // Docker's format keeps a HEALTHCHECK. With cached layers the same sources give the same id, but buildah 1.28 reuses
     // an ENV step when an argument in it has changed.
-    if tool != "docker" { arguments += ["--format=docker", "--layers=\(values.isEmpty)"] }
-    // The id that buildx reports is that of the image's configuration, by which the containerd store finds nothing.
-    let temporaryName = tool == "docker" ? "\(build.repository):building-\(UUID())" : nil
-    if let temporaryName { arguments.append("--tag=\(temporaryName)") }
+    arguments += ["--iidfile=\(directory)/id", "--format=docker", "--layers=\(values.isEmpty)"]
     if let text = build.inlineDockerfile {
       try text.write(toFile: "\(directory)/Dockerfile", atomically: false, encoding: .utf8)
       arguments.append("--file=\(directory)/Dockerfile")
     }
     try await LocalProgram.run(tool, arguments + [build.context], environment: environment, to: what)
-    let id = String(try String(contentsOfFile: "\(directory)/id", encoding: .utf8).trimmingPrefix("sha256:").prefix(while: \.isHexDigit))
+    let id = Self.digits(of: try String(contentsOfFile: "\(directory)/id", encoding: .utf8))
     let image = name(String(id.prefix(12)))
-    let archive = "\(directory)/image.tar"
-    try await LocalProgram.run(tool, ["tag", temporaryName ?? id, image], to: what)
-    if let temporaryName { try await LocalProgram.run(tool, ["rmi", temporaryName], to: what) }
+    try await LocalProgram.run(tool, ["tag", id, image], to: what)
     try await LocalProgram.run(
       tool, tool == "buildah" ? ["push", "-q", id, "docker-archive:\(archive):\(image)"] : ["save", "-o", archive, image], to: what)
     return image
+  }
+
+  /// Docker from the snap has a `/tmp` of its own, so no argument names a temporary file.
+  /// - Returns: the image's name.
+  private func buildWithDocker(
+    _ build: ImageBuild, _ arguments: [String], _ environment: [String: String], to what: String,
+    _ name: (String) -> String
+  ) async throws -> String {
+    let temporaryName = "\(build.repository):building-\(UUID())"
+    let file = build.inlineDockerfile == nil ? [] : ["--file=-"]
+    try await LocalProgram.run(
+      "docker", arguments + file + ["--tag=\(temporaryName)", build.context], environment: environment,
+      input: .string(build.inlineDockerfile ?? ""), to: what)
+    let id = try await LocalProgram.output("docker", ["image", "inspect", "--format={{.Id}}", temporaryName], to: what)
+    let image = name(String(Self.digits(of: String(decoding: id, as: UTF8.self)).prefix(12)))
+    try await LocalProgram.run("docker", ["tag", temporaryName, image], to: what)
+    try await LocalProgram.run("docker", ["rmi", temporaryName], to: what)
+    return image
+  }
+
+  private static func digits(of id: String) -> String {
+    String(id.trimmingPrefix("sha256:").prefix(while: \.isHexDigit))
   }
 }

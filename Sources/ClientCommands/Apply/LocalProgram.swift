@@ -28,32 +28,63 @@ enum LocalProgram {
   static func output(
     _ name: String, _ arguments: [String], tolerating tolerated: Set<Int32> = [], to what: String
   ) async throws -> [UInt8] {
+    let result = try await Subprocess.run(
+      try configuration(name, arguments, to: what), output: .bytes(limit: 256 << 20), error: .bytes(limit: 16 << 20))
+    try check(result.terminationStatus, errors: result.standardError, tolerating: tolerated, to: what)
+    return result.standardOutput
+  }
+
+  /// Like `output`, but writes a new file. The program gets a pipe: a snap may not write outside the home directory,
+  /// not even to a file that it inherits open.
+  static func writeOutput(_ name: String, _ arguments: [String], toFile path: String, to what: String) async throws {
+    do {
+      let file = try FileDescriptor.open(
+        path, .writeOnly, options: [.create, .truncate, .closeOnExec], permissions: .ownerReadWrite)
+      defer { try? file.close() }
+      let result = try await Subprocess.run(
+        try configuration(name, arguments, to: what), input: .none, output: .sequence, error: .bytes(limit: 16 << 20)
+      ) { child in
+        for try await piece in child.standardOutput { _ = try piece.withUnsafeBytes { try file.writeAll($0) } }
+      }
+      try check(result.terminationStatus, errors: result.standardError, to: what)
+    } catch let error as Errno {
+      throw WarrenError(.failedPrecondition, "cannot \(what); \(path) cannot be written (\(error)); check its disk")
+    }
+  }
+
+  private static func configuration(_ name: String, _ arguments: [String], to what: String) throws -> Configuration {
     guard let path = find(name) else {
       throw WarrenError(.failedPrecondition, "cannot \(what); \(name) is not installed; install it")
     }
     var platform = PlatformOptions()
     platform.processGroupID = 0
-    let result = try await Subprocess.run(
-      .path(FilePath(path)), arguments: Arguments(arguments),
+    return Configuration(
+      executable: .path(FilePath(path)), arguments: Arguments(arguments),
       environment: .inherit.updating([Environment.Key(stringLiteral: callerVariable): "1", "LC_ALL": "C"]),
-      platformOptions: platform, output: .bytes(limit: 256 << 20), error: .bytes(limit: 16 << 20))
+      platformOptions: platform)
+  }
+
+  private static func check(
+    _ status: TerminationStatus, errors: [UInt8], tolerating tolerated: Set<Int32> = [], to what: String
+  ) throws {
     try Task.checkCancellation()
-    if case .exited(let status) = result.terminationStatus, status == 0 || tolerated.contains(status) {
-      return result.standardOutput
-    }
-    let words = String(decoding: result.standardError, as: UTF8.self).split(separator: "\n").suffix(3)
+    if case .exited(let code) = status, code == 0 || tolerated.contains(code) { return }
+    let words = String(decoding: errors, as: UTF8.self).split(separator: "\n").suffix(3)
     throw WarrenError(.failedPrecondition, "cannot \(what); \(words.joined(separator: " ").clipped(toBytes: 1024))")
   }
 
   /// - Parameter what: for the error: `build the image of web`.
-  static func run(_ name: String, _ arguments: [String], environment: [String: String] = [:], to what: String) async throws {
+  static func run(
+    _ name: String, _ arguments: [String], environment: [String: String] = [:], input: some InputProtocol = .none,
+    to what: String
+  ) async throws {
     let environment = environment.merging([callerVariable: "1"]) { $1 }
     let variables = Dictionary(environment.map { (Environment.Key(stringLiteral: $0.key), Optional($0.value)) }) { $1 }
     let status: TerminationStatus
     do {
       status = try await Subprocess.run(
         find(name).map { .path(FilePath($0)) } ?? .name(name), arguments: Arguments(arguments),
-        environment: .inherit.updating(variables),
+        environment: .inherit.updating(variables), input: input,
         output: .fileDescriptor(.standardError, closeAfterSpawningProcess: false),
         error: .fileDescriptor(.standardError, closeAfterSpawningProcess: false)
       ).terminationStatus

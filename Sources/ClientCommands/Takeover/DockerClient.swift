@@ -13,6 +13,8 @@ struct DockerClient: Sendable {
 
   let socket: String
 
+  private var host: [String] { ["--host", "unix://\(socket)"] }
+
   func containers() async throws -> [DockerContainer] {
     let ids = try await lines(["container", "ls", "--all", "--quiet", "--no-trunc"], to: "list Docker's containers")
     if ids.isEmpty { return [] }
@@ -47,7 +49,7 @@ struct DockerClient: Sendable {
   func save(_ id: String, as name: String, in directory: String) async throws -> String {
     let archive = "\(directory)/image.tar"
     let what = "save the image \(name)"
-    try await run(["save", "--output", archive, id], to: what)
+    try await LocalProgram.writeOutput("docker", host + ["save", id], toFile: archive, to: what)
     let manifest = try await LocalProgram.output("tar", ["-xOf", archive, "manifest.json"], to: what)
     guard var entry = (try? JSONSerialization.jsonObject(with: Data(manifest)) as? [[String: Any]])?.first else {
       throw WarrenError(.failedPrecondition, "cannot \(what); Docker's archive lists no image; pull it again")
@@ -60,8 +62,7 @@ struct DockerClient: Sendable {
 
   @discardableResult
   func run(_ arguments: [String], tolerating: Set<Int32> = [], to what: String) async throws -> [UInt8] {
-    try await LocalProgram.output(
-      "docker", ["--host", "unix://\(socket)"] + arguments, tolerating: tolerating, to: what)
+    try await LocalProgram.output("docker", host + arguments, tolerating: tolerating, to: what)
   }
 
   private func lines(_ arguments: [String], to what: String) async throws -> [String] {

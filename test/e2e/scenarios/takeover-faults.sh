@@ -85,6 +85,9 @@ check "replaces no container" equal "$(compose ps -q)" "$ids"
 check "down" compose down
 check "does not let Docker's old data replace Warren's" prints 1 'Warren has volume' compose up -d --from-docker
 check "and up" compose up -d --wait
+echo 'services: {web: {build: {context: ., dockerfile_inline: "FROM box:1"}}}' >"$PROJECT/inline.yaml"
+check "Docker builds an inline Dockerfile" compose -p inline -f inline.yaml build
+check "and the node has the image" prints 0 localhost/inline-web: on_host "$WARREN" image list
 
 reboot_host
 check "after a reboot Docker starts" docker_start
