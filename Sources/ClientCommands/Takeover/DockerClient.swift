@@ -32,6 +32,13 @@ struct DockerClient: Sendable {
     try await inspect("image", [reference]) { try JSONDecoder().decode([Image].self, from: Data($0)) }.first
   }
 
+  /// With the containerd image store, `Image.bytes` counts the compressed layers. The history has them unpacked.
+  func unpackedBytes(of image: Image) async throws -> Int64 {
+    let arguments = ["history", "--human=false", "--format={{.Size}}", image.id]
+    let layers = try await lines(arguments, tolerating: [1], to: "measure Docker's images")
+    return max(image.bytes, layers.compactMap { Int64($0) }.reduce(0, +))
+  }
+
   /// Whether the owners of files on the disk differ from those that containers see.
   func shiftsOwners() async throws -> Bool {
     let options = try await lines(["info", "--format", "{{json .SecurityOptions}}"], to: "ask Docker about itself")
@@ -65,8 +72,9 @@ struct DockerClient: Sendable {
     try await LocalProgram.output("docker", host + arguments, tolerating: tolerating, to: what)
   }
 
-  private func lines(_ arguments: [String], to what: String) async throws -> [String] {
-    String(decoding: try await run(arguments, to: what), as: UTF8.self).split(separator: "\n").map(String.init)
+  private func lines(_ arguments: [String], tolerating: Set<Int32> = [], to what: String) async throws -> [String] {
+    let output = try await run(arguments, tolerating: tolerating, to: what)
+    return String(decoding: output, as: UTF8.self).split(separator: "\n").map(String.init)
   }
 
   /// It exits with 1, and prints the others, when one is gone.

@@ -106,7 +106,7 @@ struct TakeoverSite: Sendable {
         continue
       }
       image.source = found.id
-      image.bytes = found.bytes
+      image.bytes = try await docker.unpackedBytes(of: found)
       images.append(image)
     }
     plan.images = images

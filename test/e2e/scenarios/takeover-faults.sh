@@ -11,7 +11,7 @@ unpack_docker
 check "Docker runs" docker_start
 load_images docker
 docker_load "$(debian_image postgres)" >/dev/null
-printf 'FROM box:1\nRUN echo built >/www/index.html\n' >"$PROJECT/Dockerfile"
+printf 'FROM box:1\nRUN echo built >/www/index.html && head -c 20m /dev/zero >/zeros\n' >"$PROJECT/Dockerfile"
 cat >"$PROJECT/compose.yaml" <<'END'
 services:
   db:
@@ -46,6 +46,8 @@ is_undone() { docker_is "$serves" && has_no_service && has_no_volume; }
 # The tag moves on, as after a pull.
 dock tag box:1 postgres:debian
 
+check "an image counts with its unpacked size" \
+  grep -E 'take the image .*web.* \(2[0-9](\.[0-9])?MiB\)' <(compose up -d --from-docker --dry-run 2>&1)
 dock run -d --name other -v uploads:/uploads box:1 >/dev/null
 check "a volume that another container writes to is refused" prints 1 'other writes to volume uploads' \
   compose up -d --from-docker
