@@ -13,7 +13,7 @@ program() (
     traefik* | actionlint | docker-compose | rclone | ssh)
       path=$root/$1/bin/${1%[23]} package=${1/traefik/traefik=}
       [ "$1" != ssh ] || package=openssh
-      # The release that IngressProxy.defaultImage names.
+      # The newest on conda-forge. The tests load it under the name of IngressProxy.defaultImage, a later patch release.
       [ "$1" != traefik3 ] || package=traefik=3.7.1
       [ -x "$path" ] || command -v micromamba >/dev/null || { echo "error: $1 comes from conda-forge; install micromamba" >&2 && exit 1; }
       [ -x "$path" ] || micromamba create -q -y -p "$root/$1" -c conda-forge "$package" >&2

@@ -2,7 +2,7 @@
 package enum IngressProxy {
   package static let stack = "warren-ingress"
   package static let service = "warren-ingress_proxy"
-  package static let defaultImage = "traefik:v3.7.1"
+  package static let defaultImage = "traefik:v3.7.9"
   /// The user and group id that it runs as.
   package static let user: UInt32 = 65532
   /// Where its node mounts its routes, its certificates and its Docker API socket.

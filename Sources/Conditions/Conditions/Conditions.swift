@@ -7,7 +7,7 @@ enum Conditions {
   /// A new kind of condition needs only a function here.
   private static var rules: [(ConditionInputs) -> [Condition]] {
     [
-      IngressConditions.find, HTTPSConditions.find, FailoverConditions.find,
+      IngressConditions.find, IngressConditions.outdatedProxy, HTTPSConditions.find, FailoverConditions.find,
       ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
       BackupConditions.find, StandbyConditions.find, failingReceivers, lostData,
       AddressConditions.find, \.failingLoops,

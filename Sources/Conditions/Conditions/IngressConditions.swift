@@ -3,7 +3,7 @@ import ClusterStore
 import Ingress
 import ManagerCore
 
-/// Published names that do not answer.
+/// Published names that do not answer, and a proxy that needs an update.
 enum IngressConditions {
   /// Longer than a restart, or a move of the address.
   private static let settlingTime = Duration.seconds(30)
@@ -18,6 +18,20 @@ enum IngressConditions {
       condition?.services = [name]
       return condition
     }
+  }
+
+  /// Each release of Traefik 3.7 before the default lacks security fixes, such as that of CVE-2026-48020 in 3.7.3.
+  static func outdatedProxy(_ inputs: ConditionInputs) -> [Condition] {
+    guard inputs.view.cluster?.ingress != nil, let proxy = inputs.view.ingressProxy,
+      let match = proxy.spec.task.container.image.wholeMatch(of: #/(.*/)?traefik:v?(3\.7\.[0-8])(?:@.*)?/#)
+    else { return [] }
+    // Unlike `ingress enable`, this command does not open the ports of an older proxy on IPv6.
+    let command = "warren service update \(IngressProxy.service) --image \(match.1 ?? "")\(IngressProxy.defaultImage)"
+    var condition = Condition(
+      "proxy-outdated", .warning, .service(IngressProxy.service), since: proxy.meta.updatedAt,
+      summary: "the ingress runs Traefik \(match.2), which has published security faults", nextStep: command)
+    condition.services = [IngressProxy.service]
+    return [condition]
   }
 
   private static func brokenRoute(to service: ClusterService, _ hosts: [IngressHost]) -> Condition? {

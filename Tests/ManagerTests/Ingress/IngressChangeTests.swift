@@ -3,6 +3,7 @@ import ClusterStore
 import Testing
 import WarrenProto
 
+@testable import Conditions
 @testable import Ingress
 @testable import Stacks
 
@@ -98,5 +99,16 @@ import WarrenProto
     let lines = try TestCertificate(["ca.test"], from: .epoch).pem.split(separator: "\n")
     try fixture.enableIngress { $0.acmeCa = "\u{FEFF}" + lines.joined(separator: " \r\n") }
     #expect(fixture.view.cluster?.ingress?.acmeCA == lines.joined(separator: "\n") + "\n")
+  }
+
+  @Test(arguments: [
+    ("traefik:v3.7.1", ""), ("mirror.test:5000/library/traefik:3.7.8", "mirror.test:5000/library/"),
+    (IngressProxy.defaultImage, nil), ("traefik:v3.7.10", nil), ("traefik:v3.7", nil), ("my-traefik:v3.7.1", nil),
+  ]) func anOutdatedProxyIsACondition(image: String, registry: String?) throws {
+    var fixture = try StackFixture()
+    try fixture.enableIngress { $0.image = image }
+    let found = Conditions.find(ConditionInputs(view: fixture.view, now: fixture.cluster.now))
+    let command = registry.map { "warren service update warren-ingress_proxy --image \($0)traefik:v3.7.9" }
+    #expect(found.first { $0.kind == "proxy-outdated" }?.nextStep == command)
   }
 }
