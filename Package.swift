@@ -387,7 +387,7 @@ let package = Package(
         "WarrenCommands", "ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", "WarrenAPI",
         "Manifests", "NodeDaemon", "Observability", "HTTPServing", .hummingbird,
         "ClusterModel", "HostNetwork", "Raft", "RaftStorage", "ClusterSecurity", "TestKit", .coreMetrics, .logging,
-        "Ingress", "NodeMembership", "Dispatching", .nioCore, .nioPosix, .nioHTTP1,
+        "Conditions", "Ingress", "NodeMembership", "Dispatching", .nioCore, .nioPosix, .nioHTTP1,
       ]),
     tests(
       "IntegrationTests",

@@ -24,10 +24,18 @@ struct MailSender {
     try await run(curl, input: nil)
   }
 
+  /// False only without a login on this machine, where nothing can intercept the connection. Debian's Postfix offers
+  /// TLS with a self-signed certificate.
+  var verifiesCertificate: Bool {
+    let isLoopback = #/smtps?://(?:localhost|127\.0\.0\.1|\[::1\])(?::[0-9]+)?/#.ignoresCase()
+    return mail.login != nil || server.wholeMatch(of: isLoopback) == nil
+  }
+
   private var connection: Curl {
     var curl = Curl(url: server)
     // A password is never sent without TLS.
     curl.add(mail.login == nil ? "ssl" : "ssl-reqd")
+    if !verifiesCertificate { curl.add("insecure") }
     if let login = mail.login { curl.add("user", login) }
     return curl
   }
@@ -72,7 +80,11 @@ struct MailSender {
     switch status {
     case 0: return
     case 6, 7, 28: throw DeliveryError("the server cannot be reached")
-    case 35, 60: throw DeliveryError("the TLS connection failed, or the server's certificate is not trusted")
+    case 35: throw DeliveryError("the TLS connection failed")
+    case 60:
+      throw DeliveryError(
+        "the server's certificate is not trusted; add its authority to the system's on every manager, "
+          + "or for a manager's own server use smtp://localhost without a login")
     case 64: throw DeliveryError("the server offers no TLS, which a password needs")
     case 67: throw DeliveryError("the server refused the login")
     default: throw DeliveryError("the server refused the message (curl's status \(status ?? -1))")
