@@ -131,6 +131,11 @@ package struct ExposedPort: Hashable, CustomStringConvertible {
   package var description: String { "\(number)/\(transport)" }
 }
 
+extension Timestamp {
+  /// Docker's text for a time that has not come yet. Clients such as Alloy log an error if the field is missing.
+  package static let dockerNever = "0001-01-01T00:00:00Z"
+}
+
 extension TaskSpec {
   package var usesDockerAPI: Bool { !container.options.dockerAPIPaths.isEmpty }
 }

@@ -35,7 +35,7 @@ extension DockerDocuments {
         "Status": status(of: task), "Running": isRunning(task), "StartedAt": task.status.since.rfc3339,
       ]
       state["ExitCode"] = task.status.lastExit.map { Int($0.code) }
-      state["FinishedAt"] = task.status.lastExit?.at.rfc3339
+      state["FinishedAt"] = task.status.lastExit?.at.rfc3339 ?? Timestamp.dockerNever
       let config: [String: Any] = [
         "Image": task.spec.container.image, "Labels": labels(of: task), "Tty": false,
         "Hostname": task.nodeID.map(task.hostname) ?? "",

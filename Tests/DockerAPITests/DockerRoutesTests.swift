@@ -56,6 +56,7 @@ import Testing
     ("/tasks/t1", "NetworksAttachments.0.Addresses.0", "10.72.1.9/32"), ("/containers/json", "0.Names.0", "/shop_web.1.t1"),
     ("/containers/json", "0.Ports.1.PrivatePort", "443"), ("/containers/t1/json", "NetworkSettings.Networks.proxy.IPAddress", "10.72.1.9"),
     ("/containers/shop_web.1.t1/json", "NetworkSettings.Ports.80/tcp.0.HostPort", "8088"),
+    ("/containers/t1/json", "State.FinishedAt", "0001-01-01T00:00:00Z"),
   ]
 
   @Test(arguments: fields) func `Each endpoint has what its clients read`(path: String, keys: String, expected: String) {

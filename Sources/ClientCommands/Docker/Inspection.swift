@@ -88,6 +88,7 @@ struct Inspection {
       "Restarting": Value(container.state == .restarting), "Paused": false, "ExitCode": Value(container.exitCode),
       "OOMKilled": Value(container.state != .running && container.task.status.lastExit?.cause == .outOfMemory),
     ]
+    state["FinishedAt"] = Value(Timestamp.dockerNever)
     state[container.state == .exited ? "FinishedAt" : "StartedAt"] = Value(container.task.status.since.wire.rfc3339)
     if !container.health.isEmpty, !isAway { state["Health"] = Value(texts: ["Status": container.health]) }
     return Value(fields: state)
