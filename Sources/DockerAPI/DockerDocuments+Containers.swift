@@ -57,11 +57,26 @@ extension DockerDocuments {
 
   /// What has happened since an earlier catalog. Traefik reads all containers again after each of these.
   func events(since earlier: DockerDocuments, at now: Timestamp) -> [DockerDocument] {
-    let (before, after) = (earlier.containers(onlyRunning: true), containers(onlyRunning: true))
-    let (labels, running) = (Dictionary(before.map { ($0.id, $0.labels) }) { $1 }, Set(after.map(\.id)))
-    let changes =
-      before.filter { !running.contains($0.id) }.map { ($0, "die") }
-      + after.filter { labels[$0.id] != $0.labels }.map { ($0, labels[$0.id] == nil ? "start" : "health_status: healthy") }
+    let before = earlier.containers(onlyRunning: false)
+    let after = containers(onlyRunning: false)
+    let oldLabels = Dictionary(before.map { ($0.id, $0.labels) }) { $1 }
+    let present = Set(after.map(\.id))
+    let wereRunning = before.filter { earlier.runningAttempt(of: $0) != nil }
+    var changes = wereRunning.filter { runningAttempt(of: $0) != earlier.runningAttempt(of: $0) }.map { ($0, "die") }
+    for container in after {
+      let oldAttempt = earlier.runningAttempt(of: container)
+      if let attempt = runningAttempt(of: container) {
+        if attempt != oldAttempt {
+          changes.append((container, "start"))
+        } else if container.labels != oldLabels[container.id] {
+          changes.append((container, "health_status: healthy"))
+        }
+      } else if oldAttempt == nil, let exit = lastExit(of: container), exit != earlier.lastExit(of: container) {
+        // The container has run between the two catalogs.
+        changes += [(container, "start"), (container, "die")]
+      }
+    }
+    changes += before.filter { !present.contains($0.id) }.map { ($0, "destroy") }
     return changes.map { container, action in
       let attributes = [
         "type": ["container"], "event": [action, String(action.prefix { $0 != ":" })], "scope": ["local"],
@@ -69,7 +84,7 @@ extension DockerDocuments {
       ]
       return DockerDocument(id: container.id, name: container.name, labels: container.labels, attributes: attributes) {
         var details = container.labels.merging(["name": container.name]) { $1 }
-        if action == "die", let exit = catalog.task(TaskID(container.id))?.status.lastExit {
+        if action == "die", let exit = lastExit(of: container) {
           details["exitCode"] = "\(exit.code)"
         }
         let actor: [String: Any] = ["ID": container.id, "Attributes": details]
@@ -79,6 +94,15 @@ extension DockerDocuments {
         ]
       }
     }
+  }
+
+  private func runningAttempt(of container: DockerDocument) -> Int? {
+    catalog.task(TaskID(container.id)).flatMap { isRunning($0) ? $0.status.attempt : nil }
+  }
+
+  /// Only a node's catalog of its own containers has exits.
+  private func lastExit(of container: DockerDocument) -> ExitStatus? {
+    catalog.task(TaskID(container.id))?.status.lastExit
   }
 
   private func status(of task: ClusterTask) -> String { isRunning(task) ? "running" : task.status.state < .running ? "created" : "exited" }

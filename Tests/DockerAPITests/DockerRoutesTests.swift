@@ -106,6 +106,26 @@ import Testing
     #expect(before.labels(of: task)["com.docker.compose.service"] == "web")
   }
 
+  @Test func `A restart, a short run and a removal are events`() {
+    func actions(from old: ClusterTask?, to new: ClusterTask?) -> [String?] {
+      let states = [old, new].map { task in
+        DockerDocuments(catalog: Catalog([.init(node)] + (task.map { [.task($0)] } ?? [])))
+      }
+      return states[1].events(since: states[0], at: .epoch).map { $0.body()["Action"] as? String }
+    }
+    var restarted = task
+    restarted.status.attempt += 1
+    var ended = task
+    ended.status.state = .shutdown
+    ended.status.lastExit = ExitStatus(code: 0, reason: "", at: .epoch)
+    #expect(actions(from: task, to: restarted) == ["die", "start"])
+    #expect(actions(from: task, to: ended) == ["die"])
+    #expect(actions(from: nil, to: ended) == ["start", "die"])
+    #expect(actions(from: ended, to: ended).isEmpty)
+    #expect(actions(from: ended, to: nil) == ["destroy"])
+    #expect(actions(from: task, to: nil) == ["die", "destroy"])
+  }
+
   @Test func `Events pass the filters of caddy-docker-proxy`() throws {
     let filters = try Filters(json: #"{"scope": ["swarm", "local"], "type": ["service", "container", "config"]}"#)
     let events = DockerDocuments(catalog: catalog).events(since: DockerDocuments(catalog: Catalog()), at: .epoch)
