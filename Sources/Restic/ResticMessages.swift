@@ -127,6 +127,11 @@ struct ResticMessages {
     {
       return failure("cannot reach \(repository) (\(line)); check the server and the network")
     }
+    if repository.hasPrefix("rest:"), line(with: "create repository") != nil, line(with: "(404)") != nil {
+      return failure(
+        "the server refuses to create \(repository) (404); rest-server allows two levels of path, and Warren adds one; "
+          + "give at most one, as in rest:https://HOST/NAME")
+    }
     if line(with: "unable to open config file") != nil, line(with: "not exist", "no such file") != nil {
       let advice =
         repository.hasPrefix("/")

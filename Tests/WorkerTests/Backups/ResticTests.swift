@@ -64,6 +64,15 @@ import Testing
     #expect(messages.hasLostLock == isLost)
   }
 
+  @Test(arguments: [
+    "Fatal: server response unexpected: 404 Not Found (404)", "unexpected HTTP response (404): 404 Not Found",
+  ]) func aPathThatIsTooDeepForRestServerIsNamed(cause: String) {
+    let restic = Restic(BackupAccess(repository: "rest:https://host/me/site", password: "p"), .volumes)
+    var messages = ResticMessages(of: restic.repository)
+    messages.add("Fatal: create repository at \(restic.repository)/ failed: \(cause)")
+    #expect(messages.error(status: 1, of: restic).message.contains("give at most one"))
+  }
+
   /// With the real restic.
   @Test func nodesWriteVolumesAndCannotOpenTheState() async throws {
     let owner = BackupAccess(repository: "\(NSTemporaryDirectory())/warren-restic-\(UUID())", password: "owner's")
