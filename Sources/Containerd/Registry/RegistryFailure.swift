@@ -37,8 +37,10 @@ struct RegistryFailure: Error {
     let retryAfter = headers.first(name: "Retry-After").flatMap { Int64($0) }.map { Duration.seconds(max(0, min($0, 86400))) }
     let (code, advice): (WarrenError.Code, String) =
       switch status.code {
-      case 401: (.unauthenticated, "Log in with warren registry login \(endpoint), or check that the image is public.")
-      case 403: (.permissionDenied, "Check that this account may read the image.")
+      // Docker Hub and others answer for an image that does not exist as they do for a private one.
+      case 401:
+        (.unauthenticated, "Check the image's name. If it is private, log in with warren registry login \(endpoint).")
+      case 403: (.permissionDenied, "Check the image's name, and that this account may read it.")
       case 404: (.notFound, "Check the image's name and tag.")
       case 429: (.resourceExhausted, "The registry limits how often it may be asked: wait, log in, or use a mirror.")
       case 500...: (.unavailable, "Try again later.")

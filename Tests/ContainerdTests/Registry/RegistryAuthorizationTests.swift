@@ -82,6 +82,7 @@ import Testing
         try await RegistryClientTests.client(for: server) { client, reference, _ in try await client.resolve(reference) }
       }
       #expect(error?.code == .unauthenticated)
+      #expect(error?.message.contains("Check the image's name") == true)
     }
   }
 
