@@ -37,7 +37,9 @@ extension ComposeService {
     },
     "pull_policy": { service, value in
       let text = try value.text()
-      if text.hasPrefix("every_") || ["daily", "weekly", "refresh"].contains(text) { return }
+      if text.hasPrefix("every_") || ["daily", "weekly", "refresh"].contains(text) {
+        return service.reading.warn(value, "has no effect: nothing is pulled by age; use always, or 'compose pull'")
+      }
       service.options.pullPolicy = try value.choice([
         ("always", .always), ("missing", .missing), ("if_not_present", .missing), ("build", .missing), ("never", .never),
       ])

@@ -75,6 +75,7 @@ struct ComposeBehaviourTests {
     ("secrets: [{source: key, mode: 400}]", "", "means 0620; write 0400"),
     ("depends_on: {b: {restart: true}}", "", "must reconnect"),
     ("logging: {driver: none}", "", "logs are kept"),
+    ("pull_policy: daily", "", "pulled by age"), ("pull_policy: every_12h", "", "pulled by age"),
     ("", "driver_opts: {com.docker.network.bridge.enable_icc: 'false'}", "reach each other"),
     ("", "driver_opts: {com.docker.network.bridge.enable_ip_masquerade: 0}", "internal: true"),
     ("", "ipam: {config: [{subnet: 172.28.0.0/24}]}", "trusts this subnet"),
