@@ -43,7 +43,8 @@ struct WarrenPackage: Equatable, Sendable {
 
   func isOlder(than other: String) -> Bool { version.compare(other, options: .numeric) == .orderedAscending }
 
-  /// apt installs what it depends on. The package restarts a daemon that runs.
+  /// apt installs what the package depends on and recommends, also where the machine turns recommendations off.
+  /// The package restarts a daemon that runs.
   func install(on machine: SSHDestination) async throws {
     let source = try FileDescriptor.open(FilePath(file ?? "/proc/self/exe"), .readOnly, options: .closeOnExec)
     defer { try? source.close() }
@@ -62,7 +63,8 @@ struct WarrenPackage: Equatable, Sendable {
       {
         dpkg --configure -a || true
         apt-get -q update || true
-        apt-get -qy -o DPkg::Lock::Timeout=600 --no-remove --reinstall --allow-downgrades install ./warren.deb
+        apt-get -qy -o DPkg::Lock::Timeout=600 --no-remove --reinstall --allow-downgrades \\
+          --install-recommends install ./warren.deb
       } >log 2>&1 </dev/null || { tail -n 3 log >&2; exit 1; }
       """
     try await machine.run(

@@ -25,6 +25,7 @@ logins() { grep -c Accepted "$log/h1.sshd"; }
 before=$(logins)
 check "the same command goes on" says 'Cluster created' create --yes
 check "with few logins, which ufw may limit" test $(($(logins) - before)) -le 4
+check "and with the recommended packages" on h1 grep -e --install-recommends /var/log/apt/history.log
 nodes() { laptop node list -o json | jq -r '[.[] | "\(.id):\(.roles | length):\(.state)"] | join(" ")'; }
 check "with three managers, and the twins told apart" equal "$(nodes)" \
   "h1:2:NODE_STATE_READY h2:2:NODE_STATE_READY h3:2:NODE_STATE_READY"
