@@ -50,7 +50,7 @@ extension CertificateProblem {
       reason = "the leader's lego has no DNS provider \(certificate.dns?.provider ?? "")"
       nextStep =
         "check the code; Debian's lego lacks many that it lists, so install lego's own release on every manager "
-        + "(https://go-acme.github.io/lego/installation/)" + retry
+        + "(https://github.com/go-acme/lego/releases/tag/v4.35.2)" + retry
     case .dnsRecord:
       reason = "the challenge's TXT record did not appear in DNS"
       nextStep = "check that the provider hosts the zone, and --dns-resolver" + retry
