@@ -36,10 +36,12 @@ check "gRPC reaches its service over HTTP/2" eventually 30 speaks_http2
 hash=$(openssl passwd -apr1 sesame)
 check "a name gets a redirect from www and a password" api service update web --https-add www.nas.lan:8000 \
   --http-rm plain.lan --label-add traefik.http.routers.site.middlewares=bare,login \
-  --label-add 'traefik.http.middlewares.bare.redirectregex.regex=^https://www\.(.*)' \
+  --label-add 'traefik.http.middlewares.bare.redirectregex.regex=^https?://www\.(.*)' \
   --label-add 'traefik.http.middlewares.bare.redirectregex.replacement=https://${1}' \
   --label-add "traefik.http.middlewares.login.basicauth.users=alice:$hash"
 check "www redirects" eventually 20 says https://nas.lan/e fetch laptop h1 www.nas.lan /e -w '%{redirect_url}'
+check "also behind a trusted proxy" says https://nas.lan/e \
+  get laptop -H 'Host: www.nas.lan' -H 'X-Forwarded-Proto: https' -w '%{redirect_url}' http://h1/e
 check "a request without the password is refused" refuses 22 401 fetch laptop h1 nas.lan
 check "one with it is served" says /f fetch laptop h1 nas.lan /f -u alice:sesame
 check "the password is removed" api service update web --label-rm traefik.http.routers.site.middlewares
