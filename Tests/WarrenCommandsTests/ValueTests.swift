@@ -104,6 +104,13 @@ import Testing
     #expect(try NodeMemory.parse("512MiB") == 512 << 20)
   }
 
+  @Test(arguments: [
+    ("[::]:7005:80,mode=mesh", "*:7005->80/tcp"), ("0.0.0.0:7005:80,mode=mesh", "*:7005->80/tcp"),
+    ("[::1]:7005:80", "[::1]:7005->80/tcp"),
+  ]) func `A listed port has one address`(text: String, shown: String) throws {
+    #expect(PortText.format(try PortText.parse(text)) == shown)
+  }
+
   @Test func `A time may be a moment or an age`() throws {
     let now = try #require(try? TimeText.parse("2026-03-01T09:00:00Z"))
     #expect(try TimeText.parse("10m", now: now).rfc3339 == "2026-03-01T08:50:00Z")

@@ -61,7 +61,13 @@ package enum PortText {
   }
 
   /// `127.0.0.1:8080->80/tcp`, as lists show it. A mesh port is `*:8080->80/tcp`.
-  package static func format(_ port: PublishedPort) -> String { (port.isMesh ? "*:" : "") + mapping(port) }
+  package static func format(_ port: PublishedPort) -> String {
+    guard port.isMesh else { return mapping(port) }
+    // The address of a mesh port can only be a wildcard, which the star says already.
+    var bare = port
+    bare.hostIP = ""
+    return "*:" + mapping(bare)
+  }
 
   /// The same without its mode.
   static func mapping(_ port: PublishedPort) -> String {
