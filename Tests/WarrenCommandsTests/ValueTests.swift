@@ -117,4 +117,11 @@ import Testing
     #expect(try TimeText.parse("2026-03-01T10:00:00.5+01:00").rfc3339 == "2026-03-01T09:00:00.500Z")
     #expect(throws: ValueError.self) { try TimeText.parse("yesterday") }
   }
+
+  @Test func `A date alone is its local midnight, and a bare number stays an age`() throws {
+    let midnight = try TimeText.parseAllowingLocal("2026-12-30")
+    #expect(try TimeText.parseAllowingLocal("2026-12-30T01:00").seconds == midnight.seconds + 3600)
+    #expect(abs(try TimeText.parse("2026-12-30T00:00:00Z").seconds - midnight.seconds) <= 14 * 3600)
+    #expect(try TimeText.parseAllowingLocal("60").seconds > TimeText.now().seconds - 3600)
+  }
 }

@@ -12,7 +12,7 @@ struct AuditCommand: AsyncParsableCommand {
       "warren audit --since 7d", "warren audit --by ci --stack shop",
       note: "The last \(AuditRecord.mostKept) calls and \(AuditRecord.mostRefusals) refusals are kept."))
 
-  @Option(help: "Only since a time or for an age, for example 7d.", transform: { try TimeText.parse($0) })
+  @Option(help: "Only since a time or for an age, for example 7d.", transform: TimeText.parseAllowingLocal)
   var since: Google_Protobuf_Timestamp?
   @Option(help: ArgumentHelp("Only this context, or this Unix user.", valueName: "name")) var by = ""
   @Option(help: ArgumentHelp("Only calls about this stack.", valueName: "name")) var stack = ""

@@ -1,7 +1,6 @@
 import ArgumentParser
 import ClusterModel
 import CommandKit
-import Glibc
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
@@ -25,18 +24,10 @@ struct ComposeLogs: AsyncParsableCommand {
   @Flag(help: .hidden) var noColor = false
   @OptionGroup(title: "Project") var common: ProjectOptions
 
-  /// Docker also takes a date alone and a time without a zone, both in local time, and seconds since 1970.
+  /// For Docker a bare number is seconds since 1970, not an age.
   static func time(_ text: String) throws -> Google_Protobuf_Timestamp {
     if let seconds = UInt32(text) { return .init(seconds: Int64(seconds), nanos: 0) }
-    let endings = ["Z", ":00Z", "T00:00:00Z"]
-    guard var time = endings.compactMap({ try? TimeText.parse(text + $0) }).first else {
-      return try TimeText.parse(text)
-    }
-    var seconds = time_t(time.seconds)
-    var local = tm()
-    localtime_r(&seconds, &local)
-    time.seconds -= Int64(local.tm_gmtoff)
-    return time
+    return try TimeText.parseAllowingLocal(text)
   }
 
   func validate() throws {

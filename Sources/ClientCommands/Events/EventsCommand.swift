@@ -34,7 +34,7 @@ struct EventsCommand: AsyncParsableCommand {
       note: "Each manager records the last events. Without --since, the past is derived from what still exists."))
 
   @Flag(name: .shortAndLong, help: "Follow new events.") var follow = false
-  @Option(help: "Recorded events since a time or for an age, for example 12h.", transform: { try TimeText.parse($0) })
+  @Option(help: "Recorded events since a time or for an age, for example 12h.", transform: TimeText.parseAllowingLocal)
   var since: Google_Protobuf_Timestamp?
   @Option(help: "Only events of this kind of object.") var kind: [Kind] = []
   @OptionGroup var options: GlobalOptions

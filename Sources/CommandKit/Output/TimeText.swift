@@ -1,4 +1,5 @@
 import ClusterModel
+import Glibc
 import Manifests
 import ProgramSupport
 package import SwiftProtobuf
@@ -26,5 +27,17 @@ package enum TimeText {
     }
     let nanoseconds = now.seconds * 1_000_000_000 + Int64(now.nanos) - age.nanoseconds
     return Google_Protobuf_Timestamp(seconds: nanoseconds / 1_000_000_000, nanos: Int32(nanoseconds % 1_000_000_000))
+  }
+
+  /// Like `parse`, and also a date alone or a time without a zone, both in local time. A restore does not use this: a
+  /// date means the start of the day, which would choose the backup of the day before.
+  package static func parseAllowingLocal(_ text: String) throws -> Google_Protobuf_Timestamp {
+    let endings = ["Z", ":00Z", "T00:00:00Z"]
+    guard var time = endings.compactMap({ try? parse(text + $0) }).first else { return try parse(text) }
+    var seconds = time_t(time.seconds)
+    var local = tm()
+    localtime_r(&seconds, &local)
+    time.seconds -= Int64(local.tm_gmtoff)
+    return time
   }
 }
