@@ -199,6 +199,10 @@ import Testing
     defer { try? FileManager.default.removeItem(atPath: path) }
     try "  \(cluster.token.text)\n".write(toFile: path + "/token", atomically: false, encoding: .utf8)
     #expect(try TokenOptions.parse(["--token-file", path + "/token"]).secret(environment: nowhere) == cluster.token)
+    for encoding in [String.Encoding.utf8, .utf16LittleEndian] {
+      try "\u{FEFF}\(cluster.token.text)\r\n".data(using: encoding)?.write(to: URL(filePath: path + "/marked"))
+      #expect(try TokenOptions.parse(["--token-file", path + "/marked"]).secret(environment: nowhere) == cluster.token)
+    }
     #expect(throws: WarrenError.self) { try TokenOptions.parse(["--token-file", path + "/none"]).secret(environment: nowhere) }
     let nonsense = try #require(throws: WarrenError.self) { try TokenOptions.parse(["--token", "sesame"]).secret(environment: nowhere) }
     #expect(nonsense.code == .invalidArgument && !nonsense.message.contains("sesame"))

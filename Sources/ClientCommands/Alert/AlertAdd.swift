@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import CommandKit
+import Manifests
 import WarrenAPI
 import WarrenProto
 
@@ -62,7 +63,7 @@ struct AlertAdd: AsyncParsableCommand {
 
   private func readURL() throws -> String {
     guard url == "-" else { return url }
-    var text = String(decoding: try SecretInput.read("-", for: .secret), as: UTF8.self)
+    var text = try ApplyFiles.text(Array(try SecretInput.read("-", for: .secret)), of: "standard input")
     while text.last?.isWhitespace == true { text.removeLast() }
     return text
   }

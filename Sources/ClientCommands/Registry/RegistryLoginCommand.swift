@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterModel
 import CommandKit
 import Foundation
+import Manifests
 import WarrenAPI
 import WarrenProto
 
@@ -43,7 +44,8 @@ struct RegistryLoginCommand: AsyncParsableCommand {
   private func password() throws -> Data {
     var password: Data
     if passwordStdin {
-      password = try SecretInput.read("-", for: .registry)
+      let bytes = Array(try SecretInput.read("-", for: .registry))
+      password = Data(try ApplyFiles.text(bytes, of: "the password").utf8)
     } else if Terminal.Stream.input.isTerminal, let typed = getpass("Password: ") {
       password = Data(bytes: typed, count: strlen(typed))
     } else {

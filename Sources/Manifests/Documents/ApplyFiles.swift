@@ -37,7 +37,7 @@ package enum ApplyFiles {
   }
 
   /// UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it.
-  static func text(_ bytes: [UInt8], of name: String) throws(WarrenError) -> String {
+  package static func text(_ bytes: [UInt8], of name: String) throws(WarrenError) -> String {
     let isUTF16 = bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF])
     guard var text = isUTF16 ? String(bytes: bytes, encoding: .utf16) : String(validating: bytes, as: UTF8.self) else {
       throw WarrenError(.invalidArgument, "\(name) is not UTF-8 text; save it as UTF-8")

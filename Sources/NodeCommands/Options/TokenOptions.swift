@@ -3,6 +3,7 @@ import ClusterModel
 import ClusterSecurity
 import FoundationEssentials
 import Glibc
+import Manifests
 import ProgramSupport
 
 /// Where a joining node takes its token from.
@@ -36,10 +37,11 @@ struct TokenOptions: ParsableArguments {
   }
 
   private static func text(of path: String) throws -> String {
-    let text = path == "-" ? readLine() : FileManager.default.contents(atPath: path).map { String(decoding: $0.prefix(4096), as: UTF8.self) }
-    guard let text else {
+    let data = path == "-" ? readLine().map { Data($0.utf8) } : FileManager.default.contents(atPath: path)
+    guard let data else {
       throw WarrenError(.notFound, "--token-file \(path) cannot be read; name a file with the token in it, or - for standard input")
     }
+    let text = try ApplyFiles.text(Array(data.prefix(4096)), of: "--token-file \(path)")
     return String(text.drop(while: \.isWhitespace).prefix { !$0.isWhitespace })
   }
 }
