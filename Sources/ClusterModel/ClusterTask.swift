@@ -134,6 +134,9 @@ package enum TaskState: UInt8, Sendable, Comparable, CaseIterable, Codable {
 /// A worker's report on a task.
 package struct TaskStatus: Hashable, Sendable {
   package static let mostWarnings = 8
+  /// Managers and clients recognise this warning by its text, which workers of 0.4.0 send too.
+  package static let noJournalWarning =
+    "its node had no journald when it started; without one, its output is only in its log files"
 
   /// How often the worker has restarted the task's container.
   package var attempt = 0

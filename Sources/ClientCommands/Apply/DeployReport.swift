@@ -36,7 +36,7 @@ struct DeployReport {
     if waits {
       try await awaitVerdict(on: results, findings: findings)
       let changed = results.filter { !$0.isUnchanged }.map(\.service)
-      try await client.reportAnonymousVolumes(of: changed, after: findings, options.callOptions)
+      try await client.reportStartedTasks(of: changed, after: findings, options.callOptions)
       try await noteAddressBoundPorts(of: changed)
       await client.noteHTTPS(of: results.map(\.service), after: findings, options.callOptions)
       if !operation.isEmpty { isAtRest = try await haveEndedRollouts(results) }

@@ -58,7 +58,7 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
       try format.print(service, id: service.id, text: Self.text(service) + ports)
       guard !waiting.detach else { return }
       try await client.wait(for: service, until: .running(replicas: spec.mode.replicas), options)
-      try await client.noteAnonymousVolumes(ofNew: service, options.callOptions)
+      try await client.reportStartedTasks(ofNew: service, options.callOptions)
       await client.noteHTTPS(of: [service], after: findings, options.callOptions)
     }
   }

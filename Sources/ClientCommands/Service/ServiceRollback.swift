@@ -32,7 +32,7 @@ struct ServiceRollback: AsyncParsableCommand {
       try await noteHeldDependants(of: service, client)
       if !waiting.detach {
         try await RolloutWait(client: client, options: options).wait(for: service)
-        try await client.reportAnonymousVolumes(of: [service], after: findings, options.callOptions)
+        try await client.reportStartedTasks(of: [service], after: findings, options.callOptions)
       }
       let head = waiting.detach ? "Rollback of \(service.spec.name) has begun" : "✓ Service rolled back: \(service.spec.name)"
       let text = "\(head)\n  Revision: \(old.revision) → \(service.revision)\n  Image: \(service.spec.task.container.image)\n"

@@ -101,7 +101,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
         try await client.wait(for: service, until: .running(replicas: spec.mode.replicas), options)
       }
       if isRollout || spec != old.spec {
-        try await client.reportAnonymousVolumes(of: [service], after: findings, options.callOptions)
+        try await client.reportStartedTasks(of: [service], after: findings, options.callOptions)
         await client.noteHTTPS(of: [service], after: findings, options.callOptions)
       }
     }

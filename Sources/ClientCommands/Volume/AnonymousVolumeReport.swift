@@ -1,6 +1,4 @@
 import ClusterModel
-import CommandKit
-import GRPCCore
 import WarrenAPI
 import WarrenProto
 
@@ -48,30 +46,6 @@ struct AnonymousVolumeReport {
     return volumes.filter { $0.hasData_p && !paths.contains($0.owner.target) && !named.contains($0.name) }.map {
       "\(spec.name) no longer mounts the data that it had at \($0.owner.target); that stays in the anonymous volume "
         + "\($0.name) on node \($0.nodeID); to use it, mount it by name: \($0.name):\($0.owner.target)"
-    }
-  }
-}
-
-extension WarrenClient {
-  func noteAnonymousVolumes(ofNew service: Warren_V1_Service, _ options: CallOptions) async throws {
-    let tasks = try await allTasks(service: service.id, currentOnly: true, options)
-    Terminal.notes(AnonymousVolumeReport(service.spec, tasks: tasks).notes)
-  }
-
-  /// - Parameter findings: those that have been printed. A volume that they report as left behind is not repeated.
-  func reportAnonymousVolumes(
-    of services: [Warren_V1_Service], after findings: [Finding], _ options: CallOptions
-  ) async throws {
-    guard let first = services.first else { return }
-    let all = try await allTasks(service: services.count == 1 ? first.id : "", currentOnly: true, options)
-    let tasks = Dictionary(grouping: all.filter { !$0.hasRun }, by: \.serviceID)
-    let reported = Set(findings.filter { $0.kind == .dataLeftBehind }.map(\.object.name))
-    let anonymous = try await volumesIfAny(options).filter { $0.hasOwner && $0.disposal == .unspecified }
-    let volumes = Dictionary(grouping: anonymous.filter { !reported.contains($0.name) }, by: \.owner.serviceName)
-    for service in services {
-      let report = AnonymousVolumeReport(service.spec, tasks: tasks[service.id] ?? [])
-      Terminal.notes(report.notes)
-      Terminal.warnings(report.warnings(about: volumes[service.spec.name] ?? []))
     }
   }
 }

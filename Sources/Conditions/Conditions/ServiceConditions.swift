@@ -36,7 +36,8 @@ struct ServiceConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     inputs.view.services.filter(\.isMeantToRun).flatMap { service in
       let rules = Self(service, inputs)
-      return [rules.health(), rules.rollout() ?? rules.stalledRollout(), rules.dataLeftBehind()].compactMap(\.self)
+      let rollout = rules.rollout() ?? rules.stalledRollout()
+      return [rules.health(), rollout, rules.dataLeftBehind(), rules.missingJournal()].compactMap(\.self)
     }
   }
 
@@ -195,6 +196,18 @@ struct ServiceConditions {
   }
 
   /// A container that lacks, crashes and is unhealthy in turns is one incident.
+  private func missingJournal() -> Condition? {
+    let affected = tasks.filter {
+      $0.status.state == .running && $0.status.warnings.contains(TaskStatus.noJournalWarning)
+    }
+    if affected.isEmpty { return nil }
+    let nodes = Set(affected.compactMap(\.nodeID?.rawValue)).sorted().abridgedList
+    return condition(
+      "journal-missing", .warning, "logs to journald, and found none on \(nodes)", affected,
+      next: "start journald there, then run 'warren service update \(name) --force'; or use the log driver local",
+      incident: nil)
+  }
+
   private func condition(
     _ kind: String, _ severity: Condition.Severity, _ predicate: String, _ affected: [ClusterTask],
     since: Timestamp? = nil, next: String, incident: String? = "health"

@@ -7,8 +7,7 @@ extension ContainerdRuntime {
   func journalFields(of task: ClusterTask) -> [String] {
     guard task.spec.container.options.logDriver ?? configuration.logDriver == .journald else { return [] }
     if access(JournalSender.socketPath, F_OK) != 0 {
-      let warning = "its node had no journald when it started; without one, its output is only in its log files"
-      configuration.warnings.add(warning, to: task.id)
+      configuration.warnings.add(TaskStatus.noJournalWarning, to: task.id)
     }
     return task.journalFields
   }

@@ -88,3 +88,5 @@ check "also those of its tasks" says running actions shop_web.1
 check "and the last one" says 'stack shop removed' api events --since 12h --kind stack
 check "a later time leaves them out" equal "$(api events --since 0s --kind stack)" ""
 check "a node without journald says so" eventually 30 says 'had no journald' api service ps flood
+check "and so does status" eventually 10 refuses 1 journal-missing api status -o json
+check "and a deploy" says 'had no journald' api service create late --image web:demo --stop-timeout 0s -- sleep 600

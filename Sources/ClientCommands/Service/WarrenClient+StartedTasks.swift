@@ -1,0 +1,40 @@
+import ClusterModel
+import CommandKit
+import GRPCCore
+import WarrenAPI
+import WarrenProto
+
+/// Reports what only the nodes know, once a service's tasks have started: anonymous volumes, and a missing journald.
+extension WarrenClient {
+  func reportStartedTasks(ofNew service: Warren_V1_Service, _ options: CallOptions) async throws {
+    let tasks = try await allTasks(service: service.id, currentOnly: true, options)
+    Terminal.notes(AnonymousVolumeReport(service.spec, tasks: tasks).notes)
+    Terminal.warnings(tasks.journalWarnings)
+  }
+
+  /// - Parameter findings: those that have been printed. A volume that they report as left behind is not repeated.
+  func reportStartedTasks(
+    of services: [Warren_V1_Service], after findings: [Finding], _ options: CallOptions
+  ) async throws {
+    guard let first = services.first else { return }
+    let all = try await allTasks(service: services.count == 1 ? first.id : "", currentOnly: true, options)
+    let tasks = Dictionary(grouping: all.filter { !$0.hasRun }, by: \.serviceID)
+    let reported = Set(findings.filter { $0.kind == .dataLeftBehind }.map(\.object.name))
+    let anonymous = try await volumesIfAny(options).filter { $0.hasOwner && $0.disposal == .unspecified }
+    let volumes = Dictionary(grouping: anonymous.filter { !reported.contains($0.name) }, by: \.owner.serviceName)
+    for service in services {
+      let report = AnonymousVolumeReport(service.spec, tasks: tasks[service.id] ?? [])
+      Terminal.notes(report.notes)
+      Terminal.warnings(report.warnings(about: volumes[service.spec.name] ?? []))
+      Terminal.warnings(tasks[service.id]?.journalWarnings ?? [])
+    }
+  }
+}
+
+extension [Warren_V1_Task] {
+  fileprivate var journalWarnings: [String] {
+    filter { $0.status.warnings.contains(TaskStatus.noJournalWarning) }.map {
+      "\($0.displayName) on \($0.nodeID): \(TaskStatus.noJournalWarning)"
+    }
+  }
+}
