@@ -46,7 +46,7 @@ package struct Finding: Hashable, Sendable {
     case drillSkipped
     /// What a standby covers, or why it would not help.
     case standby = 100
-    /// The ingress cannot serve one of its host names.
+    /// The ingress cannot serve one of its host names, or clients cannot trust it yet.
     case notPublished = 140
   }
 

@@ -30,8 +30,7 @@ struct PrivateIssuer {
     key = try old.map { try .init(rawRepresentation: keys.open($0.sealedKey, for: .privateAuthorityKey)) } ?? .init()
     name = try DistinguishedName { CommonName("Warren private names \(cluster.id)") }
     self.now = now
-    let needed = names.filter { !$0.contains(".") && !HostName.privateDomains.contains($0) }
-    let labels = Set(needed + (old?.singleLabels ?? [])).sorted()
+    let labels = Set(names.filter(Self.mustList) + (old?.singleLabels ?? [])).sorted()
     if labels == old?.singleLabels { return }
     try transaction.raiseFeatureLevel(to: .verification)
     cluster = transaction.view.cluster ?? cluster
@@ -41,6 +40,9 @@ struct PrivateIssuer {
     cluster.privateAuthority = PrivateAuthority(certificate: try root(labels), sealedKey: sealed, singleLabels: labels)
     try transaction.put(cluster)
   }
+
+  /// Whether the root permits this name only if it lists it.
+  static func mustList(_ name: String) -> Bool { !name.contains(".") && !HostName.privateDomains.contains(name) }
 
   func issue(for names: [String]) throws -> CertificateBundle {
     let leafKey = P256.Signing.PrivateKey()
@@ -57,7 +59,8 @@ struct PrivateIssuer {
   }
 
   private func root(_ labels: [String]) throws -> String {
-    // A name such as `app` may also be a public top-level domain, so the names below it are excluded.
+    // A name such as `app` may also be a public top-level domain, so the names below it are excluded. Python's
+    // `cryptography` rejects the leading dot, but no other form excludes them without the name itself.
     let constraints = NameConstraints(
       permittedDNSDomains: HostName.privateDomains + labels, excludedDNSDomains: labels.map { ".\($0)" },
       excludedIPRanges: [8, 32].map { ASN1OctetString(contentBytes: ArraySlice(repeating: 0, count: $0)) })

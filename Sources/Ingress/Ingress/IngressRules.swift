@@ -21,10 +21,24 @@ package enum IngressRules {
       try claim(service.claims.subtracting(old?.claims ?? []), for: service.name, among: published, in: &transaction)
     }
     let names = Set(changed.map(\.name))
-    let broken = IngressHost.list(published).filter { names.contains($0.service) }.compactMap { host in
+    let hosts = IngressHost.list(published).filter { names.contains($0.service) }
+    let broken = hosts.compactMap { host in
       transaction.view.cluster?.ingress == nil ? host.finding(IngressHost.offProblem) : host.finding(host.problem)
     }
-    return lost + broken
+    return lost + broken + hostsThatChangeTheRoot(hosts, in: transaction.view)
+  }
+
+  /// Devices refuse such a name until they have the new root certificate.
+  private static func hostsThatChangeTheRoot(_ hosts: [IngressHost], in view: StoreView) -> [Finding] {
+    guard let listed = view.cluster?.privateAuthority?.singleLabels else { return [] }
+    let coverage = CertificateCoverage(view.certificates)
+    return hosts.filter { $0.needsCertificate && PrivateIssuer.mustList($0.name) && !listed.contains($0.name) }
+      .filter { coverage.responsible(for: $0.name) == nil }.map { host in
+        let text =
+          "\(host.name) has no dot, so the cluster makes a new root certificate for it; install that on each device "
+          + "('warren certificate ca'), or use a name such as \(host.name).lan"
+        return Finding(.notPublished, ObjectName(.service, host.service), text: text)
+      }
   }
 
   private static func hostsLostToOtherTraefiks(in transaction: StoreTransaction) -> [Finding] {

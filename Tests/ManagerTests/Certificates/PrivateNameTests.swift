@@ -51,4 +51,13 @@ import Testing
     let certificate = try #require(site.view.certificates.first { $0.name == "nas.lan" }?.issued)
     #expect(try await isTrusted(certificate.chain, by: trusted))
   }
+
+  @Test func aDeployWarnsOnceOfANameThatChangesTheRoot() throws {
+    try site.publish("nas.lan")
+    try site.run()
+    let spec = try StackFixture.published("web", "nas.lan:80", "tv.lan:80", "printer:80")
+    #expect(try site.stack.publish(spec).map { $0.text.hasPrefix("printer has no dot") } == [true])
+    try site.run()
+    #expect(try site.stack.publish(spec).isEmpty)
+  }
 }
