@@ -1,21 +1,46 @@
 #!/usr/bin/env bash
-# base-disk.sh DIRECTORY: builds the Debian 12 disk, kernel and SSH key of the VM test in DIRECTORY, unless they are
-# already there. A change to this file builds them again.
+# base-disk.sh SYSTEM DIRECTORY: builds the disk, kernel and SSH key of the VM test in DIRECTORY, unless they are
+# already there. SYSTEM is debian-12, debian-13 or debian-unstable. A change to this file builds them again.
 set -euo pipefail
-base=$(realpath -m "${1:?usage: base-disk.sh DIRECTORY}")
+system=${1:?usage: base-disk.sh SYSTEM DIRECTORY}
+base=$(realpath -m "${2:?usage: base-disk.sh SYSTEM DIRECTORY}")
 stamp=$(sha256sum <"$0")
 [ "$(cat "$base/stamp" 2>/dev/null)" != "$stamp" ] || exit 0
 
 packages=(
-  # What the package depends on, since the VM reaches no mirror.
-  containerd runc nftables iproute2 conntrack libsqlite3-0
+  # What the package depends on, and what the tutorial uses of its recommendations, since the VM reaches no mirror.
+  containerd runc nftables iproute2 conntrack libsqlite3-0 passwd ca-certificates restic rsync tini
   # What a Debian server has.
   linux-image-cloud-amd64 systemd-sysv systemd-resolved libpam-systemd udev dbus kmod zstd apparmor openssh-server
   # Used by the checks.
-  curl jq procps ufw nfs-kernel-server
+  curl jq procps
 )
+docker=(docker.io docker-cli docker-compose docker-buildx)
+case $system in
+  debian-12)
+    suite=bookworm
+    packages+=(ufw nfs-kernel-server)
+    started_by_steps=(nfs-server rpcbind.service rpcbind.socket)
+    ;;
+  debian-13)
+    suite=trixie
+    packages+=("${docker[@]}" lxc lxcfs uidmap)
+    started_by_steps=(docker.service docker.socket lxc lxc-net lxc-monitord lxcfs)
+    ;;
+  debian-unstable)
+    suite=sid
+    packages+=("${docker[@]}")
+    started_by_steps=(docker.service docker.socket)
+    ;;
+  *)
+    echo "error: there is no system '$system'; choose from: debian-12 debian-13 debian-unstable" >&2
+    exit 2
+    ;;
+esac
 # shellcheck disable=SC2016 # a format of apt
 mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
+# mmdebstrap does not read the host's settings of apt, and a mirror that is a snapshot needs these two.
+mapfile -t apt_options < <(apt-config dump --format='--aptopt=%f "%v";%n' Acquire::Check-{Valid-Until,Date})
 
 echo "Building the base disk in $base"
 root=$base/root
@@ -24,8 +49,11 @@ rm -rf --one-file-system "$root" "$base"/{stamp,disk,key,key.pub}
 trap 'rm -rf --one-file-system "$root"' EXIT
 # The mount namespace keeps the mounts of an interrupted build off the host.
 unshare --mount mmdebstrap --variant=apt --include="${packages[*]}" --dpkgopt='path-exclude=/usr/share/doc/*' \
-  --dpkgopt='path-exclude=/usr/share/locale/*' bookworm "$root" "${mirror:-http://deb.debian.org/debian}" \
+  --dpkgopt='path-exclude=/usr/share/locale/*' "${apt_options[@]}" \
+  "$suite" "$root" "${mirror:-http://deb.debian.org/debian}" \
   >"$base/build.log" 2>&1 || { tail -n 20 "$base/build.log" >&2 && exit 1; }
+# The tutorial runs "apt-get update", which must not wait for a mirror.
+: >"$root/etc/apt/sources.list"
 
 ssh-keygen -q -t ed25519 -N '' -C warren-vm -f "$base/key"
 install -D -m 0600 "$base/key.pub" "$root/root/.ssh/authorized_keys"
@@ -48,11 +76,23 @@ INI
 ln -sf ../run/systemd/resolve/stub-resolv.conf "$root/etc/resolv.conf"
 # Lingering starts root's user manager once for each boot instead of once for each SSH command.
 install -D -m 0644 /dev/null "$root/var/lib/systemd/linger/root"
-chroot "$root" systemctl --quiet enable systemd-networkd systemd-resolved
-chroot "$root" systemctl --quiet disable nfs-server rpcbind.service rpcbind.socket
-chroot "$root" systemctl --quiet mask apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer fstrim.timer
+# Newer versions of systemctl warn about the missing /proc at each call.
+units() { chroot "$root" systemctl "$@" >>"$base/build.log" 2>&1 || { tail "$base/build.log" >&2 && exit 1; }; }
+units enable systemd-networkd systemd-resolved
+units disable "${started_by_steps[@]}"
+units mask apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer fstrim.timer
 
 cp "$root"/boot/vmlinuz-* "$base/kernel"
 cp "$root"/boot/initrd.img-* "$base/initrd"
-mke2fs -q -t ext4 -d "$root" "$base/disk" 6G >/dev/null
+
+# The unprivileged container is a copy of the system, whose ids are shifted as on Proxmox.
+if [ "$system" = debian-13 ]; then
+  guest=$root/var/lib/lxc/server1/rootfs
+  mkdir -p "$guest"
+  tar -C "$root" -c --numeric-owner --exclude={./boot,./usr/lib/modules,./var/lib/lxc,'./dev/*','./usr/*/docker*'} . |
+    mmtarfilter --idshift 100000 | tar -C "$guest" -x --numeric-owner
+  : >"$guest/etc/fstab"
+  sed -i 's/^Driver=.*/Name=eth0/; /^DNS=/!s/168\.78\./168.80./' "$guest/etc/systemd/network/vm.network"
+fi
+mke2fs -q -t ext4 -d "$root" "$base/disk" 8G >/dev/null
 echo "$stamp" >"$base/stamp"

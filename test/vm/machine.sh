@@ -17,6 +17,7 @@ vm_create() {
   ip link set lo up
   ip link add lan up type bridge
   ip address add 192.168.78.1/24 dev lan
+  ip route add 192.168.80.0/24 via $address
   for tap in tap0 tap1; do ip tuntap add dev $tap mode tap && ip link set $tap up master lan; done
   cp --sparse=always --reflink=auto "$base/disk" "$work/disk"
   mke2fs -q -t ext4 -d "$1" "$work/files.disk" "$(($(du -sm --apparent-size "$1" | cut -f1) * 2 + 64))M" >/dev/null
@@ -35,6 +36,15 @@ vm_boot() {
   qemu=$!
   vm_await_boot ''
 }
+
+# Replaces the VM with one that nothing has run on.
+vm_boot_fresh() {
+  vm_power_off
+  cp --sparse=always --reflink=auto "$base/disk" "$work/disk" && vm_boot
+}
+
+# unprivileged COMMAND...: runs one of these functions, or a step, for the LXC container in the VM.
+unprivileged() { address=192.168.80.2 "$@"; }
 
 # second COMMAND...: runs one of these functions for the second VM.
 second() { address=192.168.78.3 work=$work/second number=1 hostname=second qemu=$second_qemu "$@"; }
@@ -84,8 +94,8 @@ vm_power_off() {
   qemu=''
 }
 
-# Requests the published port from outside the VM until it answers.
+# port_answers [PORT]: requests a published port from outside the VM until it answers.
 port_answers() {
   curl --silent --show-error --fail --noproxy '*' --max-time 10 --retry 120 --retry-delay 1 --retry-all-errors \
-    --retry-max-time 300 "http://$address:8088/" | grep 'Hello from Warren'
+    --retry-max-time 300 "http://$address:${1:-8088}/" | grep 'Hello from Warren'
 }

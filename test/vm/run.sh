@@ -1,41 +1,75 @@
 #!/usr/bin/env bash
-# run.sh BINARY_DIR [STEP...]: packages BINARY_DIR/warren, installs that in a Debian 12 VM with systemd and cgroup v2, and runs
-# these steps, or all of them. The step "install" always runs first. See docs/testing/gate.md.
+# run.sh [--system SYSTEM] BINARY_DIR [STEP...]: packages BINARY_DIR/warren, installs that in a VM with systemd and
+# cgroup v2, and runs these steps, or all that the system has. SYSTEM is debian-12 (the default), debian-13 or
+# debian-unstable. See docs/testing/gate.md.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
-all="install limits apparmor restart reboot power-cut volumes fence second-node firewall package ssh-cluster"
 
 refuse() {
   echo "error: $1" >&2
   exit 2
 }
-[ $# -gt 0 ] || refuse "usage: run.sh BINARY_DIR [STEP...]; the steps are: $all"
+system=debian-12
+if [ "${1:-}" = --system ]; then
+  system=${2:-}
+  shift 2 || true
+fi
+# The steps of on_node share the node that "install" makes. Each of on_fresh_disk starts from the base disk.
+case $system in
+  debian-12)
+    on_node="install limits apparmor signals restart reboot power-cut volumes fence second-node firewall package"
+    on_node+=" ssh-cluster"
+    on_fresh_disk=tutorial
+    ;;
+  debian-13)
+    on_node="install limits apparmor signals takeover reboot"
+    on_fresh_disk="tutorial unprivileged"
+    ;;
+  debian-unstable)
+    on_node="install limits apparmor signals takeover reboot"
+    on_fresh_disk=tutorial
+    ;;
+  *) refuse "there is no system '$system'; choose from: debian-12 debian-13 debian-unstable" ;;
+esac
+all="$on_node $on_fresh_disk"
+
+[ $# -gt 0 ] || refuse "usage: run.sh [--system SYSTEM] BINARY_DIR [STEP...]; the steps of $system are: $all"
 [[ -f $1/warren && -x $1/warren ]] || refuse "$1 does not contain the program warren"
 read -ra steps <<<"${*:2}"
 [ ${#steps[@]} -gt 0 ] || read -ra steps <<<"$all"
+node_steps=()
+fresh_steps=()
 for step in "${steps[@]}"; do
-  [[ " $all " == *" $step "* ]] || refuse "there is no step '$step'; choose from: $all"
+  [[ " $all " == *" $step "* ]] || refuse "$system has no step '$step'; choose from: $all"
+  if [[ " $on_node " == *" $step "* ]]; then node_steps+=("$step"); else fresh_steps+=("$step"); fi
 done
 [ "$(id -u)" = 0 ] || refuse "the test makes a network namespace; run it as root"
 [ "$(uname -m)" = x86_64 ] || refuse "the test needs an x86_64 host"
 
-dir=$(realpath -m "${VM_DIR:-$root/.build/vm}")
+dir=$(realpath -m "${VM_DIR:-$root/.build/vm}/$system")
 if [ -z "${VM_IN_NAMESPACE:-}" ]; then
   "$root/scripts/dependencies.sh" run vm
   mkdir -p "$dir"
   exec 9>"$dir/lock"
   flock --nonblock 9 || refuse "another run uses $dir; wait for it, or set VM_DIR"
-  "$here/base-disk.sh" "$dir/base"
+  "$here/base-disk.sh" "$system" "$dir/base"
+  [ ${#fresh_steps[@]} = 0 ] || "$here/tutorial-images.sh" "$dir/images"
   # The namespace has no route out, and disappears with its last process.
-  VM_IN_NAMESPACE=yes exec unshare --net bash "$here/run.sh" "$@"
+  VM_IN_NAMESPACE=yes exec unshare --net bash "$here/run.sh" --system "$system" "$@"
 fi
 
 # shellcheck disable=SC2034 # the steps use it
 warren=$(realpath "$1/warren")
-base=$dir/base work=$dir/run passed=0 failed=0 completed=''
+base=$dir/base
+work=$dir/run
+passed=0
+failed=0
+completed=''
 # shellcheck source=test/vm/machine.sh
 source "$here/machine.sh"
+# shellcheck source=test/vm/tutorial.sh
+source "$here/tutorial.sh"
 
 # require WHAT COMMAND...: counts one expectation, and ends the run if it is not met.
 require() {
@@ -65,7 +99,8 @@ finish() {
   fi
   vm_power_off
   second_power_off
-  rm -rf "$work"/{disk,second,files,files.disk,output}
+  stop_outside
+  rm -rf "$work"/{disk,second,files,files.disk,output,registry}
   if [ "$failed" = 0 ]; then rm -rf "$work"; else echo "The VM's logs are in $work."; fi
   echo "$passed passed, $failed failed"
   exit $((failed > 0))
@@ -86,6 +121,7 @@ run_step() {
   # shellcheck source=/dev/null
   source "$here/steps/$1.sh"
 }
-run_step install
-for step in "${steps[@]}"; do [ "$step" = install ] || run_step "$step"; done
+[ ${#node_steps[@]} = 0 ] || run_step install
+for step in "${node_steps[@]}" "${fresh_steps[@]}"; do [ "$step" = install ] || run_step "$step"; done
+echo "-- done (at $SECONDS s)"
 completed=yes

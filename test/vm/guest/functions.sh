@@ -210,4 +210,9 @@ doctor_says() {
   return 1
 }
 
+for topic in signals takeover tutorial unprivileged; do
+  # shellcheck source=/dev/null
+  source "$(dirname "$0")/$topic/functions.sh"
+done
+
 "$@"
