@@ -88,7 +88,8 @@ for purpose in "$@"; do
       ;;
     conda)
       if ! command -v micromamba >/dev/null; then
-        echo "error: micromamba is not on PATH; the parts e2e, compose, package and upgrade of 'make test-all' use it" \
+        echo "error: micromamba is not on PATH; the parts e2e, compose, package, upgrade and vm of 'make test-all'" \
+          "and the parts e2e, year and systems of 'make soak' use it" \
           "to get Traefik, Docker Compose and actionlint from conda-forge; install it, or leave those parts out" \
           "with PARTS; see https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html" >&2
         exit 1
@@ -110,6 +111,8 @@ for purpose in "$@"; do
       need mmdebstrap mmdebstrap
       need mke2fs e2fsprogs
       need ssh openssh-client
+      need docker-registry docker-registry
+      need jq jq
       ;;
     bench)
       need ab apache2-utils

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/test-steps.sh
 source scripts/test-steps.sh
 
-all="data leases chaos faults e2e"
+all="data leases chaos faults e2e systems"
 read -ra parts <<<"$(tr , ' ' <<<"${*:-$all}")"
 # The part e2e includes year.
 check_names part "$all year" "${parts[@]}"
@@ -14,7 +14,8 @@ seed=$(commit_seed)
 
 begin soak
 purposes=(build run test lima)
-if [[ " ${parts[*]} " =~ \ (e2e|year)\  ]]; then purposes+=(conda); fi
+if [[ " ${parts[*]} " =~ \ (e2e|year|systems)\  ]]; then purposes+=(conda); fi
+if [[ " ${parts[*]} " == *" systems "* ]]; then purposes+=(vm); fi
 required dependencies scripts/dependencies.sh "${purposes[@]}"
 for part in "${parts[@]}"; do
   case $part in
@@ -43,6 +44,11 @@ for part in "${parts[@]}"; do
     e2e)
       need_debug
       step e2e test/e2e/run.sh --soak "$staged/warren"
+      ;;
+    systems)
+      required build-release make --no-print-directory build
+      # "make test-all" covers Debian 12.
+      for system in debian-13 debian-unstable; do step "$system" test/vm/run.sh --system $system bin; done
       ;;
   esac
 done

@@ -36,7 +36,7 @@ check_generated_code() {
 begin test-all
 purposes=(build run test lima buildah)
 # Checked before the first part, so that a run does not fail for it hours later.
-if wants 'e2e|compose|package|upgrade'; then purposes+=(conda); fi
+if wants 'e2e|compose|package|upgrade|vm'; then purposes+=(conda); fi
 if wants vm; then purposes+=(vm); fi
 required dependencies scripts/dependencies.sh "${purposes[@]}"
 # The parts before "release" need neither build, and leave processor time unused.

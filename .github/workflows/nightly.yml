@@ -19,6 +19,7 @@ jobs:
         - {target: test-all, parts: release lima package clone vm}
         - {target: soak, parts: data leases chaos faults}
         - {target: soak, parts: e2e}
+        - {target: soak, parts: systems}
     runs-on: ubuntu-24.04
     container:
       image: swift:6.3-bookworm
