@@ -119,7 +119,7 @@ let package = Package(
     .target(name: "CLinux"),
     library("FileCopy", ["ClusterModel", .systemPackage]),
     library("Lego", ["ChildProcess", "ClusterModel", .systemPackage], small),
-    library("Listeners", ["CLinux", "ClusterModel", .nioCore, .nioPosix]),
+    library("Listeners", ["ClusterModel", .nioCore, .nioPosix]),
     library("HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("DockerAPI", ["CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging, .nioCore], small),
     library("ProgramSupport", ["ClusterModel"]),
@@ -157,7 +157,7 @@ let package = Package(
         .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .toml,
       ],
       small),
-    library("HostNetwork", ["ChildProcess", "CLinux", "ClusterDNS", "ClusterModel", "Sockets", .logging, .metrics]),
+    library("HostNetwork", ["ChildProcess", "CLinux", "ClusterDNS", "ClusterModel", "Sockets", .logging, .metrics, .nioCore, .nioPosix]),
     library(
       "VolumeStorage",
       ["ChildProcess", "CLinux", "ClusterModel", "FileCopy", .asyncAlgorithms, .crypto, .systemPackage]),
@@ -303,7 +303,7 @@ let package = Package(
     library(
       "WarrenCommands", ["ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", .argumentParser], small),
     .executableTarget(
-      name: "warren", dependencies: ["ClusterDNS", "Containerd", "Listeners", "WarrenCommands"],
+      name: "warren", dependencies: ["ClusterDNS", "Containerd", "HostNetwork", "WarrenCommands"],
       swiftSettings: settings,
       linkerSettings: [.unsafeFlags(packedRelocations, .when(platforms: [.linux], configuration: .release))]),
 

@@ -59,7 +59,8 @@ package enum ExitCodes {
     withoutTokens(TextTable.singleLine(text).split(separator: " ").joined(separator: " "), from: length)
   }
 
-  /// A join token that was given in the wrong place, or copied badly, is not shown. It looks like a digest but for what stands around that.
+  /// A join token that was given in the wrong place, or copied badly, is not shown. It looks like a digest
+  /// but for what stands around that.
   /// - Parameter length: of the shortest hexadecimal number that is taken for one. Serial numbers have up to 40 characters.
   private static func withoutTokens(_ text: String, from length: Int) -> String {
     func isDigest(_ number: Substring) -> Bool {

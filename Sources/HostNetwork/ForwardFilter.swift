@@ -15,28 +15,32 @@ package struct ForwardFilter: Sendable, Hashable {
   package static func find(for network: NetworkConfiguration) async -> [ForwardFilter]? {
     guard let json = await Ruleset.json() else { return nil }
     let hasBridge = FileManager.default.fileExists(atPath: "/sys/class/net/\(network.bridge)")
-    return parse(json, links: network.links, hasBridge: hasBridge, own: network.table)
+    let uplinks = HostAddress.interfaces().filter { $0.ipv4 != nil && $0.name != "lo" && !network.links.owns($0.name) }
+    return parse(json, links: network.links, hasBridge: hasBridge, own: network.table, uplinks: uplinks.map(\.name))
   }
 
-  /// Chains in the way of forwarded packets that drop or reject what they do not know, in tables that do not know all of
-  /// the node's interfaces.
+  /// The chains that certainly drop the connections of containers, or those of clients to published ports.
   ///
   /// iptables' chain is not among them as long as there is no bridge: `ForwardPolicy` will open it.
-  static func parse(_ json: String, links: LinkNames, hasBridge: Bool, own: String) -> [ForwardFilter] {
+  static func parse(
+    _ json: String, links: LinkNames, hasBridge: Bool, own: String, uplinks: [String] = ["eth0"]
+  ) -> [ForwardFilter] {
     Ruleset(json).chains(hook: "forward").compactMap { chain in
-      guard chain.table != own, chain.table != Forwarding.table else { return nil }
       let isOpenedLater = !hasBridge && (chain.family, chain.table, chain.name) == ("ip", "filter", "FORWARD")
-      guard chain.endsInDrop || chain.hasDropPolicy, !isOpenedLater else { return nil }
-      if chain.reachedRules.contains(where: acceptsOtherLinks) { return nil }
-      let rules = chain.reachedRules + chain.neighbourRules
-      let unknown = [links.bridge, links.tasks, links.mesh].filter { !Ruleset.mentions(rules, $0) }
-      return unknown.isEmpty ? nil : ForwardFilter(table: "\(chain.family) \(chain.table)", chain: chain.name, interfaces: unknown)
+      guard chain.table != own, chain.table != Forwarding.table, !isOpenedLater else { return nil }
+      func drops(from inputs: [String], to outputs: [String], isTranslated: Bool) -> Bool {
+        let packets = inputs.flatMap { input in
+          outputs.map { ForwardedPacket(input: input, output: $0, isTranslated: isTranslated) }
+        }
+        return !packets.isEmpty && packets.allSatisfy { $0.isDropped(by: chain) }
+      }
+      var closed = [links.bridge, links.tasks].filter {
+        drops(from: [$0], to: uplinks, isTranslated: false) || drops(from: uplinks, to: [$0], isTranslated: true)
+      }
+      if drops(from: [links.mesh], to: [links.tasks], isTranslated: false) { closed.append(links.mesh) }
+      if closed.isEmpty, drops(from: [links.ipv6], to: [links.tasks], isTranslated: true) { closed = [links.ipv6] }
+      if closed.isEmpty { return nil }
+      return ForwardFilter(table: "\(chain.family) \(chain.table)", chain: chain.name, interfaces: closed)
     }
-  }
-
-  /// `oifname != "br1" accept`: the chain guards one other link, as that of another Warren bridge does.
-  private static func acceptsOtherLinks(_ rule: [Ruleset.Object]) -> Bool {
-    guard rule.count == 2, rule[1].keys.contains("accept"), let match = rule[0]["match"] as? Ruleset.Object else { return false }
-    return match["op"] as? String == "!=" && Ruleset.mentions(match["left"] as Any, "oifname")
   }
 }

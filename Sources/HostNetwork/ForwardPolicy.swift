@@ -13,26 +13,28 @@ struct ForwardPolicy: Sendable {
   init(_ links: LinkNames) { (bridge, interfaces) = (links.bridge, [links.bridge, "\(links.taskPrefix)+", links.mesh]) }
   init(relay device: String) { (bridge, interfaces) = (device, [device]) }
 
-  var rules: [[String]] { interfaces.flatMap(rules(for:)) }
-
-  private func rules(for interface: String) -> [[String]] {
-    let matches = [["-i", interface], ["-o", interface, "-m", "conntrack", "--ctstate", "RELATED,ESTABLISHED,DNAT"]]
+  var rules: [[String]] {
+    let matches = interfaces.flatMap { [["-i", $0], ["-o", $0, "-m", "conntrack", "--ctstate", "RELATED,ESTABLISHED,DNAT"]] }
     return matches.map { $0 + ["-m", "comment", "--comment", "warren \(bridge)", "-j", "ACCEPT"] }
   }
 
   func commands(opening tables: IPTables) -> [[String]] {
-    guard case .finalRule(let index) = tables.ending(of: "FORWARD") else {
-      return tables.commands(adding: rules, to: "FORWARD")
-    }
-    // An administrator who accepts some packets of an interface before that rule means it to reject the others.
-    let accepting = tables.rules(of: "FORWARD")[..<index].filter {
-      $0.hasSuffix("-j ACCEPT") && !$0.contains("\"warren \(bridge)\"")
-    }
-    let unknown = interfaces.filter { name in !accepting.contains { $0.contains(" \(name) ") } }
-    return tables.commands(adding: unknown.flatMap(rules(for:)), to: "FORWARD")
+    if case .finalRule = tables.ending(of: "FORWARD"), isAllowList(tables) { return [] }
+    return tables.commands(adding: rules, to: "FORWARD")
   }
 
-  func allow() async throws { try await IPTables.run(commands(opening: .current())) }
+  /// An administrator who accepts certain sources, or some packets of Warren's links, means a final rule to reject the
+  /// rest. Opening it would admit every client. The rules of libvirt say nothing of that.
+  private func isAllowList(_ tables: IPTables) -> Bool {
+    tables.reachableRules(from: "FORWARD").contains { rule in
+      guard rule.hasSuffix("-j ACCEPT"), !rule.contains("--comment \"warren ") else { return false }
+      if interfaces.contains(where: { rule.contains(" \($0) ") }) { return true }
+      let namesSource = [" -s ", " --ctorigsrc ", " --src-range ", " --match-set "].contains { rule.contains($0) }
+      return namesSource && !rule.contains(" -i virbr")
+    }
+  }
 
-  func forbid() async throws { try await IPTables.run(IPTables.current().commands(removing: rules, from: "FORWARD")) }
+  func allow() async throws { try await IPTables.change(commands(opening:)) }
+
+  func forbid() async throws { try await IPTables.change { $0.commands(removing: rules, from: "FORWARD") } }
 }

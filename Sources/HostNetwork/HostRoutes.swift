@@ -1,5 +1,6 @@
 package import ClusterModel
 import Foundation
+import Sockets
 
 /// The ways this machine already has, from `/proc/net/route`.
 package enum HostRoutes {
@@ -67,6 +68,14 @@ package enum HostRoutes {
     guard let interface = defaultInterface(table()), let text = try? String(contentsOfFile: "/sys/class/net/\(interface)/mtu", encoding: .utf8)
     else { return nil }
     return Int(text.trimmed)
+  }
+
+  /// The address from which this machine reaches that one; nil without a route. Connecting a UDP socket sends nothing.
+  package static func sourceAddress(towards target: HostPort) -> String? {
+    guard let address = RawAddress(target), let socket = try? Socket(address.family, .datagram),
+      (try? socket.connect(to: address)) != nil
+    else { return nil }
+    return socket.localAddress?.endpoint?.host
   }
 
   static func defaultInterface(_ table: String) -> String? {

@@ -1,6 +1,6 @@
 import ChildProcess
 
-/// The filter table as `iptables -S` lists it, and the rules that Warren adds to chains of it that drop by default.
+/// A table as `iptables -S` lists it, and the rules that Warren adds to chains of it that drop by default.
 struct IPTables {
   /// How a chain treats the packets that no rule has matched.
   enum Ending: Equatable {
@@ -14,11 +14,47 @@ struct IPTables {
 
   init(listing: String) { lines = listing.split(separator: "\n") }
 
-  /// Empty where iptables is missing or does not work, since it cannot have set a policy. A timeout is an error.
-  static func current() async throws -> IPTables {
-    guard SearchPath().find("iptables") != nil else { return IPTables(listing: "") }
-    let listing = try await Tool.run("iptables", ["-w", "-S"], outputLimit: 1 << 26)
+  /// The kernel applies the rules of both backends, and `iptables` shows those of one.
+  static var programs: [String] {
+    ["iptables"] + (KernelFile.text("/proc/net/ip_tables_names").isEmpty ? [] : ["iptables-legacy"])
+  }
+
+  /// Empty where the program is missing or does not work, since it cannot have set a policy. A timeout is an error.
+  static func current(_ program: String, table: String = "filter") async throws -> IPTables {
+    guard SearchPath().find(program) != nil else { return IPTables(listing: "") }
+    let listing = try await Tool.run(program, ["-w", "-t", table, "-S"], outputLimit: 1 << 26)
     return IPTables(listing: listing.succeeded ? listing.output : "")
+  }
+
+  /// Runs the commands that `plan` makes for the filter table of each backend.
+  static func change(_ plan: (IPTables) -> [[String]]) async throws {
+    for program in programs {
+      for command in plan(try await current(program)) { try await Tool.check(program, ["-w"] + command) }
+    }
+  }
+
+  /// The whole lines of the chain, and of those that it jumps to, directly or not.
+  func reachableRules(from chain: String) -> [Substring] {
+    var chains = [chain]
+    var found: [Substring] = []
+    var seen: Set<String> = []
+    while let next = chains.popLast() {
+      guard seen.insert(next).inserted else { continue }
+      let own = lines.filter { $0.hasPrefix("-A \(next) ") }
+      found += own
+      chains += own.compactMap { Self.target(of: $0.split(separator: " ")) }
+    }
+    return found
+  }
+
+  func mayDrop(_ rule: [String]) -> Bool {
+    guard let target = Self.target(of: rule) else { return false }
+    let verdicts = [target] + reachableRules(from: target).compactMap { Self.target(of: $0.split(separator: " ")) }
+    return verdicts.contains("DROP") || verdicts.contains("REJECT")
+  }
+
+  private static func target(of words: [some StringProtocol]) -> String? {
+    words.dropLast().lastIndex { $0 == "-j" || $0 == "-g" }.map { String(words[$0 + 1]) }
   }
 
   /// Without the leading `-A CHAIN`.
@@ -51,7 +87,8 @@ struct IPTables {
     let present = rules(of: chain)
     switch ending(of: chain) {
     case .accepts: return []
-    case .dropPolicy: return wanted.filter { !present.contains(where: Self.matcher(for: $0)) }.map { ["-A", chain] + $0 }
+    case .dropPolicy:
+      return wanted.filter { !present.contains(where: Self.matcher(for: $0)) }.map { ["-A", chain] + $0 }
     case .finalRule(let index):
       let missing = wanted.filter { !present[..<index].contains(where: Self.matcher(for: $0)) }
       return missing.enumerated().map { ["-I", chain, "\(index + $0 + 1)"] + $1 }
@@ -69,9 +106,5 @@ struct IPTables {
     let interface = rule.prefix(2).joined(separator: " ")
     let comment = rule.drop { $0 != "--comment" }.dropFirst().first ?? ""
     return { $0.hasPrefix("\(interface) ") && $0.contains("--comment \"\(comment)\"") }
-  }
-
-  static func run(_ commands: [[String]]) async throws {
-    for command in commands { try await Tool.check("iptables", ["-w"] + command) }
   }
 }

@@ -1,44 +1,90 @@
 import ClusterModel
 
-/// A forward rule that drops IPv4 clients by the interface on which they arrive. The IPv6 clients of that interface
-/// pass it, since their connections arrive on the relay's link.
+/// A rule that drops IPv4 clients of published ports by the interface on which they arrive, or by the node's address.
+/// IPv6 clients pass it, since their connections arrive on the relay's link and for its gateway.
 package struct IPv4OnlyFilter: Sendable, Hashable {
-  /// With the family: `ip filter`.
-  package var table: String
-  package var interface: String
-  package var relayLink: String
+  /// As `iptables -S` lists it, or its place in nftables.
+  package var rule: String
+  /// The rule to add, which does the same to IPv6 clients.
+  package var remedy: String
 
   /// Nil if there is no such rule, or no interface on which IPv6 clients arrive.
   package static func find(for network: NetworkConfiguration) async -> IPv4OnlyFilter? {
-    let reachable = HostAddress.interfaces().filter { $0.ipv4 == nil && $0.name != "lo" && !$0.address.hasPrefix("fe80") }
-    guard !reachable.isEmpty, let json = await Ruleset.json() else { return nil }
-    return parse(json, interfaces: reachable.map(\.name), links: network.links)
-  }
-
-  /// A table with a rule for the relay's link is taken to be complete.
-  static func parse(_ json: String, interfaces: [String], links: LinkNames) -> IPv4OnlyFilter? {
-    for chain in Ruleset(json).chains(hook: "forward") {
-      let rules = chain.reachedRules + chain.calledRules
-      if Ruleset.mentions(rules, links.ipv6) { continue }
-      let selected = rules.filter { rule in
-        let outputs = matches(of: "oifname", in: rule)
-        let isForTasks = outputs.isEmpty || Ruleset.mentions(outputs, links.tasks)
-        return isForTasks && (rule.contains(where: Ruleset.drops) || jumpsToDrop(rule, in: chain))
+    let uplink = HostRoutes.defaultInterface(HostRoutes.table())
+    let all = HostAddress.interfaces().filter { $0.name != "lo" && !network.links.owns($0.name) }
+    // Every bridge and tunnel has a link-local address.
+    let reachable = all.filter { $0.ipv4 == nil && ($0.name == uplink || !$0.address.hasPrefix("fe80")) }.map(\.name)
+    if reachable.isEmpty { return nil }
+    let entrances = Entrances(
+      interfaces: reachable, addresses: all.filter { $0.ipv4 != nil }.map(\.address), links: network.links)
+    let chains = [("filter", "FORWARD"), ("raw", "PREROUTING"), ("mangle", "PREROUTING"), ("mangle", "FORWARD")]
+    for program in IPTables.programs {
+      for (table, chain) in chains {
+        guard let tables = try? await IPTables.current(program, table: table) else { continue }
+        if let filter = entrances.filter(in: tables, from: chain) { return filter }
       }
-      let inputs = selected.flatMap { matches(of: "iifname", in: $0) + matches(of: "iif", in: $0) }
-      guard let interface = interfaces.first(where: { Ruleset.mentions(inputs, $0) }) else { continue }
-      return IPv4OnlyFilter(table: "\(chain.family) \(chain.table)", interface: interface, relayLink: links.ipv6)
     }
-    return nil
+    return await Ruleset.json().flatMap { entrances.filter(in: Ruleset($0)) }
   }
 
-  private static func jumpsToDrop(_ rule: [Ruleset.Object], in chain: Ruleset.Chain) -> Bool {
-    Ruleset.targets(in: rule).contains { chain.droppingChains.contains($0) }
-  }
+  /// Where IPv4 clients reach the node.
+  struct Entrances {
+    var interfaces: [String]
+    var addresses: [String]
+    var links: LinkNames
 
-  /// The values to which the rule compares this key for equality.
-  private static func matches(of key: String, in rule: [Ruleset.Object]) -> [Any] {
-    rule.compactMap { $0["match"] as? Ruleset.Object }
-      .filter { $0["op"] as? String != "!=" && Ruleset.mentions($0["left"] as Any, key) }.compactMap { $0["right"] }
+    func filter(in tables: IPTables, from chain: String) -> IPv4OnlyFilter? {
+      let rules = tables.reachableRules(from: chain).map { $0.split(separator: " ").map(String.init) }
+      for rule in rules where tables.mayDrop(rule) {
+        if let output = Self.value(of: "-o", in: rule), !isOwn(rule[output]) { continue }
+        var twin = rule
+        if let input = Self.value(of: "-i", in: rule), isEntrance(rule[input]) { twin[input] = links.ipv6 }
+        if let target = Self.value(of: "--ctorigdst", in: rule) ?? Self.value(of: "-d", in: rule),
+          addresses.contains(rule[target].replacing("/32", with: ""))
+        {
+          twin[target] = "\(RelayNetwork.gateway)" + (rule[target].hasSuffix("/32") ? "/32" : "")
+        }
+        if rules.contains(twin) { continue }
+        return IPv4OnlyFilter(rule: rule.joined(separator: " "), remedy: twin.joined(separator: " "))
+      }
+      return nil
+    }
+
+    /// The tables of iptables are left out: nftables does not show the options of their extensions.
+    func filter(in ruleset: Ruleset) -> IPv4OnlyFilter? {
+      for chain in ["prerouting", "forward"].flatMap(ruleset.chains) where chain.name != chain.name.uppercased() {
+        let rules = chain.reachedRules + chain.calledRules
+        let dropping = rules.filter { rule in
+          let called = Ruleset.targets(in: rule).flatMap { chain.called[$0] ?? [] }.joined()
+          return (rule + called).contains(where: Ruleset.drops)
+            && Self.values(of: ["oif", "oifname"], in: rule).allSatisfy(isOwn)
+        }
+        let inputs = dropping.map { Self.values(of: ["iif", "iifname"], in: $0) }
+        let forIPv4 = inputs.count { $0.contains(where: isEntrance) }
+        if forIPv4 <= inputs.count(where: { $0.contains(links.ipv6) }) { continue }
+        return IPv4OnlyFilter(
+          rule: "one in chain \(chain.name) of table \(chain.family) \(chain.table) that names an interface",
+          remedy: "the same for the interface \(links.ipv6)")
+      }
+      return nil
+    }
+
+    private func isEntrance(_ pattern: String) -> Bool { interfaces.contains { Ruleset.pattern(pattern, matches: $0) } }
+
+    private func isOwn(_ pattern: String) -> Bool {
+      [links.bridge, links.tasks, links.mesh].contains { Ruleset.pattern(pattern, matches: $0) }
+    }
+
+    /// The index of an option's value, unless the option is negated.
+    private static func value(of option: String, in rule: [String]) -> Int? {
+      rule.dropLast().firstIndex(of: option).flatMap { $0 > 0 && rule[$0 - 1] == "!" ? nil : $0 + 1 }
+    }
+
+    private static func values(of keys: [String], in rule: [Ruleset.Object]) -> [String] {
+      rule.compactMap { $0["match"] as? Ruleset.Object }.flatMap { match in
+        let isWanted = match["op"] as? String != "!=" && keys.contains { Ruleset.mentions(match["left"] as Any, $0) }
+        return isWanted ? Ruleset.texts(in: match["right"] as Any) : []
+      }
+    }
   }
 }

@@ -22,7 +22,9 @@ enum NetworkNamespace {
 
   /// A crash between making the file and mounting the namespace on it leaves a plain file.
   static func isMounted(at path: String) -> Bool {
-    func device(_ path: String) -> Int? { (try? FileManager.default.attributesOfItem(atPath: path))?[.systemNumber] as? Int }
+    func device(_ path: String) -> Int? {
+      (try? FileManager.default.attributesOfItem(atPath: path))?[.systemNumber] as? Int
+    }
     return device(path).map { $0 != device(folder) } ?? false
   }
 

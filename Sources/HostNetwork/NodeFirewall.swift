@@ -248,15 +248,16 @@ package actor NodeFirewall {
   }
 
   private func openIPTables() async throws {
-    let tables = try await IPTables.current()
     let links = configuration.links
-    try await IPTables.run(ForwardPolicy(links).commands(opening: tables) + PeerPort(links).commands(opening: tables))
+    try await IPTables.change { ForwardPolicy(links).commands(opening: $0) + PeerPort(links).commands(opening: $0) }
   }
 
   /// Whether another program's rules drop the packets of containers. It lists the rules only after they have changed.
   package func isBlocked(hasPeers: Bool) async -> Bool {
     guard isRestored else { return false }
-    if exchange(&haveForeignRulesChanged, with: false) { foreignFilters = await ForwardFilter.find(for: configuration) ?? [] }
+    if exchange(&haveForeignRulesChanged, with: false) {
+      foreignFilters = await ForwardFilter.find(for: configuration) ?? []
+    }
     let used = [configuration.links.tasks] + (hasPeers ? [configuration.links.mesh] : [])
     return foreignFilters.contains { $0.interfaces.contains(where: used.contains) }
   }

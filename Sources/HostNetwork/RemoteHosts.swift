@@ -6,6 +6,8 @@ package enum RemoteHosts {
     "10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16", "198.18.0.0/15",
   ].compactMap { try? IPv4Subnet($0) }
 
+  package static func isPrivate(_ host: IPv4Address) -> Bool { privateSubnets.contains { $0.contains(host) } }
+
   /// DNS servers and the peers of TCP connections that have private addresses: one for each /24.
   /// - Parameter nameServers: from `--dns`.
   package static func find(nameServers: [String]) -> [IPv4Address] {
@@ -20,7 +22,7 @@ package enum RemoteHosts {
     let specific = routes.filter { $0.prefixLength >= 8 }
     var seen: Set<IPv4Subnet> = []
     let remote = hosts.filter { host in
-      privateSubnets.contains { $0.contains(host) } && !specific.contains { $0.contains(host) }
+      isPrivate(host) && !specific.contains { $0.contains(host) }
         && seen.insert(IPv4Subnet(address: host, prefixLength: 24)).inserted
     }
     // The list is bounded, so the hosts that are most likely to clash come first.

@@ -13,13 +13,10 @@ struct Ruleset {
     /// Its rules before the first that drops every packet.
     var reachedRules: [[Object]]
     var endsInDrop: Bool
-    /// The rules of the other chains of its table.
-    var neighbourRules: [[Object]]
-    /// The rules of the chains that it jumps to, directly or not.
-    var calledRules: [[Object]]
-    /// The names of the called chains that have a rule which drops.
-    var droppingChains: Set<String>
+    /// By name, the rules of the chains that it jumps to, directly or not.
+    var called: [String: [[Object]]]
 
+    var calledRules: [[Object]] { called.sorted { $0.key < $1.key }.flatMap(\.value) }
     var isUFW: Bool { Ruleset.targets(in: reachedRules).contains { $0.hasPrefix("ufw-") } }
   }
 
@@ -65,8 +62,7 @@ struct Ruleset {
       return Chain(
         family: family, table: table, name: name, hasDropPolicy: chain["policy"] as? String == "drop",
         reachedRules: Array(own.prefix { !Self.dropsAll($0) }), endsInDrop: own.contains(where: Self.dropsAll),
-        neighbourRules: statements { $0 != name }, calledRules: statements(ofChains: called.contains),
-        droppingChains: called.filter { target in statements { $0 == target }.joined().contains(where: Self.drops) })
+        called: Dictionary(uniqueKeysWithValues: called.map { target in (target, statements { $0 == target }) }))
     }
   }
 
@@ -78,13 +74,20 @@ struct Ruleset {
   }
 
   /// Whether the text occurs as a value, at any depth.
-  static func mentions(_ value: Any, _ name: String) -> Bool {
+  static func mentions(_ value: Any, _ name: String) -> Bool { texts(in: value).contains(name) }
+
+  static func texts(in value: Any) -> [String] {
     switch value {
-    case let text as String: text == name
-    case let list as [Any]: list.contains { mentions($0, name) }
-    case let object as Object: object.values.contains { mentions($0, name) }
-    default: false
+    case let text as String: [text]
+    case let list as [Any]: list.flatMap(texts)
+    case let object as Object: object.values.flatMap(texts)
+    default: []
     }
+  }
+
+  /// A pattern of interfaces ends in `*` for nftables, and in `+` for iptables.
+  static func pattern(_ pattern: String, matches name: String) -> Bool {
+    pattern.hasSuffix("*") || pattern.hasSuffix("+") ? name.hasPrefix(pattern.dropLast()) : name == pattern
   }
 
   static func drops(_ statement: Object) -> Bool {
@@ -96,5 +99,7 @@ struct Ruleset {
     return statements.count == 1 && statements.allSatisfy(drops)
   }
 
-  private static func extensionName(of statement: Object) -> String? { (statement["xt"] as? Object)?["name"] as? String }
+  private static func extensionName(of statement: Object) -> String? {
+    (statement["xt"] as? Object)?["name"] as? String
+  }
 }

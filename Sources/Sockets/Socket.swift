@@ -52,6 +52,15 @@ package final class Socket: Sendable {
     if address.withPointer({ Glibc.connect(descriptor, $0, $1) }) != 0 { throw SystemError() }
   }
 
+  package var localAddress: RawAddress? {
+    var bytes = [UInt8](repeating: 0, count: MemoryLayout<sockaddr_storage>.size)
+    var size = socklen_t(bytes.count)
+    let status = bytes.withUnsafeMutableBytes {
+      getsockname(descriptor, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), &size)
+    }
+    return status == 0 ? RawAddress(bytes: Array(bytes.prefix(Int(size)))) : nil
+  }
+
   package func listen() throws(SystemError) { if Glibc.listen(descriptor, 128) != 0 { throw SystemError() } }
 
   package func accept() throws(SystemError) -> Socket {

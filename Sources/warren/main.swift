@@ -1,7 +1,7 @@
 import ClusterDNS
 import Containerd
 import Glibc
-import Listeners
+import HostNetwork
 import WarrenCommands
 
 // Before anything else: one such process runs for each container and must stay small.

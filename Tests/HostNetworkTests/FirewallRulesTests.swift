@@ -30,6 +30,22 @@ import Testing
     #expect(InputFilter.parse(ruleset(hook: "input", policy: "accept", rules), ports: [8080]).isEmpty)
   }
 
+  private static let input = #"{"meta":{"key":"iifname"}}"#
+
+  @Test(arguments: [
+    (accept(#"{"payload":{"protocol":"ip","field":"saddr"}}"#, #""10.72.0.0""#), []),
+    (accept(input, #""eth0""#, op: "!="), []), (accept(input, #""w*""#), []),
+    (accept(input, #""warren0""#), ["wrn*", "warren-mesh"]),
+    (accept(#"{"ct":{"key":"state"}}"#, #"["established","related"]"#, op: "in"), ["warren0", "wrn*", "warren-mesh"]),
+  ])
+  func aChainIsClosedOnlyIfNoRuleCouldAccept(rule: String, closed: [String]) {
+    let published = Self.accept(#"{"ct":{"key":"status"}}"#, #""dnat""#, op: "in")
+    let json = ruleset(
+      hook: "forward", policy: "drop", [("base", published), ("base", #"{"jump":{"target":"own"}}"#), ("own", rule)])
+    let filters = ForwardFilter.parse(json, links: LinkNames(bridge: "warren0"), hasBridge: true, own: "warren0")
+    #expect(filters.flatMap(\.interfaces) == closed)
+  }
+
   @Test func theRulesOfAnotherBridgeDropNothingOfOurs() {
     let guardsOther = Self.accept(#"{"meta":{"key":"oifname"}}"#, #""warren1""#, op: "!=")
     let json = ruleset(hook: "forward", policy: "accept", [("base", guardsOther), ("base", #"{"drop":null}"#)])

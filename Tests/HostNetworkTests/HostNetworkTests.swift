@@ -46,7 +46,9 @@ import Testing
     }
     let error = try #require(throws: WarrenError.self) { try HostRoutes.check(try network("10.88.0.0/16"), ignoring: [], table: table) }
     #expect(error.code == .failedPrecondition)
-    for word in ["10.88.0.0/16", "podman0", "podman's", "--cni-subnet", "10.87.0.0/16"] { #expect(error.message.contains(word)) }
+    for word in ["10.88.0.0/16", "podman0", "podman's", "--cni-subnet", "10.87.0.0/16"] {
+      #expect(error.message.contains(word))
+    }
     #expect(throws: WarrenError.self) { try HostRoutes.check(try network("192.168.0.0/16"), ignoring: [], table: table) }
     try HostRoutes.check(try network("10.89.0.0/16"), ignoring: [], table: table)
     try HostRoutes.check(try network("10.88.0.0/16", bridge: "podman0"), ignoring: [], table: table)

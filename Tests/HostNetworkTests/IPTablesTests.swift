@@ -39,6 +39,26 @@ import Testing
 
   @Test func anAdministratorsListOfClientsIsNotWidened() {
     #expect(commands("-A FORWARD -s 192.0.2.7/32 -o wr0 -j ACCEPT", reject).isEmpty)
+    #expect(commands("-A FORWARD -s 192.0.2.7/32 -j ACCEPT", reject).isEmpty)
+    #expect(commands("-A FORWARD -j list", reject, "-A list -s 192.0.2.7/32 -j ACCEPT").isEmpty)
+    #expect(commands("-A FORWARD -i wg0 -j ACCEPT", reject, "-A INPUT -s 192.0.2.7/32 -j ACCEPT").count == 2)
+  }
+
+  @Test(arguments: [
+    ("-i eth+ ! -s 192.0.2.7/32 -j DROP", "-i warren-ipv6 ! -s 192.0.2.7/32 -j DROP"),
+    ("-m conntrack --ctorigdst 203.0.113.1 -j REJECT", "-m conntrack --ctorigdst 169.254.46.2 -j REJECT"),
+    ("-i eth0 -j list", "-i warren-ipv6 -j list"), ("! -s 192.0.2.7/32 -j DROP", nil), ("-i eth0 -j ACCEPT", nil),
+    ("! -i docker0 -o docker0 -j DROP", nil), ("-i eth0 -o docker0 -j DROP", nil),
+  ])
+  func aRuleThatIPv6ClientsPassNeedsATwin(rule: String, twin: String?) {
+    let entrances = IPv4OnlyFilter.Entrances(
+      interfaces: ["eth0"], addresses: ["203.0.113.1"], links: LinkNames(bridge: "warren0"))
+    func remedy(_ rules: [String]) -> String? {
+      let lines = ["-A FORWARD -j DOCKER-USER", "-A list -j DROP"] + rules.map { "-A DOCKER-USER \($0)" }
+      return entrances.filter(in: IPTables(listing: lines.joined(separator: "\n")), from: "FORWARD")?.remedy
+    }
+    #expect(remedy([rule]) == twin.map { "-A DOCKER-USER \($0)" })
+    #expect(remedy([rule, twin ?? rule]) == nil)
   }
 
   @Test func everyCopyIsRemoved() {

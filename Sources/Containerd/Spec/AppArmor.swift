@@ -39,9 +39,8 @@ actor AppArmor {
   func ensureLoaded(logger: Logger) async -> String? {
     guard kernelText("/sys/module/apparmor/parameters/enabled").hasPrefix("Y") else { return nil }
     // A guest of LXC sees that the module is on, but cannot load a profile. Its own profile confines its containers.
-    guard access("/sys/kernel/security/apparmor", F_OK) == 0 || IDMap(kernelText("/proc/self/uid_map")).isComplete else {
-      return nil
-    }
+    let isGuest = !IDMap(kernelText("/proc/self/uid_map")).isComplete
+    if isGuest, access("/sys/kernel/security/apparmor", F_OK) != 0 { return nil }
     if let loading {
       guard await loading.value else { return nil }
       // Restarting the host's AppArmor service may unload profiles that have no file.

@@ -17,5 +17,5 @@ package struct PeerPort: Sendable {
   /// Opens it where iptables drops input by default, as with ufw. The administrator's own rules come first.
   func commands(opening tables: IPTables) -> [[String]] { tables.commands(adding: [rule], to: "INPUT") }
 
-  func forbid() async throws { try await IPTables.run(IPTables.current().commands(removing: [rule], from: "INPUT")) }
+  func forbid() async throws { try await IPTables.change { $0.commands(removing: [rule], from: "INPUT") } }
 }

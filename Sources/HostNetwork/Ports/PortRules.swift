@@ -46,8 +46,8 @@ package struct PortRules: Sendable {
       \(publish)  }
         chain prerouting {
           type nat hook prerouting priority -100; policy accept;
-          ip daddr 127.0.0.0/8 return
           iifname "\(relayLink)" goto publish
+          ip daddr 127.0.0.0/8 return
           fib daddr type local jump publish
         }
         chain output {
@@ -69,7 +69,7 @@ package struct PortRules: Sendable {
           iifname "\(bridge)" ip saddr != \(subnet) drop
           iifname != { "\(bridge)", "lo" } ip saddr \(subnet) drop
           iifname "\(relayLink)" ip daddr != \(RelayNetwork.gateway) drop
-          iifname != "\(relayLink)" ip saddr \(IngressProxy.relaySource) drop
+          iifname != "warren-ipv6" iifname != "wipv6*" ip saddr \(IngressProxy.relaySource) drop
           ip saddr \(IngressProxy.loopbackSource) drop
         }
         chain relayed {
@@ -106,7 +106,8 @@ package struct PortRules: Sendable {
   /// A port of one IPv6 address is reached through the relay alone, at no address that others could route to.
   private func selector(of port: PublishedPort) -> String {
     guard port.isIPv6Only else { return ["", "0.0.0.0", "::"].contains(port.hostIP) ? "" : "ip daddr \(port.hostIP) " }
-    return HostAddress.isIPv6Loopback(port.hostIP) ? "ip daddr \(RelayNetwork.loopbackTarget) " : "iifname \"\(relayLink)\" "
+    return HostAddress.isIPv6Loopback(port.hostIP)
+      ? "ip daddr \(RelayNetwork.loopbackTarget) " : "iifname \"\(relayLink)\" "
   }
 
   /// The most specific listening address comes first.

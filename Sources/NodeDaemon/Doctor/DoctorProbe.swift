@@ -66,7 +66,8 @@ struct DoctorProbe: Sendable {
     // A runtime mounts both for each container.
     let mounts = ["--mount-proc", "--pid", "--fork", "--net", "mount", "-t", "sysfs", "none", "/sys"]
     return DoctorFacts.Guest(
-      idCount: ids.count, nesting: await trial(isRoot, "unshare", mounts), hasTunDevice: access("/dev/net/tun", F_OK) == 0)
+      idCount: ids.count, nesting: await trial(isRoot, "unshare", mounts),
+      hasTunDevice: access("/dev/net/tun", F_OK) == 0)
   }
 
   private func secondPortFilters() async -> [OwnPort: InputFilter] {

@@ -26,7 +26,7 @@ extension DoctorRules {
     guard let filters = facts.forwardFilters else {
       return .warning("firewall", "not checked: nftables does not list its rules", fix: "run 'warren doctor' as root, with nft installed")
     }
-    guard let filter = filters.first else { return ipv6Clients(facts.ipv4OnlyFilter) }
+    guard facts.ipv4OnlyFilter == nil, let filter = filters.first else { return ipv6Clients(facts.ipv4OnlyFilter) }
     let places = filters.map { "chain \($0.chain) of table \($0.table)" }.joined(separator: ", ")
     return .warning("firewall", "drops packets of containers on \(filter.interfaces.joined(separator: ", ")): \(places)", fix: remedy(filter))
   }
@@ -34,8 +34,8 @@ extension DoctorRules {
   private static func ipv6Clients(_ filter: IPv4OnlyFilter?) -> DoctorCheck {
     guard let filter else { return .ok("firewall", "no rules of others drop containers' packets") }
     return .warning(
-      "firewall", "a forward rule of table \(filter.table) keeps clients of \(filter.interface) out on IPv4, but not on IPv6",
-      fix: "add the same rule for the interface \(filter.relayLink), on which IPv6 clients reach published ports")
+      "firewall", "this rule keeps clients from published ports on IPv4, but not on IPv6: \(filter.rule)",
+      fix: "add beside it: \(filter.remedy)")
   }
 
   static func clusterPorts(_ facts: DoctorFacts) -> DoctorCheck {

@@ -101,7 +101,9 @@ package actor ClusterRouting {
       underlay.routes = surveyed.routes
     } else if router.peers[node] == nil {
       let bridge = network.configuration.bridge
-      let filter = await ForwardFilter.find(for: network.configuration)?.first { !$0.interfaces.contains(bridge) && !$0.isOpenedByWarren }
+      let filter = await ForwardFilter.find(for: network.configuration)?.first {
+        !$0.interfaces.contains(bridge) && $0.interfaces != [network.configuration.links.ipv6] && !$0.isOpenedByWarren
+      }
       underlay.firewallProblem = filter.map { "the firewall \($0.table.prefix(64)) admits \(bridge) only; see: warren doctor" } ?? ""
     }
     surveyed = underlay

@@ -181,7 +181,8 @@ import Testing
     let (early, byPolicy) = (try await found(hasBridge: false), try await found())
     _ = try await TestNetwork.shell("ip netns exec wfire iptables -A FORWARD -j REJECT; ip netns exec wfire iptables -A FORWARD -i warren0 -j ACCEPT")
     let byRule = try await found()
-    _ = try await TestNetwork.shell("ip netns exec wfire iptables -I FORWARD -i warren0 -j ACCEPT")
+    _ = try await TestNetwork.shell(
+      "for way in -i -o; do ip netns exec wfire iptables -I FORWARD $way warren0 -j ACCEPT; done")
     let allowed = try await found()
     _ = try await TestNetwork.shell("ip netns delete wfire; rm \(file)")
     let others = ["inet filter forward", "inet firewalld filter_FORWARD", "inet late forward"]

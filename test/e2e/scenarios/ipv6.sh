@@ -68,6 +68,13 @@ on h1 iptables -I FORWARD -i warren-ipv6 ! -s 192.0.2.7 -p tcp -j REJECT
 check "with the advised rule it is content" firewall_is ok
 check "and the client is kept out" not gets laptop "$six:8088"
 on h1 iptables -F FORWARD
+on h1 iptables-legacy -t raw -I PREROUTING -i eth+ -p tcp --dport 8088 -j DROP
+check "it warns of such a rule in another table and backend" firewall_is warning
+on h1 iptables-legacy -t raw -F
+on h1 sh -ec 'iptables -A FORWARD -s 192.0.2.7 -j ACCEPT; iptables -A FORWARD -j DROP'
+sleep 2
+for address in h1 "$six"; do check "a list of clients that ends in DROP holds at $address" not gets laptop "$address:8088" -m 1; done
+on h1 iptables -F FORWARD
 
 echo "  -- UDP, and a task on another node"
 check "a worker joins" joins h2

@@ -13,12 +13,20 @@ struct RelayLink: Sendable {
   var hasNamespace: Bool { NetworkNamespace.isMounted(at: network.namespacePath) }
 
   /// Also repairs a link or a route that another program has removed.
-  func ensure() async throws {
-    if HostRoutes.parse(HostRoutes.table()).count(where: { $0.interface == name }) == routed.count { return }
+  /// - Parameter servesProxy: only one daemon of a machine can have the route for the proxy's answers.
+  func ensure(servesProxy: Bool) async throws {
+    let routed = [network.clients] + (servesProxy ? [IPv4Subnet(address: ownAddress, prefixLength: 32)] : [])
+    let present = HostRoutes.parse(HostRoutes.table()).filter { $0.interface == name }.map(\.subnet)
+    if routed.allSatisfy(present.contains) { return }
     if !hasNamespace { try await NetworkNamespace.make(network.namespace) }
     // Release 0.4.0 made this address local, and the kernel drops packets from a link that claim a local address.
     _ = try await Tool.run("ip", ["route", "delete", "local", IngressProxy.relaySource, "table", "local"])
-    try await offloaded { try addLink() }
+    try await offloaded {
+      if present.isEmpty { try addLink() }
+      let node = try RoutingSocket()
+      let link = try node.bringUp(name)
+      for subnet in routed { try node.add(.init(destination: subnet, link: link, gateway: ownAddress)) }
+    }
   }
 
   func remove() async throws {
@@ -27,7 +35,6 @@ struct RelayLink: Sendable {
   }
 
   private var ownAddress: IPv4Address { IPv4Address(IngressProxy.relaySource) ?? RelayNetwork.gateway }
-  private var routed: [IPv4Subnet] { [IPv4Subnet(address: ownAddress, prefixLength: 32), network.clients] }
 
   private func addLink() throws {
     let descriptor = open(network.namespacePath, O_RDONLY | O_CLOEXEC)
@@ -50,8 +57,6 @@ struct RelayLink: Sendable {
     let everywhere = IPv4Subnet(address: ownAddress, prefixLength: 0)
     try relay.add(.init(destination: everywhere, link: inner, gateway: RelayNetwork.gateway))
 
-    // The routes come last, since `ensure` takes them as the sign that all is there.
     try node.addPermanentNeighbour(ownAddress, hardwareAddress: Self.hardwareAddress, link: outer)
-    for subnet in routed { try node.add(.init(destination: subnet, link: outer, gateway: ownAddress)) }
   }
 }

@@ -21,7 +21,9 @@ final class StreamRelay: ChannelDuplexHandler {
       ClientBootstrap(group: client.eventLoop).channelOption(.allowRemoteHalfClosure, value: true)
         .channelOption(.autoRead, value: false).channelOption(bindsNoPort, value: 1).bind(to: ends.source)
         .connect(to: ends.target).always { result in
-          if route.port.sendsHeader, !ends.isLoopback, let server = try? result.get() { sendHeader(of: client, to: server) }
+          if route.port.sendsHeader, !ends.isLoopback, let server = try? result.get() {
+            sendHeader(of: client, to: server)
+          }
         }
     }
     return server.flatMapThrowing { server in

@@ -20,7 +20,8 @@ struct RelayRoute: Sendable {
   /// Calls `open` on a thread of the right network namespace. NIO's bootstraps make their socket on the calling thread,
   /// and a socket stays in the namespace in which it was made.
   func connect(
-    for client: SocketAddress?, on loop: any EventLoop, _ open: @escaping @Sendable (Ends) -> EventLoopFuture<any Channel>
+    for client: SocketAddress?, on loop: any EventLoop,
+    _ open: @escaping @Sendable (Ends) -> EventLoopFuture<any Channel>
   ) -> EventLoopFuture<any Channel> {
     do {
       let ends = try ends(for: client)

@@ -43,7 +43,7 @@ package struct RelaySupervisor: Sendable {
     // A relay that runs may be of an earlier release, or in a namespace that has lost its name.
     if RelayNetwork(file: KernelFile.text(file)) == nil || !link.hasNamespace { try await stop() }
     let closesPorts = !ports.isSuperset(of: listed)
-    try await link.ensure()
+    try await link.ensure(servesProxy: ports.contains(where: \.sendsHeader))
     try write(ports, header: link.network.header)
     try await start()
     if closesPorts { try? await Task.sleep(for: .milliseconds(700)) }

@@ -1,0 +1,56 @@
+/// The first packet of a connection that passes the node, as far as another program's rules may tell it from others.
+///
+/// Only interfaces and the connection's state are compared. Every other match is assumed to hold, so a chain is said to
+/// drop the packet only if none of its rules could accept it.
+struct ForwardedPacket {
+  var input: String
+  var output: String
+  /// It is addressed to a published port or a virtual IP.
+  var isTranslated: Bool
+
+  func isDropped(by chain: Ruleset.Chain) -> Bool {
+    (chain.hasDropPolicy || chain.endsInDrop) && !mayBeAccepted(by: chain.reachedRules, in: chain, depth: 0)
+  }
+
+  private func mayBeAccepted(by rules: [[Ruleset.Object]], in chain: Ruleset.Chain, depth: Int) -> Bool {
+    // The kernel allows 16 levels of jumps.
+    depth < 16
+      && rules.filter(mayMatch).contains { rule in
+        Self.hasAccept(rule)
+          || Ruleset.targets(in: rule).contains {
+            mayBeAccepted(by: chain.called[$0] ?? [], in: chain, depth: depth + 1)
+          }
+      }
+  }
+
+  private func mayMatch(_ rule: [Ruleset.Object]) -> Bool {
+    rule.allSatisfy { statement in
+      if let map = statement["vmap"] as? Ruleset.Object, Ruleset.mentions(map["key"] as Any, "state") {
+        return Ruleset.mentions(map["data"] as Any, "new")
+      }
+      guard let match = statement["match"] as? Ruleset.Object, let holds = holds(match) else { return true }
+      return holds != (match["op"] as? String == "!=")
+    }
+  }
+
+  /// Nil for a match that this does not compare, or one against a named set.
+  private func holds(_ match: Ruleset.Object) -> Bool? {
+    let values = Ruleset.texts(in: match["right"] as Any)
+    if values.contains(where: { $0.hasPrefix("@") }) { return nil }
+    let left = match["left"] as? Ruleset.Object
+    switch ((left?["meta"] ?? left?["ct"]) as? Ruleset.Object)?["key"] as? String {
+    case "iif", "iifname": return values.contains { Ruleset.pattern($0, matches: input) }
+    case "oif", "oifname": return values.contains { Ruleset.pattern($0, matches: output) }
+    case "state": return values.contains("new")
+    case "status": return values.contains("dnat") ? isTranslated : nil
+    default: return nil
+    }
+  }
+
+  /// Also inside a verdict map.
+  private static func hasAccept(_ value: Any) -> Bool {
+    if let list = value as? [Any] { return list.contains(where: hasAccept) }
+    guard let object = value as? Ruleset.Object else { return false }
+    return object.keys.contains("accept") || object.values.contains(where: hasAccept)
+  }
+}
