@@ -66,6 +66,10 @@ extension ManagerAPI {
     guard [.manager, .worker].contains(request.role) else {
       throw WarrenError(.invalidArgument, "the update of node \(request.id.quoted) is not valid; its role is neither manager nor worker")
     }
+    // A promoted node that cannot start as a manager demotes itself.
+    if let own = try AuthorizedCall.ownNode(), own.rawValue != request.id || request.role != .worker || request.force {
+      throw WarrenError(.permissionDenied, "node \(own) may only demote itself; ask as an administrator")
+    }
     let overview = try await attendance(for: request.id)
     let now = store.now()
     let (node, notes) = try await store.update { transaction -> (ClusterNode, [String]) in

@@ -68,7 +68,8 @@ struct RPCPolicy: Sendable {
     // A node drains and removes itself when it leaves.
     "UpdateNode": RPCPolicy(.nodesOwnObjects, .changes("node update")),
     "RemoveNode": RPCPolicy(.nodesOwnObjects, .forwardedToLeader, .changes("node remove")),
-    "ChangeNodeRole": RPCPolicy(.admins, .forwardedToLeader, .changes("node role")),
+    "ChangeNodeRole": RPCPolicy(
+      AccessRule(admin: .everything, manager: .own), .forwardedToLeader, .changes("node role")),
 
     "CreateService": RPCPolicy(.admins, .runsInline, .forwardedForData, .changes("service create")),
     "UpdateService": RPCPolicy(.admins, .runsInline, .forwardedForData, .deployers, .changes("service update")),

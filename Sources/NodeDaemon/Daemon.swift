@@ -108,18 +108,31 @@ package enum Daemon {
       }
       return try await ManagerRole(invocation, as: .join(leaders: leaders, try token()), logger: logger)
     case .startWorker(let managers, let token):
-      if try directory.wasPromoted() { return try await ManagerRole(invocation, as: .resume, logger: logger) }
+      if try directory.wasPromoted() { return try await resumeManager(invocation, logger: logger) }
       return try await WorkerRole(invocation, managers: managers, token: try token(), logger: logger)
     case .start:
       try directory.finishTransition()
-      guard case .worker = try directory.occupant() else {
-        return try await ManagerRole(invocation, as: .resume, logger: logger)
-      }
+      guard case .worker = try directory.occupant() else { return try await resumeManager(invocation, logger: logger) }
       if let option = invocation.managerOption {
         throw WarrenError(
           .invalidArgument, "\(invocation.dataDir) belongs to a worker, and \(option) is a manager's; leave it out")
       }
       return try await WorkerRole(invocation, logger: logger)
+    }
+  }
+
+  /// A promoted worker whose first start as a manager fails goes on as a worker.
+  private static func resumeManager(_ invocation: DaemonInvocation, logger: Logger) async throws -> any NodeRole {
+    let directory = DataDirectory(invocation.dataDir)
+    let prepared = try directory.preparedNode()
+    do { return try await ManagerRole(invocation, as: .resume, logger: logger) } catch {
+      // A bad option is the command's fault, and a directory in use another daemon's.
+      guard let prepared, let settings = try directory.settings(), settings.changedRole == true,
+        invocation.settings == DaemonSettings(), (error as? WarrenError)?.code != .dataLoss, try !directory.isInUse()
+      else { throw error }
+      let configuration = try DaemonConfiguration(nodeID: prepared, dataDirectory: directory.path, settings: settings)
+      try await Promotion(configuration: configuration, logger: logger).revert(because: error)
+      throw Succession.restart(invocation)
     }
   }
 

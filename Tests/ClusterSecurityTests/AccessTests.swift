@@ -78,7 +78,7 @@ import Testing
     }
     #expect(methods(.worker, .own) == reports.union(looksUp))
     #expect(methods(.worker, .everything) == ["GetClusterInfo"])
-    #expect(methods(.manager, .own) == reports)
+    #expect(methods(.manager, .own) == reports.union(["ChangeNodeRole"]))
     let ofManagers = ["GetClusterInfo", "ListNodes", "GetService", "ListServices", "StreamEvents", "ProbePorts"]
     #expect(methods(.manager, .everything) == looksUp.union(ofManagers))
   }

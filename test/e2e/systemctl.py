@@ -56,7 +56,8 @@ def start():
 def listen(descriptor):
     notices = socket.socket(fileno=descriptor)
     while True:
-        (RUN / "status").write_text(notices.recv(4096).decode().partition("STATUS=")[2])
+        status = notices.recv(4096).decode().partition("STATUS=")[2]
+        (RUN / "status").write_text("not got ready" if Path("/run/never-ready").exists() else status)
 
 
 words = [word for word in sys.argv[1:] if not word.startswith("-")]

@@ -1,6 +1,7 @@
 import ClusterModel
 import SwiftProtobuf
 import WarrenAPI
+import WarrenProto
 
 /// Waits until what was decided about a node is so. The manager that is asked may be the one that goes, and falls silent.
 struct MembershipWait {
@@ -30,9 +31,17 @@ struct MembershipWait {
     try await holds { try await client.node(node).statusWord == "ready" }
   }
 
+  /// - Throws: if the node has declined, or was demoted meanwhile.
   func votes(_ node: String) async throws -> Bool {
     try await holds {
-      try await client.call { try await $0.getClusterInfo(.init()) }.servers.contains { $0.id == node && $0.suffrage == .voter }
+      guard try await client.node(node).roles.contains(.manager) else {
+        throw WarrenError(
+          .failedPrecondition,
+          "node \(node) cannot start as a manager, and stays a worker; 'journalctl -u warren' there says why "
+            + "(node.not-promoted)")
+      }
+      return try await client.call { try await $0.getClusterInfo(.init()) }.servers
+        .contains { $0.id == node && $0.suffrage == .voter }
     }
   }
 

@@ -17,6 +17,7 @@ struct ResetCommand: AsyncParsableCommand {
 
   func run() async throws {
     let reset = try NodeReset(dataDir: dataDir, deletesVolumes: volumes, console: Terminal.console)
+    if let warning = reset.quorumWarning { Terminal.warn(warning) }
     try confirmation.require(
       "This stops all of Warren's containers here and deletes \(dataDir), \(volumes ? "with" : "except for") the volumes. "
         + "If this is the only manager, the cluster and its secrets are gone. Continue?")

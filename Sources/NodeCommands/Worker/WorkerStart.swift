@@ -18,12 +18,16 @@ struct WorkerStart: AsyncParsableCommand {
     help: ArgumentHelp(
       "API addresses of managers, separated by commas. It learns the others from them.", valueName: "host:port"))
   var manager: String?
+  @Option(help: ArgumentHelp("Host that other nodes dial if this one is promoted.", valueName: "host"))
+  var advertiseAddr: String?
   @OptionGroup var token: TokenOptions
   @OptionGroup var options: NodeOptions
 
   func run() async throws {
     let managers = try (manager ?? "").split(separator: ",").map { try HostPort(parsing: String($0), option: "--manager").description }
+    var invocation = options.invocation
+    invocation.addresses.advertiseAddress = advertiseAddr
     try await Daemon.run(
-      .startWorker(managers: managers, token: { try token.secret() }), options.invocation, logger: options.logger())
+      .startWorker(managers: managers, token: { try token.secret() }), invocation, logger: options.logger())
   }
 }

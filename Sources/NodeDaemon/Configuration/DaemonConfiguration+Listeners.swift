@@ -3,6 +3,7 @@ import HostNetwork
 import Listeners
 import Logging
 import ManagerAPI
+import ProgramSupport
 import Worker
 
 extension DaemonConfiguration {
@@ -49,7 +50,15 @@ extension DaemonConfiguration {
     try TCPListener.check(wanted)
   }
 
-  /// The same for a worker that runs, and is to become a manager.
+  func checkSocket() throws {
+    guard DaemonSocket.isServed(socket) else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "another warren daemon serves on \(socket); two cannot share a socket; "
+        + "stop that one, or choose another path with --socket")
+  }
+
+  /// Checks the ports of a worker that runs, and is to become a manager.
   func checkManagerListeners() throws {
     // The worker's reservations end with it, and the manager then yields the port.
     try TCPListener.check(managerListeners.filter { address, _ in !HostPorts.isOnlyReserved(address.port) })

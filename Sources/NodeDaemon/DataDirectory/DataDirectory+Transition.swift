@@ -81,7 +81,7 @@ extension DataDirectory {
   }
 
   /// A worker knows other managers, and none of the cluster's keys.
-  private func becomeWorker(_ credentials: NodeCredentials) throws {
+  func becomeWorker(_ credentials: NodeCredentials) throws {
     let book = try? PeerBook(dataDirectory: path, logger: .silent)
     let others = book?.apiAddresses(except: credentials.identity.node) ?? []
     try markRoleChange { if !others.isEmpty { $0.managers = others } }
@@ -90,6 +90,7 @@ extension DataDirectory {
     try security.keep(credentials, sealedWith: keys)
     try security.keep(keys.withoutOldKeys())
     try remove { Self.isLog($0) || $0 == "managers.json" || $0 == "events" }
+    security.hasJoined()
   }
 
   /// Damaged ones that were kept aside among them; but not its lock, which somebody may hold.

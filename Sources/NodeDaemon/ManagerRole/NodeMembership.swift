@@ -3,7 +3,6 @@ import ClusterSecurity
 import ClusterStore
 import Logging
 import NodeMembership
-import ProgramSupport
 import RaftStorage
 
 /// What a data directory is: the member of one cluster under one node id. Holds the directory's lock.
@@ -39,7 +38,7 @@ struct NodeMembership: Sendable {
     guard exists else {
       let nodeID = try wanted ?? directory.preparedNode() ?? DaemonConfiguration.nodeID(nil)
       let configuration = try configured(nodeID, settings)
-      try directory.checkVacant()
+      if !isPrepared { try directory.checkVacant() }
       try configuration.check(range: options.clusterRange)
       let bridge = try claims(configuration)
       try await configuration.takeNetwork(after: earlier.flatMap { try? configured(nodeID, $0) }, logger: logger)
@@ -116,11 +115,7 @@ struct NodeMembership: Sendable {
 
   /// What only one daemon of a machine can have, asked for before anything is made.
   private static func claims(_ configuration: DaemonConfiguration) throws -> BridgeClaim? {
-    guard !DaemonSocket.isServed(configuration.socket) else {
-      throw WarrenError(
-        .failedPrecondition,
-        "another warren daemon serves on \(configuration.socket); two cannot share a socket; stop that one, or choose another path with --socket")
-    }
+    try configuration.checkSocket()
     try configuration.checkListeners()
     return configuration.runsContainers ? try BridgeClaim(configuration.bridge) : nil
   }

@@ -47,10 +47,13 @@ package struct NodeDeparture: Sendable {
       wasTold = false
       // The recovery or restore has removed a superseded manager already.
       if (try? SupersededMark(directory.path).check()) != nil {
+        try requireNoVote(own, in: directory, after: error)
         console.note(
           "Note: the cluster is unchanged: \(error); "
             + "remove the node there: warren node remove \(own.identity.node) --force")
       }
+    } catch  where isServed && (try? hasKeys(directory)) == false {
+      // The answer was lost, and the daemon has left meanwhile.
     }
     if isServed {
       // The drain has trapped these. After a failure they stay so, or a second Ctrl-C would leave the node drained.
@@ -64,6 +67,18 @@ package struct NodeDeparture: Sendable {
     for volume in volumes { console.note("Note: the data of volume \(volume.name) stays in \(directory.path)/volumes/\(volume.dataID)/data") }
     console.line("✓ Node left the cluster: \(own.identity.node)")
     return wasTold
+  }
+
+  /// A manager's log may be deleted only if the cluster has answered that it does not know the node.
+  private func requireNoVote(_ own: NodeCredentials, in directory: DataDirectory, after error: any Error) throws {
+    guard own.identity.role == .manager, LogDatabase.exists(dataDirectory: directory.path) else { return }
+    let others = try? PeerBook(dataDirectory: directory.path, logger: .silent).apiAddresses(except: own.identity.node)
+    let code = (error as? WarrenError)?.code
+    if others?.isEmpty == true || code == .unauthenticated || code == .notFound { return }
+    throw WarrenError(
+      code ?? .unavailable,
+      "manager \(own.identity.node) stays, since the others may need its vote (\(WarrenError.message(of: error))); "
+        + "start its daemon (systemctl start warren), then leave; if the cluster is gone for good, run: warren reset")
   }
 
   private func credentials(_ directory: DataDirectory) throws -> NodeCredentials {

@@ -4,6 +4,7 @@ import ClusterTLS
 import FoundationEssentials
 import HostNetwork
 import Logging
+import NodeMembership
 import VolumeStorage
 import Worker
 
@@ -22,6 +23,17 @@ package struct NodeReset {
     }
     if (try? directory.credentials()) == nil { try directory.checkVacant() }
     try directory.prepare()
+  }
+
+  /// Set for a manager that has others, whose quorum may depend on it.
+  package var quorumWarning: String? {
+    guard let own = try? directory.credentials()?.identity, own.role == .manager,
+      (try? SupersededMark(directory.path).check()) != nil,
+      let others = try? PeerBook(dataDirectory: directory.path, logger: logger).apiAddresses(except: own.node),
+      !others.isEmpty
+    else { return nil }
+    return "the cluster still counts on the vote of manager \(own.node), and may refuse all changes without it; "
+      + "if the cluster goes on, run 'warren leave' instead"
   }
 
   /// It can be repeated: what says whose containers they are goes last.

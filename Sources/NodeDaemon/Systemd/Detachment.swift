@@ -8,7 +8,8 @@ import ProgramSupport
 ///
 /// The command that makes the node goes on as `warren start --detach`. The exec releases its locks and ports for the unit.
 package enum Detachment {
-  /// Tells that second command that the node is new, and so is to be removed if it does not start.
+  /// Tells that second command that the node is new, and which kind. Only a manager that joins is kept if it
+  /// does not start.
   private static let marker = "WARREN_NEW_NODE"
   private static let contactTimeout = Duration.seconds(60)
   private static let cleanupTimeout = Duration.seconds(20)
@@ -17,7 +18,8 @@ package enum Detachment {
   static func goOn(_ invocation: DaemonInvocation, created: Daemon.Command?) -> WarrenError {
     switch created {
     case .initCluster: setenv(marker, "cluster", 1)
-    case .joinManager, .startWorker: setenv(marker, "node", 1)
+    case .joinManager: setenv(marker, "manager", 1)
+    case .startWorker: setenv(marker, "node", 1)
     case .start, nil: setenv(marker, "", 1)
     }
     return Succession.restart(invocation, adding: ["--detach"])
@@ -31,6 +33,12 @@ package enum Detachment {
     do {
       try await SystemdUnit.enable(for: directory, logArguments: invocation.logArguments, program: try WorkerNode.ownProgram())
       if !created.isEmpty { try await awaitContact() }
+    } catch let error as WarrenError where created == "manager" {
+      // It may have been given a vote by now, and the other managers would then need it for their quorum.
+      throw WarrenError(
+        error.code,
+        "\(error.message); the manager has joined and stays, and finishes by itself once that is fixed "
+          + "(see 'warren cluster info'); to take it out again, run here: warren leave --force")
     } catch let error as WarrenError where !created.isEmpty {
       let outcome = await removeNewNode(directory, hasJoined: created == "node")
       throw WarrenError(error.code, "\(error.message); \(outcome)")

@@ -8,7 +8,11 @@ import Worker
 
 extension CertificateRenewal {
   /// Of a node that is only a worker: it asks any manager that it knows of.
-  init(_ membership: WorkerMembership, _ credentials: CurrentCredentials, calls: CertificateCalls, logger: Logger) {
+  init(
+    _ membership: WorkerMembership, _ credentials: CurrentCredentials, logger: Logger,
+    managers: @escaping @Sendable () async -> [String]
+  ) {
+    let calls = CertificateCalls(credentials, now: { .now }, managers: managers)
     let directory = membership.configuration.security
     // Not by the certificate's own time: this machine's clock may be far off.
     let renewedAt = NIOLockedValueBox(ContinuousClock.now)
@@ -27,13 +31,8 @@ extension CertificateRenewal {
         let renewed = try await calls.renew(request, key)
         // One that was promoted is given the keys of the cluster, and told of the other managers.
         if let keys = renewed.sealingKeys {
-          // A manager that cannot listen would end, and nobody would look after what runs here: this goes on, and asks again.
-          do { try membership.configuration.checkManagerListeners() } catch {
-            logger.error("node.not-promoted", metadata: ["node": "\(membership.configuration.nodeID)", "error": "\(error)"])
-            throw error
-          }
-          try membership.configuration.directory.prepareForManager(
-            membership.configuration.nodeID, as: renewed, keys: keys)
+          try await Promotion(configuration: membership.configuration, logger: logger)
+            .accept(renewed, keys: keys, managers: await managers())
         }
         return renewed.credentials
       })

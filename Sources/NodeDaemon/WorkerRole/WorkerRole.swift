@@ -46,8 +46,9 @@ struct WorkerRole: NodeRole {
       let managers = try ManagerReach(await membership.knownManagers(worker.journal))
       try await WarrenClient.connected(to: managers, tls: ManagerTLS(credentials, now: { .now }), body)
     })
-    let calls = CertificateCalls(credentials, now: { .now }) { await membership.knownManagers(worker.journal) }
-    parts.renewal = CertificateRenewal(membership, credentials, calls: calls, logger: logger)
+    parts.renewal = CertificateRenewal(membership, credentials, logger: logger) {
+      await membership.knownManagers(worker.journal)
+    }
     parts.serving = [
       WorkerReadiness(
         agent: worker.agent, session: worker.session, identity: membership.credentials.identity, isNew: membership.isNew,

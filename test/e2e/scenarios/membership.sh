@@ -35,11 +35,10 @@ check "the only manager is not removed" refuses "only manager" h1 node remove m1
 check "nor demoted" refuses "only manager" h1 node demote m1
 check "a worker that is up is not removed" refuses "node n3 is up and runs 1 task" h1 node remove n3
 check "another program on a worker listens where a manager would" on h4 busybox httpd -p 8080 -h /run
-stays_worker() { ! w h1 node promote n4 --timeout 3s 2>"$log/refused" && grep -q "promotion continues" "$log/refused"; }
+stays_worker() { ! w h1 node promote n4 2>"$log/refused" && grep "stays a worker" "$log/refused"; }
 check "that worker does not become one" stays_worker
 check "its log says why" grep -q 'node.not-promoted.*another program listens there' "$log/h4.log"
-check "it can stay what it is" w h1 node demote n4
-check "and is heard of again" eventually 20 role h1 n4 "worker ready"
+check "and it is heard of again" eventually 20 role h1 n4 "worker ready"
 check "its containers did not notice" eventually 20 still_run h4 "$before4"
 ends TERM h4
 check "with another address" starts h4 start --api-addr h4:8090
@@ -47,7 +46,8 @@ check "it becomes a manager" w h1 node promote n4
 check "and a worker again" w h1 node demote n4
 check "which is heard of" eventually 20 role h1 n4 "worker ready"
 on h4 pkill -f 'httpd -p 8080'
-check "a worker becomes a manager" w h1 node promote n2
+on h2 touch /var/lib/warren/notes.txt
+check "a worker with a stray file becomes a manager" w h1 node promote n2
 check "another one" w h1 node promote n3
 check "all three vote" eventually 10 voters h2 3
 check "its daemon is the same process" equal "$(daemons h2)" "$pid2"

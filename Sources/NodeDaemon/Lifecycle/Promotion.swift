@@ -1,0 +1,88 @@
+import ClusterModel
+import ClusterSecurity
+import ClusterTLS
+import Crypto
+import HostNetwork
+import Logging
+import NodeMembership
+import Observability
+import ProgramSupport
+import WarrenAPI
+import WarrenProto
+
+/// A worker's side of its promotion. A node that cannot start as a manager asks the cluster to demote it again, with
+/// the manager's certificate that it was issued. Otherwise it would have neither role, and count as down.
+struct Promotion {
+  let configuration: DaemonConfiguration
+  let logger: Logger
+
+  private var directory: DataDirectory { configuration.directory }
+
+  /// Prepares the data directory while the worker still runs, or declines.
+  /// - Throws: why the node stays a worker.
+  func accept(_ renewed: CertificateCalls.Renewed, keys: SealingKeyring, managers: [String]) async throws {
+    do {
+      try checkStart()
+      try directory.prepareForManager(configuration.nodeID, as: renewed, keys: keys)
+      try adoptAddress(among: renewed.managers)
+    } catch {
+      log(error)
+      await decline(as: renewed.credentials, managers: managers)
+      throw error
+    }
+  }
+
+  private func checkStart() throws {
+    try configuration.checkManagerListeners()
+    try configuration.checkSocket()
+    try DiskRoom.check(configuration.dataDirectory)
+  }
+
+  /// Managers that advertise addresses may not resolve host names, so a node that was given no address advertises the
+  /// one from which it reaches them.
+  private func adoptAddress(among managers: [ClusterJoin.Manager]) throws {
+    var settings = try directory.settings() ?? DaemonSettings()
+    guard settings.advertiseAddress == nil, settings.bindAddress == nil, settings.apiAddress == nil else { return }
+    let others = managers.filter { $0.node != configuration.nodeID }.compactMap { HostPort($0.raftAddress) }
+    guard let first = others.first, others.allSatisfy({ IPAddressText.isValid($0.host) }) else { return }
+    settings.advertiseAddress = HostRoutes.sourceAddress(towards: first)
+    try directory.keep(settings)
+  }
+
+  private func log(_ cause: any Error) {
+    logger.error("node.not-promoted", metadata: ["node": "\(configuration.nodeID)", "error": "\(cause)"])
+  }
+
+  /// Its answer says nothing, because the demotion cuts the connection. The next certificate shows the outcome.
+  private func decline(as manager: NodeCredentials, managers: [String]) async {
+    let request = Warren_V1_ChangeNodeRoleRequest.with {
+      $0.id = configuration.nodeID.rawValue
+      $0.role = .worker
+    }
+    let tls = ManagerTLS(CurrentCredentials(manager), now: { .now })
+    try? await WarrenClient.connected(to: ManagerReach(managers), tls: tls) { client in
+      _ = try await client.call { try await $0.changeNodeRole(request) }
+    }
+  }
+
+  /// Makes a worker again of a node whose first start as a manager has failed. Its log is deleted only once the cluster
+  /// has issued a worker's certificate, which it does when the node is no longer a member of Raft.
+  /// - Throws: `cause` if the cluster does not confirm that.
+  func revert(because cause: any Error) async throws {
+    guard let own = try directory.credentials() else { throw cause }
+    let managers = try PeerBook(dataDirectory: directory.path, logger: logger).apiAddresses(except: own.identity.node)
+    let calls = CertificateCalls(CurrentCredentials(own), now: { .now }) { managers }
+    log(cause)
+    let deadline = ContinuousClock.now + .seconds(30)
+    while .now < deadline {
+      await decline(as: own, managers: managers)
+      let key = P256.Signing.PrivateKey()
+      let renewed = try? await calls.renew(try CertificateRequest.make(for: own.identity.node, key: key), key)
+      if let worker = renewed?.credentials, worker.identity.role == .worker {
+        return try directory.becomeWorker(worker)
+      }
+      try await Task.sleep(for: .milliseconds(500))
+    }
+    throw cause
+  }
+}
