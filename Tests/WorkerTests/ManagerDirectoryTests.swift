@@ -34,6 +34,14 @@ struct ManagerDirectoryTests {
     }
   }
 
+  @Test func aPublicSeedComesBeforePrivateAddressesUntilItFails() {
+    var directory = ManagerDirectory(seeds: ["203.0.113.1:8080", "10.0.0.9:8080"])
+    _ = directory.learn(Self.managers(["10.0.0.1:8080": 1]))
+    #expect(directory.order { 0.9 } == ["203.0.113.1:8080", "10.0.0.1:8080", "10.0.0.9:8080"])
+    directory.failed("203.0.113.1:8080")
+    #expect(directory.order { 0.9 }.first == "10.0.0.1:8080")
+  }
+
   @Test func whatFailedIsTriedAfterTheOthersUntilItWorks() {
     var directory = ManagerDirectory(seeds: [])
     _ = directory.learn(Self.managers(["a": 100, "b": 1, "c": 1]))

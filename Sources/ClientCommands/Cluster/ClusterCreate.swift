@@ -13,7 +13,7 @@ struct ClusterCreate: AsyncParsableCommand {
       note: "The first three or five become managers; of fewer, the first. If it is interrupted, run it again."))
 
   @Argument(help: "The name of the new context.") var name: String
-  @Argument(help: "Machines with Debian or Ubuntu, as [USER@]HOST[:PORT]. The user is root or has 'sudo -n'.")
+  @Argument(help: "Machines with Debian or Ubuntu, as [USER@]HOST[:PORT]. The user is root or has sudo.")
   var machines: [String]
   @OptionGroup var setup: SetupOptions
 
@@ -46,11 +46,12 @@ struct ClusterCreate: AsyncParsableCommand {
     var context = earlier ?? SSHContext(ssh: [])
     let setupID = context.setupID ?? ClusterID.random().rawValue
     context.setupID = setupID
+    if setup.openFirewall { context.opensFirewall = true }
     context.ssh = (plan.nodes.filter(\.isManager).map(\.machine.destination.url) + context.ssh).distinct(by: \.self)
     for node in plan.nodes { context.machines[node.id.rawValue] = node.machine.destination.url }
     try await NodeSetup.resumable {
       try await NodeSetup.prepare(plan.nodes)
-      for node in plan.nodes where setup.openFirewall { try await NodeFirewalls.open(node, to: plan.nodes) }
+      for node in plan.nodes where setup.openFirewall { try await UFWRules.open(node, to: plan.nodes) }
       try directory.keep(context, as: name)
       try await NodeSetup.initialize(plan.nodes[0], setupID: setupID)
       let first = SSHContext(ssh: [destinations[0].url])
@@ -69,6 +70,7 @@ struct ClusterCreate: AsyncParsableCommand {
       }
     }
     try directory.choose(name)
+    SudoPassword.noteContext(of: context.managers)
     Terminal.line("✓ Cluster created: \(name), which is now the context in use\n\nNext: warren compose up -d")
   }
 

@@ -31,7 +31,16 @@ struct ClusterUpgrade: AsyncParsableCommand {
     var context: SSHContext?
     if case .ssh(let known, _) = target { context = known }
     try await target.withClient(patience: .seconds(10)) { [context] client in
-      let start = try await look(client)
+      let whole = try await look(client)
+      let cluster = ClusterID(whole.info.clusterID)
+      let absent = Set(whole.absentWorkers.map(\.id))
+      let reached = try await ClusterMachines.find(
+        whole.absentWorkers, of: cluster, given: absent.isEmpty ? [] : given, context: context, optional: absent)
+      let skipped = absent.subtracting(reached.keys)
+      let left = whole.nodes.filter {
+        skipped.contains($0.id) && (reinstall || $0.description.warrenVersion != packages.version)
+      }
+      let start = whole.without(skipped)
       let outdated = start.nodes.filter {
         reinstall || $0.description.warrenVersion != packages.version || $0.state != .ready || $0.hasUnfinishedUpgrade
       }
@@ -42,12 +51,12 @@ struct ClusterUpgrade: AsyncParsableCommand {
         throw SetupPlan.refusal(obstacle, "fix that first; see: warren status")
       }
       if outdated.isEmpty {
+        try Self.requireNone(left, version: packages.version)
         return Terminal.line("✓ Every node runs Warren \(packages.version); --reinstall installs it again")
       }
       if start.info.servers.count == 2 {
         Terminal.warn("with two managers nothing can be changed while one is off, also if it does not start again")
       }
-      let cluster = ClusterID(start.info.clusterID)
       let found = try await ClusterMachines.find(outdated, of: cluster, given: given, context: context)
       var pending: [NodeID: (machine: SSHDestination, package: WarrenPackage)] = [:]
       for node in start.order(of: Set(outdated.map(\.id))) {
@@ -57,23 +66,34 @@ struct ClusterUpgrade: AsyncParsableCommand {
         Terminal.safeLine(
           "\(node.id) (\(machine.destination)): \(node.description.warrenVersion) → \(packages.version)")
       }
+      for node in left { Terminal.safeLine("\(node.id) is down and SSH does not reach it, so it is skipped") }
       try confirmation.require("Upgrade \(counted(pending.count, "node"))?")
       let backup = try await backUp(cluster, before: packages.version, client)
       var current = start
       while let node = current.order(of: Set(pending.keys)).first, let step = pending.removeValue(forKey: node.id) {
         do {
-          current = try await upgrade(node, on: step.machine, with: step.package, from: current, client)
+          current = try await upgrade(
+            node, on: step.machine, with: step.package, from: current, skipping: skipped, client)
         } catch let error as WarrenError {
           throw WarrenError(error.code, "the upgrade stopped at \(node.id); \(error.message); \(ways(node, backup))")
         }
       }
+      try Self.requireNone(left, version: packages.version)
       Terminal.line("✓ Every node runs Warren \(packages.version)")
     }
   }
 
+  private static func requireNone(_ left: [ClusterNode], version: String) throws {
+    if left.isEmpty { return }
+    throw WarrenError(
+      .unavailable,
+      "the other nodes run Warren \(version), but these workers are down and were not upgraded: "
+        + "\(left.map(\.id.rawValue).sorted().joined(separator: ", ")); run this command again when they are back")
+  }
+
   private func upgrade(
     _ node: ClusterNode, on machine: SSHDestination, with package: WarrenPackage, from before: UpgradeProgress,
-    _ client: WarrenClient
+    skipping skipped: Set<NodeID>, _ client: WarrenClient
   ) async throws -> UpgradeProgress {
     Terminal.note("Upgrading \(node.id)")
     let running = try await tasks(on: node, client).filter { $0.status.state == .running }
@@ -83,7 +103,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
       try await machine.run(
         "systemctl is-active --quiet warren.service || { echo 'its daemon is not running' >&2; exit 1; }",
         to: "restart Warren")
-      return try await awaitHealth(of: node.id, version: package.version, client)
+      return try await awaitHealth(of: node.id, version: package.version, skipping: skipped, client)
     }
     if let failover = after.failovers(since: before).first { throw WarrenError(.failedPrecondition, failover) }
     let now = Dictionary(try await tasks(on: node, client).map { ($0.id, $0.status) }) { $1 }
@@ -99,13 +119,15 @@ struct ClusterUpgrade: AsyncParsableCommand {
 
   /// The cluster must look healthy for some seconds: a restarted node counts as ready until it is missed, and the
   /// leases of standbys need a renewal before the next node restarts.
-  private func awaitHealth(of id: NodeID, version: String, _ client: WarrenClient) async throws -> UpgradeProgress {
+  private func awaitHealth(
+    of id: NodeID, version: String, skipping skipped: Set<NodeID>, _ client: WarrenClient
+  ) async throws -> UpgradeProgress {
     let deadline = ContinuousClock.now + (options.timeout ?? .seconds(180))
     var healthySince = ContinuousClock.now
     while true {
       var obstacle: String?
       do {
-        let progress = try await look(client)
+        let progress = try await look(client).without(skipped)
         let node = progress.nodes.first { $0.id == id }
         obstacle = node?.description.warrenVersion == version ? progress.obstacle : "it does not report \(version)"
         // Only a node with a session can answer this.

@@ -25,7 +25,9 @@ extension CompletionKind {
   private static func names(_ fetch: @escaping @Sendable (WarrenClient, CallOptions) async throws -> [String]) -> CompletionKind {
     .custom { arguments, _, prefix in
       guard let options = try? GlobalOptions.parse(CompletionConnection.arguments(arguments) + ["--timeout", "500ms"]) else { return [] }
-      let names = try? await options.withClient(patience: .zero) { try await fetch($0, options.callOptions) }
+      let names = try? await SudoPassword.$mayAsk.withValue(false) {
+        try await options.withClient(patience: .zero) { try await fetch($0, options.callOptions) }
+      }
       return (names ?? []).filter { $0.hasPrefix(prefix) }
     }
   }

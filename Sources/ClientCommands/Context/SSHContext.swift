@@ -12,6 +12,8 @@ struct SSHContext: Codable, Equatable, Sendable {
   var setupID: String?
   /// By node: the URL of each machine that `cluster create` or `node add` has set up.
   var machines: [String: String] = [:]
+  /// True once `--open-firewall` was given, after which promotions and removals change ufw's rules too.
+  var opensFirewall: Bool?
 
   var managers: [SSHDestination] { ssh.compactMap { try? SSHDestination($0) } }
 }

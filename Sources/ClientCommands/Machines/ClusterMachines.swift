@@ -7,9 +7,10 @@ enum ClusterMachines {
   /// - Parameters:
   ///   - given: must all be nodes of the cluster.
   ///   - fallback: its user is tried at the address of each node that is left.
+  ///   - optional: the nodes that may be missing from the result.
   static func find(
     _ nodes: [ClusterNode], of cluster: ClusterID, given: [SSHDestination] = [], context: SSHContext?,
-    fallback: SSHDestination? = nil
+    fallback: SSHDestination? = nil, optional: Set<NodeID> = []
   ) async throws -> [NodeID: Machine] {
     var found: [NodeID: Machine] = [:]
     var reasons: [String] = []
@@ -34,7 +35,7 @@ enum ClusterMachines {
         } catch let error as WarrenError { reasons.append(error.message) }
       }
     }
-    let missing = nodes.map(\.id.rawValue).filter { found[NodeID($0)] == nil }
+    let missing = nodes.map(\.id).filter { found[$0] == nil && !optional.contains($0) }.map(\.rawValue)
     if missing.isEmpty { return found }
     let parts = ["SSH does not reach \(missing.joined(separator: ", "))", "nothing was changed"] + reasons.prefix(1)
     throw WarrenError(.unavailable, parts.joined(separator: "; "))

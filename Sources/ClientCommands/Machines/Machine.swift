@@ -23,6 +23,7 @@ struct Machine: Sendable {
     data=$(sed -n 's/.*--data-dir \([^ ]*\).*/\1/p' $unit 2>/dev/null || true)
     data=${data:-/var/lib/warren}
     [ ! -e "$data/raft" ] || echo state=yes
+    echo "advertised=$(grep -so '"advertiseAddress" *: *"[^"]*' "$data/settings.json" | sed 's/.*"//')"
     echo "glibc=$(getconf GNU_LIBC_VERSION | cut -d' ' -f2)"
     echo "setup=$(grep -sF "$(cksum <"$data/security/identity")" /run/warren-setup 2>/dev/null | cut -d' ' -f1)"
     [ ! -e "$data/security/identity" ] || echo "identity=$(base64 -w0 "$data/security/identity")"
@@ -61,11 +62,14 @@ struct Machine: Sendable {
   /// Whether it is a node, also if it does not say of which cluster.
   var isOccupied: Bool { facts["identity"] != nil || facts["state"] != nil }
 
-  /// The IPv4 address that other nodes dial: that in `network`, or else the one at which SSH has arrived.
+  /// The IPv4 address that other nodes dial: that in `network`; else the one that its node advertises, or at which SSH
+  /// has arrived.
   func address(in network: IPv4Subnet?) throws(WarrenError) -> IPv4Address {
     let own = (facts["addresses"] ?? "").split(separator: " ").compactMap { IPv4Address($0) }
     let login = facts["connection"]?.split(separator: " ").dropFirst(2).first.flatMap { IPv4Address($0) }
-    let preferred = [login, facts["route"].flatMap { IPv4Address($0) }].compactMap(\.self).filter(own.contains)
+    let advertised = isOccupied ? facts["advertised"].flatMap { IPv4Address($0) } : nil
+    let preferred = [advertised, login, facts["route"].flatMap { IPv4Address($0) }].compactMap(\.self)
+      .filter(own.contains)
     if let address = (preferred + own).first(where: { network?.contains($0) ?? true }) { return address }
     throw WarrenError(
       .failedPrecondition,

@@ -4,54 +4,68 @@ import GRPCCore
 import WarrenAPI
 import WarrenProto
 
-/// Opens and checks the ports between nodes (docs/operations/ports.md).
+/// Checks the ports between nodes (docs/operations/ports.md).
 enum NodeFirewalls {
   private static let api = OwnPort.api
   private static let raft = OwnPort.raft
   private static let mesh = OwnPort.mesh
   private static let remedy = "open it, or add --open-firewall for ufw; then run this command again"
 
-  static func open(_ node: PlannedNode, to others: [PlannedNode]) async throws {
-    let rules = others.filter { $0.id != node.id }.flatMap { other in
-      let tcp = (node.isManager ? [api] : []) + (node.isManager && other.isManager ? [raft] : [])
-      return [("tcp", tcp), ("udp", [mesh])].filter { !$1.isEmpty }.map { transport, ports in
-        let numbers = ports.map { "\($0.port),\($0.secondPort)" }.joined(separator: ",")
-        return "ufw allow from \(other.address) to any port \(numbers) proto \(transport) comment warren >/dev/null"
-      }
-    }
-    let script = (["command -v ufw >/dev/null || { echo missing; exit; }"] + rules).joined(separator: "\n")
-    if try await node.machine.destination.run(script, to: "add ufw's rules").hasPrefix("missing") {
-      Terminal.warn("\(node.id) has no ufw, so no rule was added there")
+  /// A port of a node, at the host under which it is tried.
+  private struct Target {
+    var node: PlannedNode
+    var host: String
+    var port: UInt16
+
+    func problem(from source: PlannedNode) -> String {
+      "TCP port \(port) of \(node.name) is not reachable from \(source.name)"
     }
   }
 
   /// Before a node joins. It does not listen yet, so only a connection to it that gets no answer counts as blocked.
-  static func check(_ joiner: PlannedNode, against members: [PlannedNode]) async throws {
+  ///
+  /// A manager behind a NAT knows only its private address. A worker elsewhere then takes the one at which SSH reaches
+  /// that manager.
+  /// - Returns: those addresses.
+  static func check(_ joiner: PlannedNode, against members: [PlannedNode]) async throws -> [NodeID: HostPort] {
     let managers = members.filter { $0.isManager && $0.id != joiner.id }
     let ports = joiner.isManager ? [api.port, raft.port] : [api.port]
-    var problems = try await blocked(from: joiner, to: managers, ports: ports, isListening: true)
-    for manager in managers where joiner.isManager {
-      problems += try await blocked(from: manager, to: [joiner], ports: ports, isListening: false)
+    func targets(_ nodes: [PlannedNode]) -> [Target] {
+      nodes.flatMap { node in ports.map { Target(node: node, host: "\(node.address)", port: $0) } }
     }
-    if !problems.isEmpty { throw WarrenError(.failedPrecondition, "\(problems.joined(separator: "; ")); \(remedy)") }
+    var problems: [String] = []
+    var detours: [NodeID: HostPort] = [:]
+    for var target in try await blocked(targets(managers), from: joiner, isListening: true) {
+      let host = try await target.node.machine.destination.configuredHost()
+      let mayDetour = !joiner.isManager && host != target.host
+      target.host = host
+      if mayDetour, try await blocked([target], from: joiner, isListening: true).isEmpty {
+        detours[target.node.id] = HostPort(host: host, port: Int(target.port))
+      } else {
+        problems.append(target.problem(from: joiner) + (mayDetour ? ", nor at \(host)" : ""))
+      }
+    }
+    for manager in managers where joiner.isManager {
+      problems += try await blocked(targets([joiner]), from: manager, isListening: false)
+        .map { $0.problem(from: manager) }
+    }
+    if problems.isEmpty { return detours }
+    throw WarrenError(.failedPrecondition, "\(problems.joined(separator: "; ")); \(remedy)")
   }
 
   private static func blocked(
-    from source: PlannedNode, to targets: [PlannedNode], ports: [UInt16], isListening: Bool
-  ) async throws -> [String] {
+    _ targets: [Target], from source: PlannedNode, isListening: Bool
+  ) async throws -> [Target] {
     // A port that is yielded to a service answers too.
-    let tries = targets.flatMap { target in ports.map { (target, $0) } }
-    let script = tries.enumerated().map { index, attempt in
-      let connect = "timeout 5 bash -c 'exec 3<>/dev/tcp/\(attempt.0.address)/\(attempt.1)' 2>&1"
+    let script = targets.enumerated().map { index, target in
+      let connect = "timeout 5 bash -c 'exec 3<>/dev/tcp/$0/$1' \(target.host.shellQuoted) \(target.port) 2>&1"
       let onRefusal = isListening ? "echo \(index)" : ":"
       return "{ said=$(\(connect)) || case $said in *refused*) \(onRefusal) ;; *) echo \(index) ;; esac; } &"
     }
     let output = try await source.machine.destination.run(
       (script + ["wait"]).joined(separator: "\n"), to: "try the ports")
     let failed = Set(output.split(separator: "\n").compactMap { Int($0) })
-    return tries.indices.filter(failed.contains).map {
-      "TCP port \(tries[$0].1) of \(tries[$0].0.name) is not reachable from \(source.name)"
-    }
+    return targets.indices.filter(failed.contains).map { targets[$0] }
   }
 
   /// UDP has no answer to wait for, so the mesh itself is the test.

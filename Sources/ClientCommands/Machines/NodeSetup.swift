@@ -1,7 +1,6 @@
 import ClusterModel
 import CommandKit
-import FoundationEssentials
-import Subprocess
+import Foundation
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
@@ -19,23 +18,30 @@ enum NodeSetup {
     /// `cluster create` and `node add` lack the daemon's options, which some fixes name.
     var advice: String {
       guard fix.contains("with --") else { return fix }
-      return "\(fix); that option is of 'warren cluster init', 'manager join' and 'worker start', so run one of those there"
+      return "\(fix); that option is of 'warren cluster init', 'manager join' and 'worker start', "
+        + "so run one of those there"
     }
   }
 
-  /// Installs and checks all machines at once.
+  /// Installs and checks all machines at once. A failure is printed when it happens, and the others go on, since dpkg
+  /// must not be interrupted.
   static func prepare(_ nodes: [PlannedNode]) async throws {
-    let failures = await withTaskGroup(of: (any Error)?.self) { group in
+    if nodes.count == 1 { return try await prepare(nodes[0]) }
+    let failures = await withTaskGroup(of: (node: NodeID, code: WarrenError.Code)?.self) { group in
       for node in nodes {
         group.addTask {
-          do { try await prepare(node) } catch { return error }
+          do { try await prepare(node) } catch {
+            Terminal.safeNote("error: \(WarrenError.message(of: error))")
+            return (node.id, (error as? WarrenError)?.code ?? .failedPrecondition)
+          }
           return nil
         }
       }
-      return await group.reduce(into: [any Error]()) { if let error = $1 { $0.append(error) } }
+      return await group.compactMap(\.self).reduce(into: []) { $0.append($1) }
     }
-    for failure in failures.dropFirst() { Terminal.safeNote("error: \(WarrenError.message(of: failure))") }
-    if let failure = failures.first { throw failure }
+    guard let first = failures.first else { return }
+    let names = failures.map(\.node.rawValue).sorted().joined(separator: ", ")
+    throw WarrenError(first.code, "\(names) could not be prepared, for the reasons above")
   }
 
   private static func prepare(_ node: PlannedNode) async throws {
@@ -68,21 +74,29 @@ enum NodeSetup {
   }
 
   /// Returns when the node is ready, and as a manager votes.
-  /// - Parameter members: those that SSH reaches, for the check of the ports.
-  static func join(_ node: PlannedNode, members: [PlannedNode], _ client: WarrenClient) async throws {
+  /// - Parameters:
+  ///   - members: those that SSH reaches, for the check of the ports.
+  ///   - given: the managers' addresses for this node, in place of their own.
+  static func join(
+    _ node: PlannedNode, members: [PlannedNode], at given: [HostPort] = [], _ client: WarrenClient
+  ) async throws {
     let known = try await client.clusterNodes(.defaults)
     if !node.machine.isRunning || !known.contains(where: { $0.id == node.id }) {
-      try await NodeFirewalls.check(node, against: members)
+      let detours = given.isEmpty ? try await NodeFirewalls.check(node, against: members) : [:]
+      for (manager, address) in detours.sorted(on: \.key) {
+        Terminal.safeNote("Note: \(node.id) does not reach \(manager) at its own address, and uses \(address)")
+      }
       let request = Warren_V1_GenerateJoinTokenRequest.with {
         $0.role = node.isManager ? .manager : .worker
         $0.ttl = Duration.seconds(1800).wire
       }
       let token = try await client.call { try await $0.generateJoinToken(request) }.token
-      let managers = known.filter { $0.isManager && $0.id != node.id }.map(\.apiAddress).joined(separator: ",")
+      let own = known.filter { $0.isManager && $0.id != node.id }.map { detours[$0.id]?.description ?? $0.apiAddress }
+      let managers = (given.isEmpty ? own : given.map(\.description)).joined(separator: ",")
       let verb = node.isManager ? "manager join --leader" : "worker start --manager"
       try await node.machine.destination.run(
         "warren \(verb) \(managers.shellQuoted) --token-file - --detach \(identityFlags(of: node))",
-        input: .string(token + "\n"), to: "join the cluster")
+        input: ScriptInput(text: token + "\n"), to: "join the cluster")
     }
     let wait = MembershipWait(client: client, patience: .seconds(120))
     guard try await wait.isReady(node.id.rawValue), try await node.isManager ? wait.votes(node.id.rawValue) : true
@@ -94,7 +108,10 @@ enum NodeSetup {
   }
 
   private static func identityFlags(of node: PlannedNode) -> String {
-    "--node-id \(node.id.rawValue.shellQuoted)" + (node.isManager ? " --advertise-addr \(node.address)" : "")
+    // A worker keeps its address for a promotion. Before 0.5.0 it had no such option.
+    let version = node.package?.version ?? node.machine.version ?? ""
+    let takesAddress = node.isManager || version.compare("0.5.0", options: .numeric) != .orderedAscending
+    return "--node-id \(node.id.rawValue.shellQuoted)" + (takesAddress ? " --advertise-addr \(node.address)" : "")
   }
 
   /// Says that nothing is lost when a step fails.

@@ -14,6 +14,15 @@ struct PlannedNode: Sendable {
   var name: String { "\(id) (\(address))" }
 }
 
+extension PlannedNode {
+  /// A node that the cluster has already.
+  init(_ node: ClusterNode, on machine: Machine, isManager: Bool, network: IPv4Subnet? = nil) throws {
+    let advertised = node.isManager ? node.reachableAddress.flatMap { IPv4Address($0) } : nil
+    self.init(
+      machine: machine, id: node.id, address: try advertised ?? machine.address(in: network), isManager: isManager)
+  }
+}
+
 /// What `cluster create` and `node add` do to each machine, or why they touch none. Pure.
 struct SetupPlan {
   static let resetAdvice = "to use it anyway, run there: systemctl stop warren && warren reset"

@@ -1,8 +1,7 @@
 import ClusterModel
+import CommandKit
 import Foundation
 import ProgramSupport
-import Subprocess
-import SystemPackage
 
 /// What is installed on a machine: a Debian package, or this program, of which the machine makes one.
 struct WarrenPackage: Equatable, Sendable {
@@ -46,10 +45,9 @@ struct WarrenPackage: Equatable, Sendable {
   /// apt installs what the package depends on and recommends, also where the machine turns recommendations off.
   /// The package restarts a daemon that runs.
   func install(on machine: SSHDestination) async throws {
-    let source = try FileDescriptor.open(FilePath(file ?? "/proc/self/exe"), .readOnly, options: .closeOnExec)
-    defer { try? source.close() }
-    let size = try source.seek(offset: 0, from: .end)
-    try source.seek(offset: 0, from: .start)
+    let path = file ?? "/proc/self/exe"
+    let size = try FileHandle(forReadingFrom: URL(filePath: path)).seekToEnd()
+    let updateFailure = try await Self.updateLists(on: machine)
     let script = """
       rm -rf \(Self.directory); mkdir -p \(Self.directory); cd \(Self.directory)
       trap 'rm -rf \(Self.directory)' EXIT
@@ -62,13 +60,34 @@ struct WarrenPackage: Equatable, Sendable {
       # Into a file, so that a lost connection does not end dpkg half-way.
       {
         dpkg --configure -a || true
-        apt-get -q update || true
         apt-get -qy -o DPkg::Lock::Timeout=600 --no-remove --reinstall --allow-downgrades \\
           --install-recommends install ./warren.deb
       } >log 2>&1 </dev/null || { tail -n 3 log >&2; exit 1; }
       """
-    try await machine.run(
-      script, input: .fileDescriptor(source, closeAfterSpawningProcess: false), to: "install Warren \(version)")
+    do {
+      try await machine.run(script, input: ScriptInput(file: path), to: "install Warren \(version)")
+    } catch let error as WarrenError where error.code == .failedPrecondition {
+      guard let updateFailure else { throw error }
+      throw WarrenError(
+        error.code, "'apt-get update' failed on \(machine) (\(updateFailure)), and then: \(error.message)")
+    }
+  }
+
+  /// Waits for another apt, as runs in the first minutes of a new server. `DPkg::Lock::Timeout` does not cover the lock
+  /// of the lists. A failure is no reason to stop: a site without a mirror may have all that is needed.
+  /// - Returns: why it failed.
+  private static func updateLists(on machine: SSHDestination) async throws -> String? {
+    let script = "apt-get -qq -o APT::Update::Error-Mode=any update 2>&1 </dev/null || echo failed"
+    let deadline = ContinuousClock.now + .seconds(600)
+    for attempt in 0... {
+      let lines = try await machine.run(script, to: "update apt's lists").split(separator: "\n")
+      guard lines.last == "failed" else { break }
+      let reason = (lines.first { $0.hasPrefix("E: ") }?.dropFirst(3)).map { String($0).clipped(toBytes: 512) }
+      guard reason?.hasPrefix("Could not get lock") == true, .now < deadline else { return reason ?? "no reason given" }
+      if attempt.isMultiple(of: 10) { Terminal.safeNote("\(machine): waiting for another apt to finish") }
+      try await Task.sleep(for: .seconds(3))
+    }
+    return nil
   }
 
   /// The package of `make package`, without its manual page, completions and examples.

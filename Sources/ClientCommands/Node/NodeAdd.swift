@@ -11,15 +11,29 @@ struct NodeAdd: AsyncParsableCommand {
     discussion: example(
       "warren node add me@d", "warren node add me@e --manager", note: "If it is interrupted, run it again."))
 
-  @Argument(help: "A machine with Debian or Ubuntu, as [USER@]HOST[:PORT]. The user is root or has 'sudo -n'.")
+  @Argument(help: "A machine with Debian or Ubuntu, as [USER@]HOST[:PORT]. The user is root or has sudo.")
   var machine: String
   @Flag(help: "Make it a manager.") var manager = false
   @Option(help: ArgumentHelp("Its name in the cluster (default: its host name).", valueName: "id")) var nodeID: String?
   @Option(help: ArgumentHelp("The cluster's context (also WARREN_CONTEXT).", valueName: "name")) var context: String?
+  @Option(
+    help: ArgumentHelp(
+      "Where the worker reaches a manager that is behind a NAT (repeatable; default: where SSH does).",
+      valueName: "host[:port]"), transform: Self.managerAddress)
+  var managerAddr: [HostPort] = []
   @OptionGroup var setup: SetupOptions
 
   func validate() throws {
     if nodeID?.isName(upTo: 63) == false { throw ValidationError("--node-id takes letters, digits, '-', '_' and '.'") }
+    if manager, !managerAddr.isEmpty {
+      throw ValidationError("--manager-addr is for workers: managers must reach each other at their own addresses")
+    }
+  }
+
+  private static func managerAddress(_ text: String) throws -> HostPort {
+    let isPlain = text.wholeMatch(of: /[\w.:\[\]-]+/) != nil
+    if isPlain, let address = HostPort(text) ?? HostPort("\(text):\(OwnPort.api.port)") { return address }
+    throw ValidationError("--manager-addr takes HOST or HOST:PORT")
   }
 
   func run() async throws {
@@ -44,15 +58,17 @@ struct NodeAdd: AsyncParsableCommand {
       try await NodeSetup.resumable {
         try await NodeSetup.prepare([node])
         if setup.openFirewall {
-          try await NodeFirewalls.open(node, to: members)
-          for member in members { try await NodeFirewalls.open(member, to: [node]) }
+          try await UFWRules.open(node, to: members)
+          for member in members { try await UFWRules.open(member, to: [node]) }
         }
-        try await NodeSetup.join(node, members: members, client)
+        try await NodeSetup.join(node, members: members, at: managerAddr, client)
         if nodes.contains(where: { $0.id != node.id }) { try await NodeFirewalls.checkMesh(of: [node.id], client) }
       }
       return node
     }
     guard let name, var known else { return }
+    if setup.openFirewall { known.opensFirewall = true }
+    if added.isManager { SudoPassword.noteContext(of: [destination]) }
     known.machines[added.id.rawValue] = destination.url
     if added.isManager, !known.ssh.contains(destination.url) { known.ssh.append(destination.url) }
     try ContextDirectory().keep(known, as: name)
@@ -64,9 +80,7 @@ struct NodeAdd: AsyncParsableCommand {
         throw SetupPlan.refusal("\(node.id) was removed from this cluster", SetupPlan.resetAdvice)
       }
       if manager, !node.isManager {
-        throw SetupPlan.refusal(
-          "\(node.id) is a worker of this cluster",
-          "if the other nodes can resolve its host name, run 'warren node promote \(node.id)'; or remove it first")
+        throw SetupPlan.refusal("\(node.id) is a worker of this cluster", "run: warren node promote \(node.id)")
       }
       return
     }
@@ -92,15 +106,14 @@ struct NodeAdd: AsyncParsableCommand {
     _ nodes: [ClusterNode], of cluster: ClusterID, _ known: SSHContext?, _ fallback: SSHDestination
   ) async throws -> [PlannedNode] {
     guard setup.openFirewall || known != nil else { return [] }
-    let machines: [NodeID: Machine]
-    do {
-      machines = try await ClusterMachines.find(nodes, of: cluster, context: known, fallback: fallback)
-    } catch  where !setup.openFirewall { return [] }
+    let optional = nodes.filter { !setup.openFirewall || $0.state != .ready }.map(\.id)
+    let machines = try await ClusterMachines.find(
+      nodes, of: cluster, context: known, fallback: fallback, optional: Set(optional))
+    for id in optional where setup.openFirewall && machines[id] == nil {
+      Terminal.warn("\(id) is down and gets no rule; when it is back, run this command again")
+    }
     return try nodes.compactMap { node in
-      guard let machine = machines[node.id] else { return nil }
-      let advertised = node.isManager ? node.reachableAddress.flatMap { IPv4Address($0) } : nil
-      let address = try advertised ?? machine.address(in: setup.network)
-      return PlannedNode(machine: machine, id: node.id, address: address, isManager: node.isManager)
+      try machines[node.id].map { try PlannedNode(node, on: $0, isManager: node.isManager, network: setup.network) }
     }
   }
 }

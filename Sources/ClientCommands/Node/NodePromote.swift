@@ -11,7 +11,8 @@ struct NodePromote: AsyncParsableCommand {
     discussion: example(
       "warren node promote edge-3",
       note:
-        "It listens on ports 8080 and 7946 under its host name. Its containers keep running. The command waits until it votes."))
+        "It listens on ports 8080 and 7946; if it cannot, it stays a worker. Its containers keep running. "
+        + "The command waits until it votes."))
 
   @Argument(help: "Id of the node.", completion: .nodeNames) var id: String
   @OptionGroup var options: GlobalOptions
@@ -19,15 +20,17 @@ struct NodePromote: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
+    let firewall = try await options.contextWithFirewall()
     try await options.withClient { client in
+      if let firewall { try await UFWRules.followPromotion(of: NodeID(id), firewall, client) }
       let request = Warren_V1_ChangeNodeRoleRequest.with { ($0.id, $0.role) = (id, .manager) }
       let answer = try await client.call { try await $0.changeNodeRole(request, options: options.callOptions) }
       for note in answer.notes { Terminal.note("Note: \(note)") }
       if !waiting.detach, try await !MembershipWait(client: client, patience: options.timeout ?? .seconds(60)).votes(id) {
         throw WarrenError(
           .deadlineExceeded,
-          "node \(id) is to be a manager, and does not vote yet; promotion continues; check its log and 'warren cluster info', or take it "
-            + "back: warren node demote \(id)")
+          "node \(id) is to be a manager, and does not vote yet; promotion continues; check its log, and that TCP 7946 "
+            + "is open between it and the other managers, or take it back: warren node demote \(id)")
       }
       let text = waiting.detach ? "✓ Node becomes a manager: \(id)\n" : "✓ Node is a manager: \(id)\n"
       try format.print(answer.node, id: id, text: text)

@@ -21,6 +21,7 @@ struct NodeRemove: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
+    let firewall = try await options.contextWithFirewall()
     try await options.withClient { client in
       let request = Warren_V1_RemoveNodeRequest.with {
         $0.id = id
@@ -34,6 +35,15 @@ struct NodeRemove: AsyncParsableCommand {
       let text = isDone ? "✓ Node removed: \(id)\n" : "✓ Node is leaving: \(id); its own daemon says when it is out\n"
       let result: Google_Protobuf_Struct = ["id": .init(stringValue: id), "removed": .init(boolValue: isDone)]
       try format.print(result, id: id, text: text)
+      guard let firewall else { return }
+      // A manager that is still leaving needs its ports.
+      do {
+        guard isDone else { throw WarrenError(.unavailable, "the node has not left yet") }
+        try await UFWRules.followRemoval(of: NodeID(id), firewall, client)
+      } catch let error as WarrenError {
+        let command = UFWRules.command(closingTo: NodeID(id))
+        Terminal.warn("ufw still admits \(id) (\(error.message)); run on the other nodes: \(command)")
+      }
     }
   }
 }

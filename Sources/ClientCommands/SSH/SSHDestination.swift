@@ -1,4 +1,5 @@
 import ClusterModel
+import CommandKit
 import Foundation
 import Subprocess
 import SystemPackage
@@ -43,9 +44,27 @@ struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
       "ClearAllForwardings=yes", "RemoteCommand=none", "ConnectTimeout=15", "ServerAliveInterval=5",
       "ServerAliveCountMax=4",
     ]
-    let login = (user.map { ["-l", $0] } ?? []) + (port.map { ["-p", "\($0)"] } ?? [])
-    return ["-T", "-a", "-x"] + (options + more).flatMap { ["-o", $0] } + login
-      + ["--", host.filter { $0 != "[" && $0 != "]" }, command.map(\.shellQuoted).joined(separator: " ")]
+    return ["-T", "-a", "-x"] + (options + more).flatMap { ["-o", $0] } + login + [Self.forAnyShell(command)]
+  }
+
+  private var login: [String] {
+    (user.map { ["-l", $0] } ?? []) + (port.map { ["-p", "\($0)"] } ?? [])
+      + ["--", host.filter { $0 != "[" && $0 != "]" }]
+  }
+
+  /// The user's login shell parses the command, and fish and csh quote differently from sh. In base64 it has no
+  /// quote, backslash or line feed.
+  private static func forAnyShell(_ command: [String]) -> String {
+    let encoded = Data("exec \(command.map(\.shellQuoted).joined(separator: " "))".utf8).base64EncodedString()
+    return #"sh -c 'eval "$(echo \#(encoded) | base64 -d)"'"#
+  }
+
+  /// The host that ssh connects to, which differs from `host` if that is an alias of its configuration.
+  func configuredHost() async throws -> String {
+    let listing = try await LocalProgram.output("ssh", ["-G"] + login, to: "read ssh's configuration")
+    let match = String(decoding: listing, as: UTF8.self)
+      .firstMatch(of: /^hostname ([\w.:-]+)$/.anchorsMatchLineEndings())
+    return match.map { String($0.1) } ?? host.filter { $0 != "[" && $0 != "]" }
   }
 
   /// The steps of a setup share one login, since `ufw limit` admits only six in 30 s.
@@ -66,30 +85,55 @@ struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
   ///   - input: the only way for a secret, since other users can read a command's arguments.
   ///   - what: for the error: `install Warren`.
   @discardableResult
-  func run(_ script: String, input: some InputProtocol = .none, to what: String) async throws -> String {
+  func run(_ script: String, input: ScriptInput = ScriptInput(), to what: String) async throws -> String {
+    let password = SudoPassword.line(for: self)
+    let sudo = password == nil ? "sudo -n" : SudoPassword.command
     // sudo drops SSH_CONNECTION, so the script gets it as $1.
     let asRoot =
-      #"S=; [ "$(id -u)" = 0 ] || S="sudo -n"; exec $S flock -o -w 1800 /run sh -c "$0" sh "$SSH_CONNECTION""#
+      #"S=; [ "$(id -u)" = 0 ] || S="\#(sudo)"; exec $S flock -o -w 1800 /run sh -c "$0" sh "$SSH_CONNECTION""#
     let preamble = """
       set -eu
       export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
       printf %s \(Self.outputMarker.shellQuoted)
 
       """
-    let command = arguments(running: ["sh", "-c", asRoot, preamble + script], options: Self.sharedLogin)
-    let result = try await Subprocess.run(
-      .path(FilePath(Self.program())), arguments: Arguments(command),
-      input: input, output: .bytes(limit: 16 << 20), error: .bytes(limit: 16 << 20))
-    try Task.checkCancellation()
-    let output = String(decoding: result.standardOutput, as: UTF8.self)
+    let fullInput = ScriptInput(text: (password ?? "") + input.text, file: input.file)
+    let result = try await firstToEnd(
+      { try await runAsUser(["sh", "-c", asRoot, preamble + script], input: fullInput) },
+      { try await reportProgress(to: what) })
+    let output = String(decoding: result.output, as: UTF8.self)
     let marker = output.firstRange(of: Self.outputMarker)
-    if result.terminationStatus.isSuccess, let marker { return String(output[marker.upperBound...]) }
-    let words = Self.lastWords(result.standardError)
-    if result.terminationStatus == .exited(255) {
+    if result.status.isSuccess, let marker { return String(output[marker.upperBound...]) }
+    let words = Self.lastWords(result.errors)
+    if result.status == .exited(255) {
       throw WarrenError(.unavailable, "cannot \(what) on \(self); \(words); check: ssh \(self)")
     }
-    let remedy = marker == nil ? "; log in as root, or as a user for whom 'sudo -n' works" : ""
-    throw WarrenError(.failedPrecondition, "cannot \(what) on \(self); \(words)\(remedy)")
+    if marker == nil, try await SudoPassword.obtain(for: self) { return try await run(script, input: input, to: what) }
+    let remedy = "; log in as root or as a user with sudo, and on a terminal if sudo asks for a password"
+    throw WarrenError(.failedPrecondition, "cannot \(what) on \(self); \(words)\(marker == nil ? remedy : "")")
+  }
+
+  struct Outcome: Sendable {
+    var status: TerminationStatus
+    var output: [UInt8]
+    var errors: [UInt8]
+  }
+
+  func runAsUser(_ command: [String], input: ScriptInput = ScriptInput()) async throws -> Outcome {
+    let result = try await Subprocess.run(
+      .path(FilePath(Self.program())), arguments: Arguments(arguments(running: command, options: Self.sharedLogin)),
+      input: input, output: .bytes(limit: 16 << 20), error: .bytes(limit: 16 << 20))
+    try Task.checkCancellation()
+    return Outcome(status: result.terminationStatus, output: result.standardOutput, errors: result.standardError)
+  }
+
+  /// Ends only by cancellation.
+  private func reportProgress(to what: String) async throws -> Outcome {
+    for seconds in sequence(first: 20, next: { $0 + 20 }) {
+      try await Task.sleep(for: .seconds(20))
+      Terminal.safeNote("\(self): still working to \(what) (\(seconds) s)")
+    }
+    throw CancellationError()
   }
 
   static func lastWords(_ errors: [UInt8]) -> String {

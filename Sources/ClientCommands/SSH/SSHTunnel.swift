@@ -23,11 +23,13 @@ final class SSHTunnel: Sendable {
     #"while (sysread $in, $bytes, 65536) { print {$out} $bytes } $s->shutdown(2); kill 15, $child if $child"#,
   ].joined(separator: " ")
 
-  private static let dial = [
-    #"PATH=$PATH:/usr/local/bin; S=; [ -w "$0" ] || [ "$(id -u)" = 0 ] || S="sudo -n";"#,
-    #"$S warren dial-stdio "$0" --cluster "$2"; status=$?;"#,
-    #"[ $status = 2 ] || exit $status; exec $S perl -e "$1" "$0""#,
-  ].joined(separator: " ")
+  private static func dial(sudo: String) -> String {
+    [
+      #"PATH=$PATH:/usr/local/bin; S=; [ -w "$0" ] || [ "$(id -u)" = 0 ] || S="sudo -n";"#,
+      #"\#(sudo) warren dial-stdio "$0" --cluster "$2"; status=$?;"#,
+      #"[ $status = 2 ] || exit $status; exec $S perl -e "$1" "$0""#,
+    ].joined(separator: " ")
+  }
 
   private struct Session {
     let socket: Int32
@@ -118,13 +120,16 @@ final class SSHTunnel: Sendable {
       defer { session.close() }
       try Task.checkCancellation()
       shutdown(socket, Int32(SHUT_RDWR))
-      if greeting == nil { reasons.append("\(destination.url): \(await session.process.value)") }
+      guard greeting == nil else { continue }
+      let reason = await session.process.value
+      if reason.contains("sudo"), try await SudoPassword.obtain(for: destination) { return try await connect() }
+      reasons.append("\(destination.url): \(reason)")
     }
     if let (session, destination) = leaderless.take() { return use(session, at: destination) }
     let tried = reasons.joined(separator: " | ")
     let remedy =
       tried.contains("sudo")
-      ? "the user must be root, in the group warren, or have 'sudo -n'"
+      ? "the user must be root, in the group warren, or have sudo, which needs a terminal if it asks for a password"
       : "check them with ssh, or name others with 'warren context add'"
     let failure = WarrenError(.unavailable, "no manager answers; tried \(tried); \(remedy)")
     state.withLock { $0.failure = failure }
@@ -138,7 +143,9 @@ final class SSHTunnel: Sendable {
 
   private func start(_ destination: SSHDestination) throws -> Session {
     let socket = destination.socket ?? DaemonSocket.defaultPath
-    let remote = ["sh", "-c", Self.dial, socket, Self.olderManagerRelay, cluster]
+    let password = SudoPassword.line(for: destination)
+    let script = Self.dial(sudo: password == nil ? "$S" : SudoPassword.command)
+    let remote = ["sh", "-c", script, socket, Self.olderManagerRelay, cluster]
     // A command may need the connection after Ctrl-C. ssh keeps a signal ignored, and ends with its input.
     let arguments =
       ["-c", #"trap '' INT; exec "$@""#, "ssh", try SSHDestination.program()] + destination.arguments(running: remote)
@@ -146,6 +153,7 @@ final class SSHTunnel: Sendable {
     guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &pair) == 0 else {
       throw WarrenError(.resourceExhausted, "cannot start ssh; \(String(cString: strerror(errno))); try again")
     }
+    if let password { _ = try? FileDescriptor(rawValue: pair[0]).writeAll(password.utf8) }
     let input = FileDescriptor(rawValue: pair[1])
     let output = FileDescriptor(rawValue: fcntl(pair[1], F_DUPFD_CLOEXEC, 3))
     let process = Task {

@@ -1,5 +1,6 @@
 import ClusterModel
 import Glibc
+import HostNetwork
 
 /// The managers a worker knows of, and in which order it tries them.
 struct ManagerDirectory: Equatable {
@@ -27,6 +28,15 @@ struct ManagerDirectory: Equatable {
     return true
   }
 
+  /// Managers behind a NAT know only their private addresses. A worker that was given a public one would wait for each
+  /// of those in vain, and be declared down meanwhile.
+  private func isBehindNAT(_ seed: String) -> Bool {
+    func isPrivate(_ address: String) -> Bool {
+      HostPort(address).flatMap { IPv4Address($0.host) }.map(RemoteHosts.isPrivate) ?? false
+    }
+    return !learned.isEmpty && learned.allSatisfy { isPrivate($0.address) } && !isPrivate(seed)
+  }
+
   mutating func failed(_ address: String) { failures[address] = (failures.values.max() ?? 0) + 1 }
   mutating func worked(_ address: String) { failures[address] = nil }
 
@@ -37,7 +47,10 @@ struct ManagerDirectory: Equatable {
     // Efraimidis and Spirakis, "Weighted random sampling with a reservoir" (2006): sorting by u^(1/weight).
     let known = learned.map { (address: $0.address, isLast: $0.weight <= 0, key: pow(random(), 1 / Double(max($0.weight, 1)))) }
     let addresses = Set(learned.map(\.address))
-    let others = seeds.filter { !addresses.contains($0) }.map { (address: $0, isLast: !learned.isEmpty, key: random()) }
+    // Keys of learned addresses are below 1.
+    let others = seeds.filter { !addresses.contains($0) }.map { seed in
+      isBehindNAT(seed) ? (address: seed, isLast: false, key: 1 + random()) : (seed, !learned.isEmpty, random())
+    }
     return (known + others).sorted { left, right in
       let (a, b) = (failures[left.address] ?? 0, failures[right.address] ?? 0)
       if left.isLast != right.isLast { return right.isLast }

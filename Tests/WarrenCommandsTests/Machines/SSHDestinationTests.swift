@@ -13,8 +13,12 @@ import Testing
     #expect(error?.message.contains("hunter2") == false)
   }
 
-  @Test func aCommandIsQuotedForTheRemoteShell() throws {
-    let arguments = try SSHDestination("me@[::1]:22").arguments(running: ["echo", "it's $HOME"])
-    #expect(arguments.suffix(3) == ["--", "::1", #"'echo' 'it'\''s $HOME'"#])
+  @Test func aCommandArrivesUnchangedAndHasNothingThatShellsQuoteDifferently() async throws {
+    let text = "it's $HOME\n\\' !1"
+    let arguments = try SSHDestination("me@[::1]:22").arguments(running: ["printf", "%s", text])
+    #expect(arguments.dropLast().suffix(2) == ["--", "::1"])
+    let command = try #require(arguments.last)
+    #expect(command.count { $0 == "'" } == 2 && !command.contains { "\\!\n".contains($0) })
+    #expect(try await LocalProgram.output("sh", ["-c", command], to: "run it") == Array(text.utf8))
   }
 }

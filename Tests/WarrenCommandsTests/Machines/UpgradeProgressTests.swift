@@ -31,6 +31,14 @@ import WarrenProto
     #expect(progress.onlyCasualty == nil)
   }
 
+  @Test mutating func aWorkerThatIsOffCanBeSkippedUnlessItsUpgradeHasBegun() {
+    progress.nodes[0].state = .down
+    #expect(progress.absentWorkers.map(\.id) == ["a-worker"] && progress.without(["a-worker"]).obstacle == nil)
+    progress.nodes[0].orderedRestart = OrderedRestart(.upgrade, orderedAt: .epoch)
+    progress.nodes[1].state = .down
+    #expect(progress.absentWorkers.isEmpty)
+  }
+
   @Test mutating func aNodeWhoseUpgradeWasInterruptedComesFirstThoughItCountsAsReady() {
     progress.nodes[3].orderedRestart = OrderedRestart(.upgrade, orderedAt: .epoch)
     progress.info.servers = [.with { $0.id = "d" }]

@@ -1,0 +1,19 @@
+import Foundation
+import Subprocess
+
+/// The standard input of a command on another machine: a text, and then the content of a file.
+struct ScriptInput: InputProtocol {
+  var text = ""
+  var file: String?
+
+  /// A command that ends early says why through its status, so a write that fails is no error here.
+  func write(with writer: StandardInputWriter) async throws {
+    if !text.isEmpty { _ = try? await writer.write(Array(text.utf8)) }
+    guard let file else { return }
+    let source = try FileHandle(forReadingFrom: URL(filePath: file))
+    defer { try? source.close() }
+    while let chunk = try source.read(upToCount: 1 << 20), !chunk.isEmpty {
+      guard (try? await writer.write(Array(chunk))) == chunk.count else { return }
+    }
+  }
+}

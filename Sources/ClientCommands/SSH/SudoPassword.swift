@@ -1,0 +1,55 @@
+import ClusterModel
+import CommandKit
+import Foundation
+import Synchronization
+
+/// The passwords for which sudo asks on machines that SSH reaches. They stay in this process's memory, and travel as
+/// the first line of a command's standard input.
+enum SudoPassword {
+  /// With `-k` sudo reads that line even if it remembers an earlier login.
+  static let command = "sudo -S -k --prompt="
+  /// Off while the shell completes a word.
+  @TaskLocal static var mayAsk = true
+
+  private static let accepted = Mutex<[SSHDestination: String]>([:])
+
+  /// The line for standard input; nil unless sudo has accepted a password there.
+  static func line(for machine: SSHDestination) -> String? { accepted.withLock { $0[machine] }.map { $0 + "\n" } }
+
+  /// For a machine on which `sudo -n` may have failed. It tries the passwords of the same user on other machines first,
+  /// so that one which all share is typed once.
+  /// - Returns: whether the command is worth repeating, with `line`.
+  static func obtain(for machine: SSHDestination) async throws -> Bool {
+    guard mayAsk, Terminal.Stream.input.isTerminal, line(for: machine) == nil else { return false }
+    let asks = "command -v sudo && ! sudo -n true"
+    guard try await machine.runAsUser(["sh", "-c", asks]).status.isSuccess else { return false }
+    let known = accepted.withLock { Set($0.filter { $0.key.user == machine.user }.values) }
+    for password in known where try await tryPassword(password, on: machine) { return true }
+    for _ in 1...3 {
+      guard let typed = getpass("Password for sudo on \(machine): ") else { break }
+      if try await tryPassword(String(cString: typed), on: machine) { return true }
+    }
+    throw WarrenError(
+      .permissionDenied, "sudo on \(machine) did not accept the password; check it, and that the user may use sudo")
+  }
+
+  /// Alone on standard input, because after a wrong password sudo would read the command's input as the next try.
+  private static func tryPassword(_ password: String, on machine: SSHDestination) async throws -> Bool {
+    let check = ["sh", "-c", "\(command) true"]
+    guard try await machine.runAsUser(check, input: ScriptInput(text: password + "\n")).status.isSuccess else {
+      return false
+    }
+    accepted.withLock { $0[machine] = password }
+    return true
+  }
+
+  /// Says how to do without the password, if one of these managers has needed it.
+  static func noteContext(of managers: [SSHDestination]) {
+    let asking = managers.filter { line(for: $0) != nil }
+    if asking.isEmpty { return }
+    Terminal.safeNote(
+      "Note: each command will ask for sudo's password, and fail without a terminal. To avoid that, run on "
+        + "\(asking.map(\.description).joined(separator: ", ")): sudo usermod -aG warren $USER "
+        + "(that group's members are as powerful as root)")
+  }
+}
