@@ -76,7 +76,10 @@ for part in $all; do
       need_release
       step compose-docker test/comparison/run.sh docker
       step compose-warren test/comparison/run.sh bin/warren
-      step compose-docker-builds env BUILDER=docker test/comparison/run.sh bin/warren test/comparison/builds/*
+      for store in containerd classic; do
+        step "compose-builds-$store" env BUILDER=docker DOCKER_STORE=$store \
+          test/comparison/run.sh bin/warren test/comparison/builds/*
+      done
       ;;
     faults)
       need_faults
