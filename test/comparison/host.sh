@@ -54,7 +54,20 @@ docker_start() {
     --containerd /run/containerd/containerd.sock
   eventually 60 on_host docker info
 }
-docker_load() { on_host docker load --input "$1"; }
+docker_load() {
+  if [ "${DOCKER_STORE:-}" = classic ]; then with_docker_manifest "$1"; else cat "$1"; fi | on_host docker load
+}
+# with_docker_manifest ARCHIVE: prints the OCI archive with the manifest.json that Docker's classic store needs.
+with_docker_manifest() {
+  local directory image
+  directory=$(mktemp -d -p "$MACHINE")
+  tar -C "$directory" -xf "$1"
+  image=$(jq '.manifests[0]' "$directory/index.json")
+  jq --argjson image "$image" 'def path: "blobs/" + (.digest | sub(":"; "/"));
+    [{Config: (.config | path), Layers: (.layers | map(path)), RepoTags: [$image.annotations["io.containerd.image.name"]]}]' \
+    "$directory/blobs/$(jq -r '.digest | sub(":"; "/")' <<<"$image")" >"$directory/manifest.json"
+  tar -C "$directory" -c .
+}
 
 warren_start() {
   daemon warren "$WARREN" cluster init
