@@ -19,5 +19,4 @@ check "the container reaches the host's replica over the mesh" \
   unprivileged guest eventually fetches shop_db http://web.vm/
 
 require "the container restarts without nesting" guest restart_lxc_without_nesting
-require "it boots" unprivileged vm_await_boot ''
-check "doctor says that it lacks nesting" unprivileged guest doctor_says nesting failure
+check "doctor says that it lacks nesting" guest attached doctor_says nesting failure

@@ -12,8 +12,10 @@ start_lxc() {
 }
 is_unprivileged() { equal "$(xargs </proc/self/uid_map)" '0 100000 65536'; }
 
-restart_lxc() { systemctl restart lxc@server1; }
 restart_lxc_without_nesting() {
   sed -i /allow_nesting/d /var/lib/lxc/server1/config
-  restart_lxc
+  systemctl restart lxc@server1
+  lxc-wait --name server1 --state RUNNING --timeout 300
 }
+# attached FUNCTION ARGUMENT...: runs it in the container, whose network does not start without nesting.
+attached() { lxc-attach --name server1 -- bash "$0" "$@"; }
