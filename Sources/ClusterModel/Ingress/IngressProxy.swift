@@ -30,6 +30,7 @@ extension TaskSpec {
 
   /// Whether this is a proxy that lets the loopback clients of its node set forwarded headers.
   package var trustsLoopback: Bool {
-    isIngressProxy && container.args.contains { $0.split { $0 == "=" || $0 == "," }.contains("\(IngressProxy.loopbackSource)") }
+    isIngressProxy
+      && container.args.contains { $0.split { $0 == "=" || $0 == "," }.contains("\(IngressProxy.loopbackSource)") }
   }
 }

@@ -3,13 +3,16 @@ extension DoctorRules {
   /// the clock.
   static func checks(_ checks: [DoctorCheck], inGuest guest: DoctorFacts.Guest, _ facts: DoctorFacts) -> [DoctorCheck] {
     let ofHost = ["overlayfs", "namespaces", "bridge and veth", "seccomp", "cgroups", "time"]
+    let nesting = nesting(guest)
     let adapted = checks.map { check in
       if check.name == "WireGuard" { return wireGuard(inGuest: guest, facts) ?? check }
       var check = check
       if check.outcome != .ok, ofHost.contains(check.name) { check.fix = "on the host of this container: \(check.fix)" }
+      // Without nesting the trial's mounts are refused, whatever the kernel has.
+      if check.outcome != .ok, check.name == "overlayfs", nesting.outcome == .failure { check.fix = nesting.fix }
       return check
     }
-    return [nesting(guest)] + adapted
+    return [nesting] + adapted
   }
 
   private static func nesting(_ guest: DoctorFacts.Guest) -> DoctorCheck {
@@ -18,9 +21,9 @@ extension DoctorRules {
     case .works:
       return .ok(name, "an unprivileged container with \(guest.idCount) ids; higher ids in images and volumes fail")
     case .untried(let words): return .warning(name, "not tried: \(words)", fix: "run 'warren doctor' as root")
-    case .fails(let words):
+    case .fails:
       return .failure(
-        name, "this unprivileged container may not run containers: \(words)",
+        name, "this unprivileged container may not mount what containers need",
         fix: "on its host, set nesting=1 (Proxmox) or security.nesting=true (Incus), and restart it")
     }
   }
