@@ -13,7 +13,7 @@ struct Ruleset {
     /// Its rules before the first that drops every packet.
     var reachedRules: [[Object]]
     var endsInDrop: Bool
-    /// By name, the rules of the chains that it jumps to, directly or not.
+    /// The rules of each chain that this chain jumps to, directly or not, keyed by the chain's name.
     var called: [String: [[Object]]]
 
     var calledRules: [[Object]] { called.sorted { $0.key < $1.key }.flatMap(\.value) }

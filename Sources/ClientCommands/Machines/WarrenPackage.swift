@@ -85,6 +85,7 @@ struct WarrenPackage: Equatable, Sendable {
       let reason = (lines.first { $0.hasPrefix("E: ") }?.dropFirst(3)).map { String($0).clipped(toBytes: 512) }
       guard reason?.hasPrefix("Could not get lock") == true, .now < deadline else { return reason ?? "no reason given" }
       if attempt.isMultiple(of: 10) { Terminal.safeNote("\(machine): waiting for another apt to finish") }
+      // apt has no option to wait for this lock.
       try await Task.sleep(for: .seconds(3))
     }
     return nil

@@ -127,7 +127,7 @@ struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
     return Outcome(status: result.terminationStatus, output: result.standardOutput, errors: result.standardError)
   }
 
-  /// Ends only by cancellation.
+  /// Prints a line every 20 seconds, since a script's output arrives only at its end. Only cancellation ends it.
   private func reportProgress(to what: String) async throws -> Outcome {
     for seconds in sequence(first: 20, next: { $0 + 20 }) {
       try await Task.sleep(for: .seconds(20))

@@ -4,7 +4,7 @@ import Sockets
 
 /// Makes and removes the namespace of `RelayNetwork`, and the veth pair that joins it to the node.
 struct RelayLink: Sendable {
-  /// Of both ends; locally administered.
+  /// The MAC address of both ends of the veth pair. It is locally administered.
   private static let hardwareAddress: [UInt8] = [0x02, 0x77, 0, 0, 0, 6]
 
   let network: RelayNetwork

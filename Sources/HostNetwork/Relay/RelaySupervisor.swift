@@ -66,6 +66,7 @@ package struct RelaySupervisor: Sendable {
     unlink(file)
     for _ in 0..<200 {
       if !isRunning { return try await link.remove() }
+      // The relay is not a child of this process, so only its lock shows that it has ended.
       try await Task.sleep(for: .milliseconds(50))
     }
     throw WarrenError(.deadlineExceeded, "the process 'warren relay' does not end; kill it")

@@ -81,6 +81,7 @@ struct Promotion {
       if let worker = renewed?.credentials, worker.identity.role == .worker {
         return try directory.becomeWorker(worker)
       }
+      // The leader first removes the member from Raft, and a node without a session is not told when that is done.
       try await Task.sleep(for: .milliseconds(500))
     }
     throw cause
