@@ -19,7 +19,10 @@ struct ForwardPolicy: Sendable {
   }
 
   func commands(opening tables: IPTables) -> [[String]] {
-    if case .finalRule = tables.ending(of: "FORWARD"), isAllowList(tables) { return [] }
+    if case .finalRule = tables.ending(of: "FORWARD"), isAllowList(tables) {
+      // Rules from before the list was written would go on admitting every client.
+      return tables.commands(removing: rules, from: "FORWARD")
+    }
     return tables.commands(adding: rules, to: "FORWARD")
   }
 

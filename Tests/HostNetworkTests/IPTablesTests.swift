@@ -44,6 +44,10 @@ import Testing
     #expect(commands("-A FORWARD -i wg0 -j ACCEPT", reject, "-A INPUT -s 192.0.2.7/32 -j ACCEPT").count == 2)
   }
 
+  @Test func aListOfClientsThatIsWrittenLaterTakesEffect() {
+    #expect(commands("-A FORWARD -s 192.0.2.7/32 -j ACCEPT", own, reject) == ["-D FORWARD -i"])
+  }
+
   @Test(arguments: [
     ("-i eth+ ! -s 192.0.2.7/32 -j DROP", "-i warren-ipv6 ! -s 192.0.2.7/32 -j DROP"),
     ("-m conntrack --ctorigdst 203.0.113.1 -j REJECT", "-m conntrack --ctorigdst 169.254.46.2 -j REJECT"),
