@@ -109,6 +109,7 @@ for purpose in "$@"; do
     vm)
       need qemu-system-x86_64 qemu-system-x86
       need mmdebstrap mmdebstrap
+      need dpkg-scanpackages dpkg-dev
       need mke2fs e2fsprogs
       need ssh openssh-client
       need docker-registry docker-registry

@@ -48,7 +48,9 @@ for part in "${parts[@]}"; do
     systems)
       required build-release make --no-print-directory build
       # "make test-all" covers Debian 12.
-      for system in debian-13 debian-unstable; do step "$system" test/vm/run.sh --system $system bin; done
+      for system in debian-12-minimal debian-13 debian-unstable; do
+        step "$system" test/vm/run.sh --system $system bin
+      done
       ;;
   esac
 done

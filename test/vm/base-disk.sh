@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # base-disk.sh SYSTEM DIRECTORY: builds the disk, kernel and SSH key of the VM test in DIRECTORY, unless they are
-# already there. SYSTEM is debian-12, debian-13 or debian-unstable. A change to this file builds them again.
+# already there. run.sh lists the systems. A change to this file builds them again.
 set -euo pipefail
 system=${1:?usage: base-disk.sh SYSTEM DIRECTORY}
 base=$(realpath -m "${2:?usage: base-disk.sh SYSTEM DIRECTORY}")
 stamp=$(sha256sum <"$0")
 [ "$(cat "$base/stamp" 2>/dev/null)" != "$stamp" ] || exit 0
 
+# What the package depends on, and what the tutorial uses of its recommendations, since the VM reaches no mirror.
+dependencies=(containerd runc nftables iproute2 conntrack libsqlite3-0 passwd ca-certificates restic rsync tini)
 packages=(
-  # What the package depends on, and what the tutorial uses of its recommendations, since the VM reaches no mirror.
-  containerd runc nftables iproute2 conntrack libsqlite3-0 passwd ca-certificates restic rsync tini
   # What a Debian server has.
   linux-image-cloud-amd64 systemd-sysv systemd-resolved libpam-systemd udev dbus kmod zstd apparmor openssh-server
   # Used by the checks.
@@ -22,6 +22,11 @@ case $system in
     packages+=(ufw nfs-kernel-server)
     started_by_steps=(nfs-server rpcbind.service rpcbind.socket)
     ;;
+  debian-12-minimal)
+    suite=bookworm
+    dependencies=()
+    started_by_steps=()
+    ;;
   debian-13)
     suite=trixie
     packages+=("${docker[@]}" lxc lxcfs uidmap)
@@ -33,14 +38,24 @@ case $system in
     started_by_steps=(docker.service docker.socket)
     ;;
   *)
-    echo "error: there is no system '$system'; choose from: debian-12 debian-13 debian-unstable" >&2
+    echo "error: there is no system '$system'; run.sh lists them" >&2
     exit 2
     ;;
 esac
+packages+=("${dependencies[@]}")
 # shellcheck disable=SC2016 # a format of apt
 mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
 # mmdebstrap does not read the host's settings of apt, and a mirror that is a snapshot needs these two.
 mapfile -t apt_options < <(apt-config dump --format='--aptopt=%f "%v";%n' Acquire::Check-{Valid-Until,Date})
+
+# The minimal system gets a repository on its disk instead, with what the package's own control file asks for.
+hooks=()
+if [ "$system" = debian-12-minimal ]; then
+  control=$(dirname "$0")/../../packaging/debian/control
+  wanted=$(sed -nE 's/^(Depends|Recommends): //p' "$control" | tr , '\n' | awk '{ print $1 }' | xargs)
+  hooks=(--customize-hook="mkdir -p \"\$1/var/local/apt/partial\" && APT_CONFIG=\$MMDEBSTRAP_APT_CONFIG \
+    apt-get install --yes --download-only -o Dir::Cache::archives=\"\$1/var/local/apt\" $wanted")
+fi
 
 echo "Building the base disk in $base"
 root=$base/root
@@ -49,11 +64,15 @@ rm -rf --one-file-system "$root" "$base"/{stamp,disk,key,key.pub}
 trap 'rm -rf --one-file-system "$root"' EXIT
 # The mount namespace keeps the mounts of an interrupted build off the host.
 unshare --mount mmdebstrap --variant=apt --include="${packages[*]}" --dpkgopt='path-exclude=/usr/share/doc/*' \
-  --dpkgopt='path-exclude=/usr/share/locale/*' "${apt_options[@]}" \
+  --dpkgopt='path-exclude=/usr/share/locale/*' "${apt_options[@]}" "${hooks[@]}" \
   "$suite" "$root" "${mirror:-http://deb.debian.org/debian}" \
   >"$base/build.log" 2>&1 || { tail -n 20 "$base/build.log" >&2 && exit 1; }
 # The tutorial runs "apt-get update", which must not wait for a mirror.
 : >"$root/etc/apt/sources.list"
+if [ -d "$root/var/local/apt" ]; then
+  (cd "$root/var/local/apt" && dpkg-scanpackages . >Packages 2>>"$base/build.log")
+  echo 'deb [trusted=yes] file:/var/local/apt ./' >"$root/etc/apt/sources.list"
+fi
 
 ssh-keygen -q -t ed25519 -N '' -C warren-vm -f "$base/key"
 install -D -m 0600 "$base/key.pub" "$root/root/.ssh/authorized_keys"
@@ -79,7 +98,7 @@ install -D -m 0644 /dev/null "$root/var/lib/systemd/linger/root"
 # Newer versions of systemctl warn about the missing /proc at each call.
 units() { chroot "$root" systemctl "$@" >>"$base/build.log" 2>&1 || { tail "$base/build.log" >&2 && exit 1; }; }
 units enable systemd-networkd systemd-resolved
-units disable "${started_by_steps[@]}"
+[ ${#started_by_steps[@]} = 0 ] || units disable "${started_by_steps[@]}"
 units mask apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer fstrim.timer
 
 cp "$root"/boot/vmlinuz-* "$base/kernel"

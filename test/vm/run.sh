@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # run.sh [--system SYSTEM] BINARY_DIR [STEP...]: packages BINARY_DIR/warren, installs that in a VM with systemd and
-# cgroup v2, and runs these steps, or all that the system has. SYSTEM is debian-12 (the default), debian-13 or
-# debian-unstable. See docs/testing/gate.md.
+# cgroup v2, and runs these steps, or all that the system has. SYSTEM is debian-12 (the default),
+# debian-12-minimal, debian-13 or debian-unstable. See docs/testing/gate.md.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
@@ -22,6 +22,10 @@ case $system in
     on_node+=" ssh-cluster"
     on_fresh_disk=tutorial
     ;;
+  debian-12-minimal)
+    on_node=
+    on_fresh_disk=bare-server
+    ;;
   debian-13)
     on_node="install limits apparmor signals takeover reboot"
     on_fresh_disk="tutorial unprivileged"
@@ -30,7 +34,7 @@ case $system in
     on_node="install limits apparmor signals takeover reboot"
     on_fresh_disk=tutorial
     ;;
-  *) refuse "there is no system '$system'; choose from: debian-12 debian-13 debian-unstable" ;;
+  *) refuse "there is no system '$system'; choose from: debian-12 debian-12-minimal debian-13 debian-unstable" ;;
 esac
 all="$on_node $on_fresh_disk"
 
@@ -54,7 +58,7 @@ if [ -z "${VM_IN_NAMESPACE:-}" ]; then
   exec 9>"$dir/lock"
   flock --nonblock 9 || refuse "another run uses $dir; wait for it, or set VM_DIR"
   "$here/base-disk.sh" "$system" "$dir/base"
-  [ ${#fresh_steps[@]} = 0 ] || "$here/tutorial-images.sh" "$dir/images"
+  if [[ ${fresh_steps[*]} =~ tutorial|unprivileged ]]; then "$here/tutorial-images.sh" "$dir/images"; fi
   # The namespace has no route out, and disappears with its last process.
   VM_IN_NAMESPACE=yes exec unshare --net bash "$here/run.sh" --system "$system" "$@"
 fi

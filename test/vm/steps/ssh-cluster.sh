@@ -1,12 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # The host is a laptop with only the client. It makes a cluster of two VMs that have ufw, and upgrades it.
-laptop=$work/laptop
-mkdir -p "$laptop/bin"
-printf '%s\n' "IdentityFile $base/key" 'StrictHostKeyChecking no' 'UserKnownHostsFile /dev/null' 'LogLevel ERROR' \
-  'KexAlgorithms curve25519-sha256' >"$laptop/config"
-printf '#!/bin/sh\nexec %s -F %s "$@"\n' "$(command -v ssh)" "$laptop/config" | install /dev/stdin "$laptop/bin/ssh"
-client() { PATH=$laptop/bin:$PATH HOME=$laptop "$warren" "$@"; }
-package=$(echo "$work"/files/*.deb)
+# shellcheck source=test/vm/laptop.sh
+source "$here/laptop.sh"
 create=(client cluster create prod root@192.168.78.2 root@192.168.78.3 --yes --package "$package")
 fresh_server() {
   vm sh -c '! command -v warren || { systemctl stop warren; warren reset --yes --volumes; apt-get -y purge warren; }' &&
