@@ -12,7 +12,28 @@ struct Subpath: Sendable {
   let path: String
   /// The volume's directory.
   let root: String
-  let volume: String
+  /// For errors, such as `volume data`.
+  private let owner: String
+
+  init(path: String, root: String, volume: String) {
+    self.path = path
+    self.root = root
+    owner = "volume \(volume)"
+  }
+
+  /// For a path of the node whose links have been resolved.
+  init(resolved path: String) {
+    self.path = path
+    root = "/"
+    owner = "this node"
+  }
+
+  /// Runs `body` with an O_PATH descriptor of the path. Fails if one of its names is a link.
+  func withDescriptor(_ body: (Int32) throws -> Void) throws {
+    let descriptor = try open(Self.names(in: path.utf8))
+    defer { close(descriptor) }
+    try body(descriptor)
+  }
 
   /// - Parameter point: is created, in a directory that only root can enter.
   /// - Parameter creates: missing directories are made.
@@ -75,12 +96,12 @@ struct Subpath: Sendable {
   }
 
   private var refusal: WarrenError {
-    WarrenError(.failedPrecondition, "volume \(volume) has no \(path), or that leads out of it; create it there first")
+    WarrenError(.failedPrecondition, "\(owner) has no \(path), or that leads out of it; create it there first")
   }
 
   private func failure(_ verb: String, advice: String) -> WarrenError {
     let reason = String(cString: strerror(errno))
-    return WarrenError(.failedPrecondition, "cannot \(verb) \(path) of volume \(volume); \(reason); \(advice)")
+    return WarrenError(.failedPrecondition, "cannot \(verb) \(path) of \(owner); \(reason); \(advice)")
   }
 
   /// Splits bytes, because a `String` takes a slash with a combining mark for another character.

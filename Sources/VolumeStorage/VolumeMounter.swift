@@ -58,6 +58,47 @@ package actor VolumeMounter {
     return try outcome.get()
   }
 
+  /// Remembers that a container can write to this path of the node.
+  package func noteWritable(_ path: String) async throws {
+    try await calls.run(path, "the file system of \(path)") { [writable] in try writable.add(path) }
+  }
+
+  /// Runs `create` with a mount point in place of each source that lies in a directory which containers write to.
+  /// The runtime would follow a link that a container puts there, so such a source is mounted by its descriptor.
+  /// - Parameter written: further writable paths, which could not be noted, as on a full disk.
+  /// - Throws: `failedPrecondition` for a source with a link that leads out of that directory.
+  package nonisolated func withPinned<Result>(
+    _ sources: [String], written: [String] = [], _ create: ([String: String]) async throws -> Result
+  ) async throws -> Result {
+    var points: [String: String] = [:]
+    let outcome: Swift.Result<Result, any Error>
+    do {
+      for source in Set(sources) {
+        // The dot marks it as a leftover for the next daemon.
+        let point = "\(runDirectory)/path.\(VolumeID.random())"
+        if try await pin(source, on: point, written: written) { points[source] = point }
+      }
+      outcome = .success(try await create(points))
+    } catch {
+      outcome = .failure(error)
+    }
+    for point in points.values { await Self.detachWithoutBlocking(point) }
+    return try outcome.get()
+  }
+
+  /// - Returns: false if no container can change where the source leads.
+  private func pin(_ source: String, on point: String, written: [String]) async throws -> Bool {
+    try await calls.run(source, "the file system of \(source)", abandoned: { Self.detach(point) }) { [writable] in
+      let found = try WritablePaths.resolve(source, to: "mount", writable: writable.all() + written)
+      guard found.isExposed else { return false }
+      let subpath = Subpath(resolved: found.path)
+      try subpath.withDescriptor { try subpath.mount($0, on: point) }
+      return true
+    }
+  }
+
+  private nonisolated var writable: WritablePaths { WritablePaths(directories: directories) }
+
   package func delete(_ id: String) async throws {
     try await directories.delete(id)
     Self.detach("\(runDirectory)/\(id)")
@@ -65,8 +106,9 @@ package actor VolumeMounter {
 
   /// For `type=bind,create`.
   package func makeDirectory(_ path: String) async throws {
-    try await calls.run(path, "the file system of \(path)") {
+    try await calls.run(path, "the file system of \(path)") { [writable] in
       guard access(path, F_OK) != 0 else { return }
+      _ = try WritablePaths.resolve(path, to: "mount", writable: writable.all())
       if let target = try? FileManager.default.destinationOfSymbolicLink(atPath: path) {
         throw WarrenError(.failedPrecondition, "\(path) is a link to \(target), which is missing; mount or create that")
       }
@@ -138,8 +180,17 @@ package actor VolumeMounter {
   private func mount(_ binding: VolumeBinding, on path: String) async throws {
     if binding.options.type == "tmpfs", Self.isMountPoint(path) { return }
     try createDirectories(path, mode: 0o700)
-    try await calls.run(binding.dataID, "the server of volume \(binding.name)", abandoned: { Self.detach(path) }) {
-      try MountCall(binding.options, resolve: MountCall.address).mount(on: path, volume: binding.name)
+    let server = "the server of volume \(binding.name)"
+    try await calls.run(binding.dataID, server, abandoned: { Self.detach(path) }) { [writable] in
+      var call = try MountCall(binding.options, resolve: MountCall.address)
+      let found = try binding.options.boundPath.map {
+        try WritablePaths.resolve($0, to: "mount", writable: writable.all())
+      }
+      guard let found, found.isExposed else { return try call.mount(on: path, volume: binding.name) }
+      try Subpath(resolved: found.path).withDescriptor {
+        call.device = "/proc/self/fd/\($0)"
+        try call.mount(on: path, volume: binding.name)
+      }
     }
   }
 

@@ -6,8 +6,6 @@ import SystemPackage
 
 /// A volume's directory, or a directory or file of the user, that was found on this node.
 package struct OriginalData: Sendable {
-  private static let mostLinks = 40
-
   /// For messages.
   package let name: String
   /// Without links.
@@ -32,7 +30,10 @@ package struct OriginalData: Sendable {
       return
     }
     let notes = PathNotes(directories: directories).all()
-    path = try Self.resolve(given) { notes.values.compactMap(\.path).compactMap(Self.realPath) }
+    // The notes also have the paths that an earlier release has mounted.
+    let noted = real == given ? [] : notes.values.compactMap(\.path).compactMap(Self.realPath)
+    let writable = noted + WritablePaths(directories: directories).all()
+    path = try WritablePaths.resolve(given, to: "copy", writable: writable).path
     if let point = notes[id]?.mountPoint, (try? firstNames(1, in: path))?.isEmpty == true,
       try !MountTable.current().mountPoints.contains(point)
     {
@@ -73,32 +74,5 @@ package struct OriginalData: Sendable {
       current = next
     }
     return current
-  }
-
-  /// Follows the user's links. A link in a directory that containers mount may be theirs, and must not lead out of it.
-  private static func resolve(_ path: String, mounted: () -> [String]) throws -> String {
-    var rest = Array(FilePath(path).components)[...]
-    var current = FilePath("/")
-    var links: [String] = []
-    while let part = rest.popFirst() {
-      let next = current.appending(part).lexicallyNormalized()
-      guard links.count < mostLinks,
-        let target = try? FileManager.default.destinationOfSymbolicLink(atPath: next.string)
-      else {
-        current = next
-        continue
-      }
-      links.append(next.string)
-      if FilePath(target).isAbsolute { current = "/" }
-      rest.insert(contentsOf: FilePath(target).components, at: rest.startIndex)
-    }
-    for directory in links.isEmpty ? [] : mounted() where !current.string.isWithin(directory) {
-      guard let link = links.first(where: { $0.isWithin(directory) }) else { continue }
-      throw WarrenError(
-        .failedPrecondition,
-        "cannot copy \(path); the link \(link.quoted) leads out of \(directory), where a container could have made it; "
-          + "if the link is yours, mount its target in its place")
-    }
-    return current.string
   }
 }

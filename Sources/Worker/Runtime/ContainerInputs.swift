@@ -16,6 +16,8 @@ package struct ContainerInputs: Sendable {
   package var mounts: [Mount] = []
   /// The originals that this node has. They replace their copies among the mounts.
   package var livePaths: [LivePath] = []
+  /// By the source of a bind mount: the mount point that the runtime is given instead.
+  package var pinnedSources: [String: String] = [:]
   /// The sources among `mounts` that are to belong to the container's user.
   package var filesOfUser: [String] = []
   /// `KEY=VALUE`; these win over the task's own.

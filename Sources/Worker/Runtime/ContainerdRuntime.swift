@@ -151,6 +151,9 @@ package struct ContainerdRuntime: ContainerRuntime {
     // Volumes are among the inputs, as bind mounts.
     recipe.spec.mounts = recipe.spec.mounts.filter { $0.kind != .volume } + inputs.mounts
     for path in inputs.livePaths { recipe.spec.mounts = path.replacingCopy(in: recipe.spec.mounts) }
+    for (index, mount) in recipe.spec.mounts.enumerated() where mount.kind == .bind {
+      recipe.spec.mounts[index].source = inputs.pinnedSources[mount.source] ?? mount.source
+    }
     recipe.spec.env += inputs.env
     recipe.filesOfUser = inputs.filesOfUser
     recipe.journalFields = journalFields(of: task)

@@ -22,6 +22,9 @@ package struct VolumeReconciler: NodeReconciler {
   private let logger: Logger
   /// The paths of tasks that already run. They are noted in the background.
   private let pathsInUse = AsyncStream<VolumeBinding>.makeStream()
+  /// The writable paths of tasks that an earlier release may have started. They are noted in the background.
+  private let writablePaths = AsyncStream<String>.makeStream()
+  private let seenWritablePaths = NIOLockedValueBox<Set<String>>([])
   /// One for each source, so that a file system that hangs delays only the tasks that mount it.
   private let gates = NIOLockedValueBox<[String: Gate]>([:])
 
@@ -44,6 +47,10 @@ package struct VolumeReconciler: NodeReconciler {
 
   /// A task that 0.2.0 started may next start after a reboot. By then the mount point of its path must be known.
   package func take(_ state: Assignment) async {
+    for path in state.tasks.updated.filter({ $0.status.state != .assigned }).flatMap(\.writablePaths)
+    where seenWritablePaths.withLockedValue({ $0.insert(path).inserted }) {
+      writablePaths.continuation.yield(path)
+    }
     for task in state.tasks.updated where task.status.state == .running && !task.awaitsVerification {
       for binding in task.paths + task.volumes where binding.hostPath != nil && !paths.hasNote(of: binding) {
         pathsInUse.continuation.yield(binding)
@@ -59,6 +66,7 @@ package struct VolumeReconciler: NodeReconciler {
     }
     await withDiscardingTaskGroup { group in
       group.addTask { await collector.run() }
+      group.addTask { for await path in writablePaths.stream { await noteWritable(path) } }
       for await binding in pathsInUse.stream { group.addTask { await note(binding) } }
     }
   }
@@ -101,8 +109,13 @@ package struct VolumeReconciler: NodeReconciler {
         inputs.mounts += try await PipeMasks.mounts(
           for: exposed, among: exposed + task.spec.container.mounts + inputs.mounts)
       }
-      for binding in task.paths + task.volumes { await note(binding) }
-      return try await create(inputs)
+      var unnoted: [String] = []
+      for path in task.writablePaths where await !noteWritable(path) { unnoted.append(path) }
+      return try await mounter.withPinned(binds.map(\.source) + inputs.livePaths.map(\.source), written: unnoted) {
+        inputs.pinnedSources = $0
+        for binding in task.paths + task.volumes { await note(binding) }
+        return try await create(inputs)
+      }
     }
   }
 
@@ -117,6 +130,16 @@ package struct VolumeReconciler: NodeReconciler {
       if Task.isCancelled { return }
       logger.warning("volume.path-not-noted", metadata: ["name": "\(binding.name)", "error": "\(error)"])
     }
+  }
+
+  /// - Returns: false if that has failed.
+  @discardableResult private func noteWritable(_ path: String) async -> Bool {
+    do { try await mounter.noteWritable(path) } catch {
+      if Task.isCancelled { return false }
+      logger.warning("volume.path-not-noted", metadata: ["name": "\(path)", "error": "\(error)"])
+      return false
+    }
+    return true
   }
 
   /// An original that is gone, or whose file system does not answer, leaves the task with its copy.
@@ -150,5 +173,13 @@ package struct VolumeReconciler: NodeReconciler {
     var single = spec
     single.mounts = [mount]
     try await checkBinds(single)
+  }
+}
+
+extension ClusterTask {
+  /// The paths of its node that it can write to, also through a volume with `o=bind`. Outer ones come first.
+  fileprivate var writablePaths: [String] {
+    let bound = volumes.filter { spec.container.mount(at: $0.target)?.readOnly != true }.compactMap(\.hostPath)
+    return (spec.writableBinds.map(\.source.normalisedPath) + bound).sorted()
   }
 }

@@ -1,0 +1,88 @@
+import ClusterModel
+import Foundation
+import Testing
+
+@testable import VolumeStorage
+
+/// Needs root. A container has written to `app`, which has `conf/file`. `secret/file` lies beside it.
+@Suite final class WritablePathsTests: Sendable {
+  private let base = "/tmp/warren-writable-\(VolumeID.random())"
+
+  init() async throws {
+    try FileManager.default.createDirectory(atPath: base, withIntermediateDirectories: true)
+    try await shell("mkdir -p app/conf secret; echo inside >app/conf/file; echo outside >secret/file")
+    try await mounter().noteWritable("\(base)/app")
+  }
+
+  deinit { try? FileManager.default.removeItem(atPath: base) }
+
+  @discardableResult private func shell(_ script: String) async throws -> String {
+    try await Program.text("sh", ["-ec", "cd \(base); \(script)"], to: "run the test's script")
+  }
+
+  /// A new one for each call, as after a restart of the daemon.
+  private func mounter() -> VolumeMounter {
+    VolumeMounter(
+      directories: VolumeDirectories(root: "\(base)/volumes"), runDirectory: "\(base)/run-\(VolumeID.random())")
+  }
+
+  /// Runs the script in the runtime's place, with the mount's source in `$source`.
+  private func mounting(_ path: String, _ script: String = "cat $source/file") async throws -> String {
+    let source = "\(base)/\(path)"
+    return try await mounter().withPinned([source]) {
+      try await self.shell("source=\($0[source] ?? source); \(script)")
+    }
+  }
+
+  @Test(arguments: ["app/out", "app/out/.", "app/conf/up/secret", "through", "current/out", "app/loop"])
+  func aLinkThatLeadsOutIsRefused(path: String) async throws {
+    try await shell("ln -s ../secret app/out; ln -s ../.. app/conf/up; ln -s loop app/loop")
+    try await shell("ln -s app/out through; ln -s app current")
+    let error = await #expect(throws: WarrenError.self) { try await self.mounting(path) }
+    #expect(error?.message.hasPrefix("cannot mount \(base)/\(path); ") == true)
+  }
+
+  @Test func linksThatStayInsideAndLinksElsewhereAreFollowed() async throws {
+    try await shell("ln -s conf app/in; ln -s secret own; ln -s app current")
+    #expect(try await mounting("current/in") == "inside\n")
+    #expect(try await mounting("own") == "outside\n")
+    #expect(try await mounting("app", "echo $source") == "\(base)/app\n")
+  }
+
+  @Test func aLinkThatAppearsBeforeTheRuntimeMountsChangesNothing() async throws {
+    let swap = "mv app/conf app/moved; ln -s ../secret app/conf; cat $source/file"
+    #expect(try await mounting("app/conf", swap) == "inside\n")
+    await #expect(throws: WarrenError.self, "a restart opens it again") { try await self.mounting("app/conf") }
+  }
+
+  @Test func anInnerWritableDirectoryConfinesItsOwnLinks() async throws {
+    try await mounter().noteWritable("\(base)/app/conf")
+    try await shell("mkdir app/other; ln -s ../other app/conf/link")
+    await #expect(throws: WarrenError.self) { try await self.mounting("app/conf/link") }
+  }
+
+  @Test func theDeviceOfAVolumeIsTreatedAlike() async throws {
+    func mounting(device: String) async throws -> String {
+      var volume = ClusterVolume(id: "a", name: "data")
+      volume.options = VolumeOptions(["type": "none", "o": "bind", "device": "\(base)/\(device)"])
+      let spec = TaskSpec(container: ContainerSpec(image: "x"))
+      let task = ClusterTask(id: "t", serviceID: "s", serviceName: "db", slot: 1, revision: 1, spec: spec)
+      let binding = VolumeBinding(volume, at: "/data", pins: true)
+      return try await mounter().withMounts([binding], of: task, image: { try await $1(nil) }, progress: { _ in }) {
+        try await self.shell("cat \($0[0].source)/file")
+      }
+    }
+    try await shell("ln -s ../secret app/out")
+    #expect(try await mounting(device: "app/conf") == "inside\n")
+    await #expect(throws: WarrenError.self) { try await mounting(device: "app/out") }
+  }
+
+  @Test func noDirectoryIsMadeOrCopiedThroughSuchALink() async throws {
+    try await shell("ln -s ../secret app/out")
+    await #expect(throws: WarrenError.self) { try await self.mounter().makeDirectory("\(self.base)/app/out/new") }
+    #expect(try await shell("ls secret") == "file\n")
+    #expect(throws: WarrenError.self) {
+      try OriginalData("a", name: "a", hostPath: "\(base)/app/out", in: mounter().directories)
+    }
+  }
+}
