@@ -64,7 +64,7 @@ extension TaskSpec {
   package var requiredFeatureLevel: FeatureLevel {
     if network != .host, ports.contains(where: \.isIPv6Only) { return .verification }
     if container.options.logDriver == .journald || container.options.readsDockerLogs { return .verification }
-    if isIngressProxy { return .availability }
+    if hasProxySettings { return .availability }
     // What a file of 0.2.0 now sets, such as `keepsFiles`, needs no level: that file must deploy during an upgrade.
     let hasHooks = !container.options.postStart.isEmpty || !container.options.preStop.isEmpty
     if hasHooks || imageCheckTimings != nil || networks.contains(where: { $0.address != nil }) { return .compose }

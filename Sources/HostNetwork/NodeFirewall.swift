@@ -68,7 +68,7 @@ package actor NodeFirewall {
     guard let relay, isRestored else { return }
     let exempt = hostNetworkServices
     let tasks = portUsers.values.filter { !exempt.contains($0.serviceID) }
-    let local = tasks.flatMap { task in task.spec.ports.compactMap { RelayedPort($0, of: task.spec) } }
+    let local = tasks.flatMap { task in task.spec.ports.compactMap { RelayedPort($0, of: task) } }
     let remotePorts = remote.filter { !exempt.contains($0.key) }.values.joined().flatMap(\.ports)
     let meshed = remotePorts.compactMap { RelayedPort($0, of: nil) }
     // While the proxy is updated its two tasks may differ, and only the new one would understand a header.
@@ -206,7 +206,7 @@ package actor NodeFirewall {
   }
 
   private var portScript: String {
-    let proxies = published.filter { portUsers[$0.key]?.spec.trustsLoopback == true }
+    let proxies = published.filter { portUsers[$0.key].map { $0.isIngressProxy && $0.spec.trustsLoopback } == true }
     return portRules.script(publishing: targets, trustingLoopback: proxies.map(\.value.address))
   }
 

@@ -13,6 +13,7 @@ extension ManagerAPI {
   package func createService(request: Warren_V1_CreateServiceRequest, context: ServerContext) async throws -> Warren_V1_CreateServiceResponse {
     let spec = try ServiceSpec(wire: request.spec)
     try spec.validate()
+    try spec.refuseOwnContainerLabels()
     let id = ServiceID.random()
     let yields = try await checkYields(to: [spec])
     let survey = await survey(DataSurvey.pathsToSurvey(for: [spec], in: store.view))

@@ -57,6 +57,7 @@ import Testing
 
   private func proxy(_ id: TaskID = "p") -> TaskContainer {
     var task = ClusterTask.sample(id)
+    task.serviceName = IngressProxy.service
     task.spec.container.labels[ServiceSpec.stackLabel] = IngressProxy.stack
     task.spec.container.args = [IngressProxy.fileProviderArgument]
     return TaskContainer(task: task, attempt: 1)

@@ -21,16 +21,27 @@ package enum IngressProxy {
   package static let fileProviderArgument = "--providers.file.directory=\(directory)/config"
 }
 
+extension ServiceSpec {
+  /// Whether this is the ingress's proxy, which is handed the keys of all certificates.
+  ///
+  /// The name decides: only an administrator can create a service that has it, whereas any user writes labels and
+  /// arguments. Those only tell the proxy from a user's service that had this name before the ingress existed.
+  package var isIngressProxy: Bool { name == IngressProxy.service && task.hasProxySettings }
+}
+
+extension ClusterTask {
+  /// See `ServiceSpec.isIngressProxy`. The managers set a task's service name.
+  package var isIngressProxy: Bool { serviceName == IngressProxy.service && spec.hasProxySettings }
+}
+
 extension TaskSpec {
-  /// The stack's name is not enough: a user's stack from before the ingress may have it too.
-  package var isIngressProxy: Bool {
+  var hasProxySettings: Bool {
     container.labels[ServiceSpec.stackLabel] == IngressProxy.stack
       && container.args.contains(IngressProxy.fileProviderArgument)
   }
 
-  /// Whether this is a proxy that lets the loopback clients of its node set forwarded headers.
+  /// Whether a proxy with this template lets the loopback clients of its node set forwarded headers.
   package var trustsLoopback: Bool {
-    isIngressProxy
-      && container.args.contains { $0.split { $0 == "=" || $0 == "," }.contains("\(IngressProxy.loopbackSource)") }
+    container.args.contains { $0.split { $0 == "=" || $0 == "," }.contains("\(IngressProxy.loopbackSource)") }
   }
 }

@@ -9,14 +9,14 @@ package struct RelayedPort: Hashable, Sendable, CustomStringConvertible {
 
   /// Nil for a port that serves only IPv4.
   /// - Parameter task: nil if it runs on another node.
-  package init?(_ published: PublishedPort, of task: TaskSpec?) {
+  package init?(_ published: PublishedPort, of task: ClusterTask?) {
     guard published.servesIPv6 else { return nil }
     address = published.isIPv6Only ? published.hostIP : "::"
     port = published.hostPort
     isUDP = published.transport == .udp
     sendsHeader =
       task?.isIngressProxy == true && !isUDP && [80, 443].contains(published.containerPort)
-      && task?.container.args.contains { $0.contains(IngressProxy.relaySource) } == true
+      && task?.spec.container.args.contains { $0.contains(IngressProxy.relaySource) } == true
   }
 
   package init?(line: some StringProtocol) {

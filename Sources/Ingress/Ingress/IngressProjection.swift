@@ -39,7 +39,7 @@ extension StoreChange {
   /// False for most changes of tasks, which are by far the most frequent.
   package func affectsIngress(in view: StoreView) -> Bool {
     guard case .task(let old, let new) = self, let task = new ?? old else { return true }
-    if task.spec.isIngressProxy { return true }
+    if task.isIngressProxy { return true }
     // The evident port may be that of the image.
     if old?.status.exposedPorts == new?.status.exposedPorts, old?.status.isServing == new?.status.isServing {
       return false
@@ -49,7 +49,7 @@ extension StoreChange {
 }
 
 extension ServiceSpec {
-  var mayBePublished: Bool {
+  package var mayBePublished: Bool {
     !publishedNames.isEmpty || labels.keys.contains { $0.lowercased() == "traefik.enable" }
   }
 }

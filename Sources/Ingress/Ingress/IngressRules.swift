@@ -69,7 +69,7 @@ package enum IngressRules {
   /// Refuses another project that has the name of the ingress's stack. `ingress disable` would delete it.
   package static func checkDeploy(ofStack name: String?, specs: [ServiceSpec], in view: StoreView) throws(WarrenError) {
     guard name == IngressProxy.stack, view.cluster?.ingress != nil else { return }
-    if specs.contains(where: \.task.isIngressProxy) { return }
+    if specs.contains(where: \.isIngressProxy) { return }
     throw WarrenError(
       .alreadyExists,
       "stack \(IngressProxy.stack) is the ingress, and this deploy lacks its proxy; nothing was changed; "

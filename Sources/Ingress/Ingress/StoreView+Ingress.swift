@@ -4,7 +4,7 @@ import ManagerCore
 
 extension StoreView {
   package var ingressProxy: ClusterService? {
-    service(named: IngressProxy.service).flatMap { $0.spec.task.isIngressProxy && !$0.deleting ? $0 : nil }
+    service(named: IngressProxy.service).flatMap { $0.spec.isIngressProxy && !$0.deleting ? $0 : nil }
   }
 
   /// The nodes with a proxy task that has not ended.
@@ -50,7 +50,7 @@ extension StoreView {
 
   /// For the name of each service with labels, that of a user's Traefik which reaches it. Empty without the ingress.
   var servicesOfOtherTraefiks: [String: String] {
-    let others = cluster?.ingress == nil ? [] : services.map(\.spec).filter(\.task.isOtherTraefik)
+    let others = cluster?.ingress == nil ? [] : services.map(\.spec).filter(\.isOtherTraefik)
     if others.isEmpty { return [:] }
     var result: [String: String] = [:]
     for spec in services.map(\.spec) where TraefikLabels(spec.labels, https: spec.https, entryPoints: []) != nil {
@@ -101,11 +101,14 @@ extension StoreView {
   }
 }
 
-extension TaskSpec {
-  fileprivate var isOtherTraefik: Bool {
+extension ServiceSpec {
+  /// Whether it looks like a user's own Traefik. Beside another stack only an administrator can make it so: that is
+  /// part of a stack's reach, which a deployer cannot change.
+  package var isOtherTraefik: Bool {
     if isIngressProxy { return false }
+    let container = task.container
     let name = container.image.split(separator: "/").last?.prefix { $0 != ":" && $0 != "@" } ?? ""
-    if name == "traefik" || usesDockerAPI && name.contains("traefik") { return true }
+    if name == "traefik" || task.usesDockerAPI && name.contains("traefik") { return true }
     return container.args.contains { $0.hasPrefix("--providers.docker") || $0.hasPrefix("--providers.swarm") }
       || container.env.contains { $0.hasPrefix("TRAEFIK_PROVIDERS_") }
       || (container.mounts.map(\.target) + container.configs.map(\.target)).contains { $0.hasPrefix("/etc/traefik") }

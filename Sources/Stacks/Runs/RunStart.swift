@@ -66,7 +66,9 @@ package struct RunStart: Sendable {
     task.spec = try PortAssignment.assigningPorts(of: task.spec, in: view)
     if request.servicePorts { task.spec.ports += service.spec.task.ports }
     for index in task.spec.ports.indices { task.spec.ports[index].isMesh = false }
-    try ServiceSpec(name: stored.spec.name, task: task.spec).validate()
+    let spec = ServiceSpec(name: stored.spec.name, task: task.spec)
+    try spec.validate()
+    try spec.refuseOwnContainerLabels(besides: service.spec.task.container.labels)
     try Self.requireFreePorts(task.spec.ports, of: stored, in: view)
     try transaction.put(task)
     // Starts over if the service is deleted, or its schedule starts a run, meanwhile.

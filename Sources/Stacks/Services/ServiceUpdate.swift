@@ -90,6 +90,7 @@ package struct ServiceUpdate: Sendable {
           .invalidArgument,
           "service \(name) cannot become a scheduled job; that would remove its tasks; create a service for the job")
       }
+      if !isDeclared { try spec.refuseOwnContainerLabels(besides: old.spec.task.container.labels) }
       spec.name = name
       spec.task = try PortAssignment.assigningPorts(of: spec.task, previous: old.spec.task, in: transaction.view)
       try NetworkRules.bindNetworks(of: spec.task, service: old.id, previous: old.spec.task, in: &transaction)

@@ -30,6 +30,7 @@ extension Deploy {
       do { try spec.validate() } catch {
         throw WarrenError(error.code, "service \(spec.name.quoted): \(error.message)")
       }
+      try spec.refuseOwnContainerLabels()
       if !names.insert(spec.name.lowercased()).inserted {
         throw .invalid("service \(spec.name) is given twice", "it can be only one of them", "leave one out")
       }

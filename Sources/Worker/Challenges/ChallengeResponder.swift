@@ -66,7 +66,7 @@ package actor ChallengeResponder: NodeReconciler {
   }
 
   private func serve(_ container: TaskContainer) {
-    guard container.task.spec.isIngressProxy, servers[container.id] == nil else { return }
+    guard container.task.isIngressProxy, servers[container.id] == nil else { return }
     let path = container.task.spec.network == .host ? nil : namespace(container.id)
     let server = HTTPServer(connectionLimit: 256, timeout: .seconds(10), logger: logger) { request in
       if request.uri.path == IngressProxy.fitnessPath {

@@ -197,6 +197,6 @@ package actor AddressReconciler: NodeReconciler {
   }
 
   private static func isProxy(_ container: TaskContainer) -> Bool {
-    container.task.run == nil && container.task.spec.isIngressProxy
+    container.task.run == nil && container.task.isIngressProxy
   }
 }

@@ -49,14 +49,14 @@ package actor IngressReconciler: NodeReconciler {
 
   /// A proxy whose directory was deleted would never see another change.
   package func restore(_ running: [AdoptedContainer]) async throws -> Set<String> {
-    directory.exists ? [] : Set(running.map(\.container).filter(\.task.spec.isIngressProxy).map(\.id))
+    directory.exists ? [] : Set(running.map(\.container).filter(\.task.isIngressProxy).map(\.id))
   }
 
   package nonisolated func prepare(
     _ request: ContainerRequest, create: CreateContainer
   ) async throws -> CreatedContainer {
     var inputs = request.inputs
-    if request.container.task.spec.isIngressProxy {
+    if request.container.task.isIngressProxy {
       try await publish()
       inputs.mounts.append(
         Mount(kind: .bind, source: directory.mounted, target: IngressProxy.directory, readOnly: true))
