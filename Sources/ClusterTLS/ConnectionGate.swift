@@ -170,7 +170,20 @@ extension ConnectionGate {
     // A node whose role has changed renews its certificate.
     guard case .success(let peer) = connection.judgement.verdict, (try? standing().check(peer, mayChangeRole: true)) != nil else { return false }
     state.withLockedValue { $0.isNoStranger(connection) }
+    // A node renews its certificate, and keeps its session meanwhile.
+    if !peer.identity.role.isNode, peer.expiredAt == nil { cut(connection, whenExpired: peer) }
     return true
+  }
+
+  /// Calls are checked when they begin, so an open stream would outlast its context.
+  private func cut(_ connection: PeerConnection, whenExpired peer: VerifiedCertificate) {
+    let channel = connection.channel
+    // A second later, so that the client's next call is told that its context has expired.
+    let timer = channel.eventLoop.scheduleTask(in: TimeAmount(peer.expiresAt - now() + .seconds(1))) { [logger] in
+      logger.info("connection.cut", metadata: ["peer": "\(peer.identity)", "reason": "its certificate has expired"])
+      channel.close(promise: nil)
+    }
+    channel.closeFuture.whenComplete { _ in timer.cancel() }
   }
 
   func left(_ connection: PeerConnection) {

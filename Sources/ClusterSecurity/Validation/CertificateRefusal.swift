@@ -38,7 +38,8 @@ package enum CertificateRefusal: Error, Sendable, Equatable {
       "the certificate shown is not of this cluster; it is signed by \(issuer.quoted), which is not trusted here; join this cluster"
     case .expired(let identity, let end, let now):
       "the certificate of \(identity) has expired; it was valid until \(end.text) and it is \(now.text) here; "
-        + "renew it, join again, or correct the clocks"
+        + (identity.role.isNode ? "renew it, join again," : "ask an administrator for another context,")
+        + " or correct the clocks"
     case .notYetValid(let identity, let start, let now):
       "the certificate of \(identity) is not valid yet; it is from \(start.text) on and it is \(now.text) here: "
         + "the clocks are at least \(ClockDifference.amount(start - now)) apart; correct them"
