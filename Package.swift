@@ -239,7 +239,7 @@ let package = Package(
       ]),
     library(
       "AccessControl",
-      ["ClusterStore", "DataRules", "ManagerCore", "OCI", "WarrenAPI", .logging, .nioConcurrency, .protobuf], small),
+      ["DataRules", "Ingress", "ManagerCore", "OCI", "WarrenAPI", .logging, .nioConcurrency, .protobuf], small),
     library(
       "Leader",
       [

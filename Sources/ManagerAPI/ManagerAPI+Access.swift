@@ -1,3 +1,4 @@
+import AccessControl
 import ClusterModel
 import ClusterSecurity
 import ClusterStore
@@ -47,6 +48,7 @@ extension ManagerAPI {
     return try .with {
       $0.issued = try issued.wire
       $0.addresses = view.nodes.filter { $0.isManager && !$0.apiAddress.isEmpty }.sorted(on: \.id).map(\.apiAddress)
+      if role == .deployer { $0.warnings = Deployer(record).obstacles(in: view) }
     }
   }
 
@@ -88,8 +90,9 @@ extension ManagerAPI {
     try view.require(.verification)
     let since = Timestamp(wire: request.since)
     let records = view.auditRecords.filter { record in
-      record.meta.createdAt >= since && (request.stack.isEmpty || record.stacks.contains(request.stack))
-        && (request.by.isEmpty || record.caller == request.by || record.caller.hasPrefix("\(request.by)@"))
+      let isByCaller = [record.caller, record.serial].contains(request.by) || record.caller.hasPrefix("\(request.by)@")
+      return record.meta.createdAt >= since && (request.stack.isEmpty || record.stacks.contains(request.stack))
+        && (request.by.isEmpty || isByCaller)
     }
     func key(_ record: AuditRecord) -> String {
       let time = record.meta.createdAt.wire

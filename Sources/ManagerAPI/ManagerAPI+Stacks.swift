@@ -74,6 +74,7 @@ extension ManagerAPI {
     let context = Deploy.Context(sealer: sealer, now: store.now(), survey: survey, isDryRun: true)
     let outcome = try deploy.apply(to: &transaction, context)
     try AuthorizedCall.current?.deployer?.review(transaction)
+    try AuthorizedCall.current?.deployer?.requireShipped(outcome.paths)
     let placement = try deploy.previewPlacement(of: outcome, in: transaction, now: store.now())
     let findings = outcome.findings + placement.findings + yields
     let view = transaction.view
@@ -126,6 +127,7 @@ extension ManagerAPI {
       }
       let context = Deploy.Context(sealer: sealer, now: store.now(), survey: survey)
       let outcome = try makeDeploy(transaction.view).apply(to: &transaction, context)
+      try AuthorizedCall.current?.deployer?.requireShipped(outcome.paths)
       let ids = outcome.services.map(\.rawValue).joined(separator: ",") + (outcome.operation.map { ";\($0)" } ?? "")
       // A deploy that changes nothing writes nothing.
       if transaction.view != transaction.base { try transaction.remember(method, requestID: requestID, object: ids) }

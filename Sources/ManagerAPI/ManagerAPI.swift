@@ -1,3 +1,4 @@
+import AccessControl
 package import ClusterModel
 package import ClusterStore
 package import Conditions
@@ -87,7 +88,10 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   /// - Parameter paths: nil asks nothing.
   func survey(_ paths: Set<String>?) async -> DataSurvey {
     guard let paths else { return DataSurvey() }
-    return await copier.survey(paths: paths, in: store.view)
+    let view = store.view
+    // The answers end up in errors and findings.
+    let asked = AuthorizedCall.current?.deployer?.ownPaths(among: paths, in: view) ?? paths
+    return await copier.survey(paths: asked, in: view)
   }
 
   func dataPlan(_ survey: DataSurvey, localNode: String = "") -> DataPlan {

@@ -52,6 +52,11 @@ struct RPCPolicy: Sendable {
 
   func has(_ trait: Trait) -> Bool { traits.contains(trait) }
 
+  /// The name of a method for people: its action, or else its words, such as `list alerts`.
+  static func action(of method: String) -> String {
+    table[method]?.action ?? method.replacing(/([a-z])([A-Z])/) { "\($0.1) \($0.2)" }.lowercased()
+  }
+
   /// - Throws: `permissionDenied` for a method without a row.
   static func of(_ method: String) throws(WarrenError) -> RPCPolicy {
     if let policy = table[method] { return policy }

@@ -46,9 +46,23 @@ extension Deployer {
       list.operations.removeAll { $0.kind != .pruneStack || !stacks.contains($0.subject) }
       return list as? Answer
     case var list as Warren_V1_ListAuditResponse:
-      list.records.removeAll { $0.caller != name && ($0.stacks.isEmpty || !stacks.isSuperset(of: $0.stacks)) }
-      for (index, record) in list.records.enumerated() where record.caller != name { list.records[index].command = "" }
+      // Another team's context may have the same name.
+      list.records.removeAll { $0.serial != serial && ($0.stacks.isEmpty || !stacks.isSuperset(of: $0.stacks)) }
+      let paths = ForeignPaths(ownership)
+      for (index, record) in list.records.enumerated() {
+        if record.serial != serial { list.records[index].command = "" }
+        list.records[index].reason = paths.hiding(in: record.reason)
+      }
       return list as? Answer
+    case var deploy as Warren_V1_ApplyServicesResponse:
+      let paths = ForeignPaths(ownership)
+      deploy.findings = deploy.findings.map(paths.hiding)
+      deploy.changes = deploy.changes.map(paths.hiding)
+      deploy.warnings = deploy.warnings.map(paths.hiding)
+      return deploy as? Answer
+    case var change as any AnswerWithFindings:
+      change.findings = change.findings.map(ForeignPaths(ownership).hiding)
+      return change as? Answer
     case let ingress as Warren_V1_GetIngressResponse:
       return Warren_V1_GetIngressResponse.with {
         if ingress.hasSettings { $0.settings = .init() }
@@ -65,6 +79,13 @@ extension Deployer {
       return isShown || event.kind == .node ? answer : nil
     default: return answer
     }
+  }
+
+  /// Leaves out of an error's text where other stacks keep their data.
+  package func narrow(error: any Error, in view: StoreView) -> any Error {
+    guard var error = error as? WarrenError else { return error }
+    error.message = ForeignPaths(StackOwnership(stacks: stacks, view: view)).hiding(in: error.message)
+    return error
   }
 
   private func narrow(
@@ -84,3 +105,12 @@ extension Deployer {
     }
   }
 }
+
+private protocol AnswerWithFindings {
+  var findings: [Warren_V1_Finding] { get set }
+}
+
+extension Warren_V1_ChangeRolloutResponse: AnswerWithFindings {}
+extension Warren_V1_RollBackStackResponse: AnswerWithFindings {}
+extension Warren_V1_StartRunResponse: AnswerWithFindings {}
+extension Warren_V1_UpdateServiceResponse: AnswerWithFindings {}

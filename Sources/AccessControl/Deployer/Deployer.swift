@@ -1,6 +1,6 @@
 package import ClusterModel
 package import ClusterStore
-import DataRules
+package import DataRules
 import ManagerCore
 import OCI
 import WarrenAPI
@@ -9,16 +9,18 @@ import WarrenProto
 /// The limits of a deployer's context (docs/design/security.md).
 ///
 /// `admit` refuses a request before its handler can reveal anything. `review` judges what each transaction has done,
-/// so no way of changing a service gets around it.
+/// so no way of changing a service gets around it: the reach of its stacks must not grow, nor that of another change.
 package struct Deployer: Sendable {
   /// Enough that a prefix cannot come to mean another task between the check and the handler.
   private static let shortestTaskPrefix = 8
 
   let name: String
+  let serial: String
   let stacks: Set<String>
 
   package init(_ context: IssuedContext) {
     name = context.name
+    serial = context.id.rawValue
     stacks = Set(context.stacks)
   }
 
@@ -44,7 +46,7 @@ package struct Deployer: Sendable {
       run.localNodeID = ""
       return run as? Request ?? request
     case var update as Warren_V1_UpdateServiceRequest:
-      if update.hasSpec { try requireKnownPaths(in: update.spec, of: try view.findService(update.id), ownership) }
+      if update.hasSpec { try requireKnownPaths(in: [update.spec], ownership) }
       update.localNodeID = ""
       return update as? Request ?? request
     case let control as Warren_V1_ControlServicesRequest:
@@ -74,11 +76,12 @@ package struct Deployer: Sendable {
       guard let secret = view.secret(kind, named: declared.name), !ownership.owns(secret.labels) else { continue }
       throw foreign("\(kind.noun) \(secret.name)")
     }
-    for change in request.changes + request.intent.services {
+    let specs = (request.changes + request.intent.services).map { change in
       var spec = change.spec
       spec.task.container.mounts.removeAll { mount in change.relativeMounts.contains { $0.target == mount.target } }
-      try requireKnownPaths(in: spec, of: view.service(named: spec.name), ownership)
+      return spec
     }
+    try requireKnownPaths(in: specs, ownership)
     var request = request
     request.localNodeID = ""
     for (index, change) in request.intent.services.enumerated()
@@ -88,16 +91,25 @@ package struct Deployer: Sendable {
     return request
   }
 
-  /// The handler asks the nodes about each path, and its errors say what they found.
-  private func requireKnownPaths(
-    in wire: Warren_V1_ServiceSpec, of old: ClusterService?, _ ownership: StackOwnership
-  ) throws {
-    let known = old?.spec.task.container.mounts.map(\.source) ?? []
-    let added = wire.task.container.mounts.first { $0.kind == .bind && !known.contains($0.source) }
-    if let old, !ownership.owns(old.spec.labels) { throw foreign("service \(old.spec.name)") }
-    if let added {
-      throw refusal("change '\("volumes: \(added.source)".clipped(toBytes: 200))' of service \(wire.name)")
+  /// Refuses a new path before the handler plans where its data is, since that plan's errors describe the data.
+  private func requireKnownPaths(in specs: [Warren_V1_ServiceSpec], _ ownership: StackOwnership) throws {
+    let view = ownership.view
+    let change = ReachChange(from: view, to: view, ownership)
+    var gains: [Grant] = []
+    for wire in specs {
+      var spec = try ServiceSpec(wire: wire)
+      try spec.validate()
+      let old = view.service(named: spec.name)
+      if let old, !ownership.owns(old.spec.labels) { throw foreign("service \(old.spec.name)") }
+      // The handler has yet to choose such a port, and the nodes of the data. It drops or judges the live paths.
+      spec.task.ports.removeAll { $0.hostPort == 0 }
+      spec.task.container.options.livePaths = []
+      gains += change.gains(of: ClusterService(id: old?.id ?? "", spec: spec)).filter { $0.place == .unspecified }
     }
+    guard gains.contains(where: { if case .path = $0.resource { true } else { false } }) else { return }
+    var refused = RefusedKeys()
+    refused.add(gains)
+    if let action = refused.action { throw refusal(action) }
   }
 
   private func requireConfined(_ target: CallSubject.Target, in view: StoreView) throws {
@@ -109,12 +121,50 @@ package struct Deployer: Sendable {
     }
   }
 
-  private func requireConfined(_ task: TaskSpec, of service: String, to verb: String, in view: StoreView) throws {
-    if task.container.options.readsDockerLogs {
-      throw refusal("\(verb) service \(service), because 'x-warren.docker_logs' shows it the logs of other stacks")
+  func requireConfined(_ task: TaskSpec, of service: String, to verb: String, in view: StoreView) throws {
+    guard let obstacle = StackOwnership(stacks: stacks, view: view).obstacle(toEntering: task) else { return }
+    throw refusal("\(verb) service \(service), because \(obstacle)")
+  }
+
+  /// The paths about which a call of this deployer may ask the nodes.
+  package func ownPaths(among paths: Set<String>, in view: StoreView) -> Set<String> {
+    let own = StackOwnership(stacks: stacks, view: view).paths
+    return paths.filter { own.contains(where: $0.normalisedPath.isWithin) }
+  }
+
+  /// Fails a deploy that would leave files of the checkout out. A person reads the warning about that; a job does not.
+  package func requireShipped(_ paths: [ResolvedPath]) throws {
+    let unused = Set(paths.compactMap(\.unusedPath)).map { $0.isEmpty ? "PATH" : $0 }.sorted()
+    if unused.isEmpty { return }
+    let options = unused.map { "--use-local \($0)" }.joined(separator: " ")
+    throw WarrenError(
+      .failedPrecondition,
+      "the files in \(unused.abridgedList) would not be shipped, because the stack uses a directory on a node for "
+        + "them; nothing was changed; if that directory has the application's data, delete the path from the checkout "
+        + "before the deploy; to replace it with these files, deploy once with \(options)")
+  }
+
+  /// What it will not be able to deploy, for the administrator who issues its context.
+  package func obstacles(in view: StoreView) -> [String] {
+    let ownership = StackOwnership(stacks: stacks, view: view)
+    let services = view.services.filter { !$0.deleting && ownership.owns($0.spec.labels) }
+    let change = ReachChange(from: view, to: view, ownership)
+    let locked = services.compactMap { service -> String? in
+      var refused = RefusedKeys()
+      refused.add(change.gains(of: service))
+      let foreignData = refused.action.map { _ in
+        "it may run where another stack has data in one of its paths; give it a placement constraint"
+      }
+      return (ownership.obstacle(toEntering: service.spec.task) ?? foreignData).map {
+        "\(name) will not be able to change service \(service.spec.name), because \($0)"
+      }
     }
-    guard let key = RootSetting.find(in: task, view) else { return }
-    throw refusal("\(verb) service \(service), because '\(key)' makes it root on its node")
+    let directories = view.volumes.filter(\.isPath).compactMap { record -> String? in
+      guard let origin = record.origin, stacks.contains(origin.project) else { return nil }
+      return "\(origin.path) of \(origin.project) is \(record.placeText), so a deploy by \(name) fails if its "
+        + "checkout has files there"
+    }
+    return locked.sorted() + directories.sorted()
   }
 
   package func requireLoadable(_ records: [ImageRecord], in view: StoreView) throws {
@@ -124,109 +174,14 @@ package struct Deployer: Sendable {
     }
   }
 
-  package func review(_ transaction: StoreTransaction) throws {
-    let changes = transaction.changes
-    let before = StackOwnership(stacks: stacks, view: transaction.base)
-    // What the transaction has created counts, but none of its changes to services.
-    var view = transaction.view
-    for case .service(let old, let new) in changes {
-      if let old { view.set(old) } else if let new { view.remove(new) }
-    }
-    let limits = ServiceLimits(ownership: StackOwnership(stacks: stacks, view: view))
-    for change in changes {
-      switch change {
-      case .service(let old, let new): try review(old, new, limits)
-      case .task(let old, let new): try review(old, new, in: transaction, limits)
-      case .volume(let old, let new): try review(old, new, before)
-      case .secret(var old, let new):
-        old?.bindings = new?.bindings ?? 0
-        if old != new {
-          try requireOwn(old?.labels, new?.labels, (new ?? old).map { ObjectName($0.kind, $0.name) }, before)
-        }
-      case .network(var old, let new):
-        old?.bindings = new?.bindings ?? 0
-        if old != new {
-          try requireOwn(old?.labels, new?.labels, (new ?? old).map { ObjectName(.network, $0.name) }, before)
-        }
-      case .stack(let old, let new):
-        if let name = (new ?? old)?.name, !stacks.contains(name) { throw foreign("stack \(name)") }
-      // These follow from the changes above, and no request names their content.
-      case .cluster, .node, .secretValue, .stackDeploy, .operation, .request, .image, .standbyGroup: break
-      default: throw refusal("change a \(change.kind)")
-      }
-    }
-  }
-
-  private func review(_ old: ClusterService?, _ new: ClusterService?, _ limits: ServiceLimits) throws {
-    guard let name = (new ?? old)?.spec.name else { return }
-    try requireOwn(old?.spec.labels, new?.spec.labels, ObjectName(.service, name), limits.ownership)
-    // Every deploy does the bookkeeping of the services that it leaves unchanged.
-    let isSame = old?.spec == new?.spec && old?.revision == new?.revision && old?.pulledDigest == new?.pulledDigest
-    let isInSameState = old?.deleting == new?.deleting && old?.control.isStopped == new?.control.isStopped
-    if isSame, isInSameState, old?.rollout == new?.rollout { return }
-    if let old { try requireConfined(old.spec.task, of: name, to: "change", in: limits.ownership.view) }
-    if let old, new?.deleting != false, let key = limits.obstacleToRemoval(of: old.spec) {
-      throw refusal("remove service \(name), which has '\(key.clipped(toBytes: 200))'")
-    }
-    guard let new, let key = limits.violation(from: old?.spec, to: new.spec) else { return }
-    throw refusal("change '\(key.clipped(toBytes: 200))' of service \(name)")
-  }
-
-  private func review(
-    _ old: ClusterTask?, _ new: ClusterTask?, in transaction: StoreTransaction, _ limits: ServiceLimits
-  ) throws {
-    guard let task = new ?? old else { return }
-    guard let service = transaction.view.service(task.serviceID), limits.ownership.owns(service.spec.labels) else {
-      throw foreign("service \(task.serviceName)")
-    }
-    guard old == nil else { return }
-    try requireConfined(service.spec.task, of: task.serviceName, to: "enter", in: limits.ownership.view)
-    var run = service.spec
-    run.task = task.spec
-    // A run leaves out its service's ports, which is no removal.
-    run.task.ports += service.spec.task.ports
-    guard let key = limits.violation(from: service.spec, to: run) else { return }
-    throw refusal("change '\(key.clipped(toBytes: 200))' for a run of service \(task.serviceName)")
-  }
-
-  /// A record that a mount leads to may change: whether the service may have that mount is judged with the service.
-  private func review(_ old: ClusterVolume?, _ new: ClusterVolume?, _ ownership: StackOwnership) throws {
-    guard let volume = new ?? old else { return }
-    if (old?.options.values ?? [:]) != (new?.options.values ?? [:]) {
-      throw refusal("change 'driver_opts' of volume \(volume.name)")
-    }
-    let isDeleted = new == nil ? volume.hasData && !volume.isPath : new?.disposal == .delete && old?.disposal != .delete
-    if isDeleted { throw refusal("delete the data of volume \(volume.name) for good") }
-    guard let new else { return }
-    let isRelabelled = old?.labels[ServiceSpec.stackLabel] != new.labels[ServiceSpec.stackLabel]
-    let isNamed = old == nil && !new.isPath && new.owner == nil
-    if isRelabelled || isNamed { try requireOwn(old?.labels, new.labels, ObjectName(.volume, new.name), ownership) }
-    if let origin = new.origin, origin != old?.origin, !stacks.contains(origin.project) {
-      throw foreign("the path \(origin.path.quoted) of project \(origin.project.quoted)")
-    }
-  }
-
-  /// - Parameters:
-  ///   - old: the object's labels; nil if it is new.
-  ///   - new: nil if it is removed.
-  private func requireOwn(
-    _ old: [String: String]?, _ new: [String: String]?, _ object: ObjectName?, _ ownership: StackOwnership
-  ) throws {
-    guard let object else { return }
-    guard [old, new].compactMap(\.self).allSatisfy(ownership.owns) else { throw foreign("\(object)") }
-    if old == nil, !ownership.mayCreate(object.name) {
-      throw refusal("create \(object), whose 'name' does not begin with that of its stack")
-    }
-  }
-
-  private func foreign(_ object: String) -> WarrenError {
+  func foreign(_ object: String) -> WarrenError {
     WarrenError(
       .permissionDenied,
       "\(object.clipped(toBytes: 200)) is outside the stacks of deployer \(name) (\(stacks.sorted().abridgedList)); "
         + "nothing was changed; ask an administrator")
   }
 
-  private func refusal(_ action: String) -> WarrenError {
+  func refusal(_ action: String) -> WarrenError {
     WarrenError(.permissionDenied, "deployer \(name) may not \(action); nothing was changed; ask an administrator")
   }
 }

@@ -3,11 +3,15 @@ import ClusterStore
 
 /// Finds a setting with which a container's programs can become root on their node.
 enum RootSetting {
-  /// Docker's defaults, and those whose effect stays inside the container.
-  private static let confinedCapabilities: Set = [
+  /// Docker's defaults.
+  static let defaultCapabilities: Set = [
     "CHOWN", "DAC_OVERRIDE", "FSETID", "FOWNER", "MKNOD", "NET_RAW", "SETGID", "SETUID", "SETFCAP", "SETPCAP",
-    "NET_BIND_SERVICE", "SYS_CHROOT", "KILL", "AUDIT_WRITE", "NET_ADMIN", "IPC_LOCK", "SYS_NICE", "SYS_RESOURCE",
+    "NET_BIND_SERVICE", "SYS_CHROOT", "KILL", "AUDIT_WRITE",
   ]
+  /// The effect of these stays inside the container.
+  private static let confinedCapabilities = defaultCapabilities.union([
+    "NET_ADMIN", "IPC_LOCK", "SYS_NICE", "SYS_RESOURCE",
+  ])
   private static let confinedDevices = [
     "/dev/dri", "/dev/snd", "/dev/video", "/dev/nvidia", "/dev/net/tun", "/dev/serial/", "/dev/ttyUSB", "/dev/ttyACM",
   ]
@@ -15,8 +19,15 @@ enum RootSetting {
     "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/snap", "/sys", "/usr", "/var/run",
     "/var/spool", "/var/lib/containerd", "/var/lib/docker", "/var/lib/dpkg", "/var/lib/warren",
   ]
-  /// Any user of a machine may read these.
-  private static let publicPaths = ["/etc/localtime", "/etc/timezone", "/etc/ssl/certs", "/lib/modules", "/usr/share"]
+  /// These have settings and programs. Reading a part of one gives no root, except for `credentials`.
+  private static let readableDirectories = ["/bin", "/etc", "/lib", "/lib64", "/sbin", "/usr"]
+  private static let credentials = [
+    "/etc/shadow", "/etc/shadow-", "/etc/gshadow", "/etc/gshadow-", "/etc/security", "/etc/ssh", "/etc/warren",
+    "/etc/wireguard",
+  ]
+
+  /// A capability's name as the lists here have it.
+  static func capability(_ name: String) -> String { String(name.uppercased().trimmingPrefix("CAP_")) }
 
   /// - Returns: its Compose key; nil if the template has none.
   static func find(in task: TaskSpec, _ view: StoreView) -> String? {
@@ -24,13 +35,12 @@ enum RootSetting {
     let dataDirectories = view.nodes.map(\.description.dataDirectory).filter { !$0.isEmpty }
     let mount = task.container.mounts.first { mount in
       guard let path = hostPath(of: mount, in: view) else { return false }
-      if mount.readOnly, publicPaths.contains(where: path.isWithin) { return false }
+      let isReadable = readableDirectories.contains(where: path.isWithin) && !path.hasSuffix(".sock")
+      if mount.readOnly, isReadable, !(credentials + dataDirectories).contains(where: path.overlaps) { return false }
       return (systemDirectories + dataDirectories).contains(where: path.overlaps) || holdsLogin(path)
         || mount.propagation.hasSuffix("shared")
     }
-    let capability = task.container.capAdd.first {
-      !confinedCapabilities.contains(String($0.uppercased().trimmingPrefix("CAP_")))
-    }
+    let capability = task.container.capAdd.first { !confinedCapabilities.contains(Self.capability($0)) }
     let device = task.container.devices.first {
       $0.contains("..") || !confinedDevices.contains(where: $0.hasPrefix)
     }

@@ -20,18 +20,45 @@ struct StackOwnership {
     return stacks.isSuperset(of: owners.filter { prefix($0).count == longest })
   }
 
-  func owns(network name: String) -> Bool { view.network(named: name).map { owns($0.labels) } ?? false }
+  /// Whether the service is the deployer's, and gives its programs neither root nor other stacks' logs.
+  func mayChange(_ spec: ServiceSpec) -> Bool { owns(spec.labels) && obstacle(toEntering: spec.task) == nil }
 
-  func owns(_ reference: SecretReference) -> Bool { view.secret(reference.secretID).map { owns($0.labels) } ?? false }
+  /// - Returns: why a deployer may run no code with this template; nil if it may.
+  func obstacle(toEntering task: TaskSpec) -> String? {
+    if task.container.options.readsDockerLogs { return "'x-warren.docker_logs' shows it the logs of other stacks" }
+    return RootSetting.find(in: task, view).map { "'\($0)' makes it root on its node" }
+  }
 
   /// Not one that stands for a path or a device, nor one through which it could reach a service that it may not change.
+  /// - Parameter name: it may have placeholders. It then stands for every volume whose name they could give.
   func owns(volume name: String) -> Bool {
-    guard let volume = view.volume(named: name) else { return mayCreate(name) }
+    guard let open = name.firstIndex(of: "{"), let close = name.lastIndex(of: "}") else {
+      return view.volume(named: name).map(owns) ?? mayCreate(name)
+    }
+    let start = name[..<open].lowercased()
+    let end = name[close...].dropFirst().lowercased()
+    let matching = view.volumes.filter { $0.name.lowercased().hasPrefix(start) && $0.name.lowercased().hasSuffix(end) }
+    return mayCreate(start) && matching.filter { !$0.isPath }.allSatisfy(owns)
+  }
+
+  private func owns(_ volume: ClusterVolume) -> Bool {
     guard owns(volume.labels), !volume.isPath, volume.options.values.isEmpty else { return false }
     return !view.services.contains { service in
       service.spec.task.namedVolumes.contains { $0.source.lowercased() == volume.name.lowercased() }
-        && RootSetting.find(in: service.spec.task, view) != nil
+        && obstacle(toEntering: service.spec.task) != nil
     }
+  }
+
+  /// The paths on nodes that its services mount or have mounted.
+  var paths: Set<String> {
+    let containers = view.services.filter { owns($0.spec.labels) }.map(\.spec.task.container)
+    let mounted = containers.flatMap { $0.mounts.filter { $0.kind == .bind }.map(\.source) }
+    let records = view.volumes.filter { record in
+      record.origin.map { stacks.contains($0.project) } == true
+        || record.lastUsers.contains { stacks.contains($0.stack) }
+    }
+    let all = mounted + containers.flatMap(\.options.livePaths).map(\.source) + records.compactMap(\.hostPath)
+    return Set(all.map(\.normalisedPath))
   }
 
   /// A loaded name replaces that image for every service, so only the names of the stacks' own builds are allowed.
@@ -39,7 +66,7 @@ struct StackOwnership {
     let users = users(of: image)
     let isInUse = !users.isEmpty && stacks.contains { image.name.hasPrefix(Self.buildPrefix(of: $0)) }
     guard isInUse || ownsLongestPrefix(of: image.name, Self.buildPrefix) else { return false }
-    return users.allSatisfy { owns($0.labels) && RootSetting.find(in: $0.task, view) == nil }
+    return users.allSatisfy(mayChange)
   }
 
   /// Any image but one that was loaded, or that another stack pulls with the cluster's login.

@@ -14,7 +14,8 @@ struct AuditCommand: AsyncParsableCommand {
 
   @Option(help: "Only since a time or for an age, for example 7d.", transform: TimeText.parseAllowingLocal)
   var since: Google_Protobuf_Timestamp?
-  @Option(help: ArgumentHelp("Only this context, or this Unix user.", valueName: "name")) var by = ""
+  @Option(help: ArgumentHelp("Only this context, by its name or serial number, or this Unix user.", valueName: "name"))
+  var by = ""
   @Option(help: ArgumentHelp("Only calls about this stack.", valueName: "name")) var stack = ""
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -23,13 +24,16 @@ struct AuditCommand: AsyncParsableCommand {
     static let header = ["TIME", "CALLER", "ACTION", "OBJECT", "RESULT", "DETAIL"]
     static let emptyText = "No records found"
     let record: Warren_V1_AuditRecord
+    /// Several contexts have the caller's name.
+    let showsSerial: Bool
 
     var identifier: String { record.id }
 
     var cells: [String] {
       let detail = [record.command, record.reason].filter { !$0.isEmpty }.joined(separator: ": ")
+      let caller = showsSerial ? "\(record.caller) (\(record.serial))" : record.caller
       return [
-        TimeText.wholeSeconds(record.meta.createdAt), record.caller, record.action, record.object.orDash,
+        TimeText.wholeSeconds(record.meta.createdAt), caller, record.action, record.object.orDash,
         "\(record.result)", detail.orDash,
       ]
     }
@@ -42,6 +46,8 @@ struct AuditCommand: AsyncParsableCommand {
       $0.stack = stack
     }
     let records = try await options.withClient { try await $0.audit(request, options.callOptions) }
-    try format.print(records, rows: records.map(Row.init))
+    let serials = Dictionary(grouping: records, by: \.caller).mapValues { Set($0.map(\.serial)).subtracting([""]) }
+    let rows = records.map { Row(record: $0, showsSerial: !$0.serial.isEmpty && serials[$0.caller]?.count != 1) }
+    try format.print(records, rows: rows)
   }
 }

@@ -63,6 +63,7 @@ struct ContextExport: AsyncParsableCommand {
       }
       return try await stub.issueAdminCertificate(admin, options: call)
     }
+    Terminal.warnings(answer.warnings)
     return try AdminContext(addresses: address.isEmpty ? answer.addresses : address, credentials: try NodeCredentials(answer.issued, key: key))
   }
 
@@ -92,7 +93,7 @@ struct ContextExport: AsyncParsableCommand {
     Anyone with this file \(holder). On the other machine:
         warren context import NAME \(file)
     To make it invalid before it expires:
-        warren context revoke --serial \(context.serial)
+        warren access revoke \(context.serial)
 
     """
   }

@@ -1,6 +1,6 @@
 package import ClusterModel
 package import ClusterStore
-import Orchestration
+package import Orchestration
 
 /// The record that one mount of a service resolves to.
 package struct MountedData {
@@ -71,7 +71,7 @@ package struct MountResolver {
     }
   }
 
-  func home(of service: ClusterService, slot: Int) -> VolumeHome {
+  package func home(of service: ClusterService, slot: Int) -> VolumeHome {
     guard slot > 0 else { return .anywhere }
     let task = service.spec.task
     let guarded = mounts.anonymousVolumes(of: service).filter {

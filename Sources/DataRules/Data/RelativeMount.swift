@@ -29,4 +29,6 @@ package struct ResolvedPath: Sendable {
   package let record: VolumeID
   /// Empty for all of the record's directory.
   package let subpath: String
+  /// The relative path, if the client has files in it that are not used, since the record is a directory on a node.
+  package let unusedPath: String?
 }

@@ -296,6 +296,7 @@ package struct RelativePaths {
     guard let index = spec.task.container.mounts.firstIndex(where: { $0.target == use.mount.target }) else { return [] }
     var mount = spec.task.container.mounts[index]
     var subpath = subpath
+    var unusedPath: String?
     if let node = record.nodeID, record.isPath {
       mount.source = subpath.isEmpty ? record.path : "\(record.path)/\(subpath)"
       let constraint = Self.constraint + node.rawValue
@@ -304,6 +305,7 @@ package struct RelativePaths {
       if use.mount.hasContent, record.origin?.project == use.origin.project,
         node != plan.localNode || mount.source != use.source
       {
+        unusedPath = record.origin?.path
         let advice = "the files in \(use.source) are not used; to use them instead, deploy with --use-local"
         findings.append(record.finding(.dataLeftBehind, "\(place); \(advice) \(record.origin?.path ?? "PATH")"))
       } else {
@@ -318,7 +320,10 @@ package struct RelativePaths {
       findings += findings(aboutCopy: record, of: use)
     }
     spec.task.container.mounts[index] = mount
-    return [ResolvedPath(service: spec.name, target: mount.target, record: record.id, subpath: subpath)]
+    return [
+      ResolvedPath(
+        service: spec.name, target: mount.target, record: record.id, subpath: subpath, unusedPath: unusedPath)
+    ]
   }
 
   private func findings(aboutCopy record: ClusterVolume, of use: Use) -> [Finding] {

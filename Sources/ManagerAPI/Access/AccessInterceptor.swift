@@ -28,6 +28,8 @@ struct AccessInterceptor: ServerInterceptor {
   /// another manager a moment ago.
   let refresh: @Sendable () async throws -> Void
   private let throttle = NIOLockedValueBox(JoinThrottle())
+  private let recordedContexts = NIOLockedValueBox<[String: ContinuousClock.Instant]>([:])
+  private static let invalidContextInterval = Duration.seconds(600)
 
   func intercept<Input: Sendable, Output: Sendable>(
     request: StreamingServerRequest<Input>, context: ServerContext,
@@ -35,7 +37,13 @@ struct AccessInterceptor: ServerInterceptor {
   ) async throws -> StreamingServerResponse<Output> {
     let source = Self.source(context)
     func serve(_ peer: VerifiedCertificate?, at gate: ConnectionGate?) async throws -> StreamingServerResponse<Output> {
-      var call = try await authorize(peer, request, context.descriptor.method, source)
+      var call: AuthorizedCall
+      do {
+        call = try await authorize(peer, request, context.descriptor.method, source)
+      } catch let error as WarrenError where error.code == .unauthenticated {
+        if let peer { await recordInvalidContext(peer.identity, serial: peer.serial, error, context) }
+        throw error
+      }
       call.traffic = gate?.traffic(remote: context.remotePeer, local: context.localPeer)
       return try await AuthorizedCall.$current.serve(with: call) { try await next(request, context) }
     }
@@ -44,9 +52,30 @@ struct AccessInterceptor: ServerInterceptor {
     if case .success(let known?) = peer { return try await serve(known, at: gate) }
     return try await throttled(source) {
       let isOpen = try RPCPolicy.of(context.descriptor.method).access.allowsUnauthenticated
-      if case .failure(let refusal) = peer, refusal != .missing, !isOpen { throw refusal.error }
-      return try await serve(nil, at: nil)
+      guard case .failure(let refusal) = peer, refusal != .missing, !isOpen else {
+        return try await serve(nil, at: nil)
+      }
+      if case .expired(let identity, _, _) = refusal {
+        await recordInvalidContext(identity, serial: "", refusal.error, context)
+      }
+      throw refusal.error
     }
+  }
+
+  /// Audits a call with a revoked or expired context. Its holder is no longer trusted, and must not be able to push
+  /// other refusals out of the log, so each context gets one record for each `invalidContextInterval`.
+  private func recordInvalidContext(
+    _ identity: NodeIdentity, serial: String, _ refusal: WarrenError, _ context: ServerContext
+  ) async {
+    if identity.role.isNode { return }
+    let isDue = recordedContexts.withLockedValue { [now = uptime()] recorded in
+      recorded = recorded.filter { now - $0.value < Self.invalidContextInterval }
+      let key = "\(identity) \(serial)"
+      if recorded[key] != nil { return false }
+      recorded[key] = now
+      return true
+    }
+    if isDue { await audit.record(refusal, of: context.descriptor.method, by: identity.auditName, serial: serial) }
   }
 
   private static func peer(at gate: ConnectionGate, _ context: ServerContext) async -> Result<VerifiedCertificate?, CertificateRefusal> {
@@ -84,7 +113,7 @@ struct AccessInterceptor: ServerInterceptor {
     var call = AuthorizedCall(method: method, caller: caller, scope: .own, certificate: certificate, source: source)
     try await identify(&call, metadata)
     // A person knows the command, and a node's log is read beside the protocol.
-    let name = call.context == nil ? method : policy.action?.quoted ?? method
+    let name = call.context == nil ? method : RPCPolicy.action(of: method).quoted
     do { call.scope = try policy.access.check(name, by: caller, now: now()) } catch {
       if error.code == .permissionDenied { try await audit.record(error, of: call, request) }
       throw error

@@ -26,6 +26,8 @@ struct AuditInterceptor: ServerInterceptor {
     let subject = CallSubject(of: first)
     if call.deployer != nil, !ReadConsistency.mayBeStale { _ = try await log.readBarrier() }
     let audit = auditedCall(call, subject, policy)
+    // Until then, an error quotes only the caller's own request.
+    var isAdmitted = false
     do {
       if let role = call.context?.role, var message = first {
         if let deployer = call.deployer {
@@ -34,6 +36,7 @@ struct AuditInterceptor: ServerInterceptor {
         try FieldFilter.check(request: message, for: role)
         first = message
       }
+      isAdmitted = true
       // A viewer is sent no content.
       if policy.actsOutsideStore, !subject.isHarmless, call.context?.role != .viewer { await audit.begin() }
       let admitted = StreamingServerRequest(metadata: request.metadata, messages: messages.resumed(with: first))
@@ -50,14 +53,15 @@ struct AuditInterceptor: ServerInterceptor {
           let isSession = ["Exec", "AttachRun"].contains(call.method)
           let wasClosed = error.original is CancellationError || (error.original as? WarrenError)?.code == .cancelled
           await audit.end(isSession && wasClosed ? nil : error.original)
-          throw error
+          throw call.deployer?.narrow(error: error.original, in: store.view) ?? error
         }
       }
       response.accepted = .success(contents)
       return response
     } catch {
       await audit.end(error.original)
-      throw error.original
+      guard isAdmitted, let deployer = call.deployer else { throw error.original }
+      throw deployer.narrow(error: error.original, in: store.view)
     }
   }
 
@@ -69,8 +73,17 @@ struct AuditInterceptor: ServerInterceptor {
     await auditedCall(call, CallSubject(of: first), try RPCPolicy.of(call.method)).end(refusal)
   }
 
+  /// For a call with a context that is no longer valid. Its request is not read.
+  func record(_ refusal: WarrenError, of method: String, by caller: String, serial: String) async {
+    var record = AuditRecord(id: .random(), caller: caller, action: RPCPolicy.action(of: method))
+    record.serial = serial
+    let call = AuditedCall(record, recordsChanges: false, deployer: nil, store: store, logger: logger)
+    await call.end(WarrenError(.permissionDenied, refusal.message))
+  }
+
   private func auditedCall(_ call: AuthorizedCall, _ subject: CallSubject, _ policy: RPCPolicy) -> AuditedCall {
-    var record = AuditRecord(id: .random(), caller: call.callerName, action: policy.action ?? call.method)
+    let action = call.context == nil ? policy.action ?? call.method : RPCPolicy.action(of: call.method)
+    var record = AuditRecord(id: .random(), caller: call.callerName, action: action)
     record.serial = call.serial ?? ""
     subject.describe(in: &record, store.view)
     return AuditedCall(

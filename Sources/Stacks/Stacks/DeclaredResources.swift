@@ -35,6 +35,7 @@ struct DeclaredResources: Sendable {
   /// Warns of a volume that another stack has made, as Compose does.
   /// - Throws: `alreadyExists` when only chance made the names equal, unless the stack has used the volume before.
   func checkOwners(forStack stack: String, in view: StoreView) throws(WarrenError) -> [Finding] {
+    try refuseNamesTakenByChance(forStack: stack, in: view)
     var findings: [Finding] = []
     for declared in volumes {
       guard let volume = view.volume(named: declared.name), let owner = volume.labels[ServiceSpec.stackLabel],
@@ -53,6 +54,27 @@ struct DeclaredResources: Sendable {
       findings.append(volume.finding(.dataShared, "\(text); if that is meant, use 'external: true'"))
     }
     return findings
+  }
+
+  /// `shop_eu_back` is the name of both `back` in stack `shop_eu` and `eu_back` in stack `shop`. Sharing that object
+  /// would let the deployer of one stack into the other.
+  private func refuseNamesTakenByChance(forStack stack: String, in view: StoreView) throws(WarrenError) {
+    var existing = networks.compactMap { view.network(named: $0.name) }.map {
+      (object: ObjectName(.network, $0.name), labels: $0.labels)
+    }
+    existing += secrets.compactMap { view.secret($0.secret.kind, named: $0.secret.name) }.map {
+      (object: ObjectName($0.kind, $0.name), labels: $0.labels)
+    }
+    for (object, labels) in existing {
+      guard let owner = labels[ServiceSpec.stackLabel], owner != stack,
+        [owner, stack].allSatisfy({ object.name.lowercased().hasPrefix("\($0.lowercased())_") }),
+        !view.resources(usedBy: view.services(ofStack: stack).map(\.spec)).contains(object)
+      else { continue }
+      throw WarrenError(
+        .alreadyExists,
+        "\(object) belongs to stack \(owner), and stack \(stack) would get the same name for its own; "
+          + "nothing was changed; rename it or the stack, or share it with 'external: true'")
+    }
   }
 
   func apply(to transaction: inout StoreTransaction, _ context: Deploy.Context) throws -> [Finding] {

@@ -651,6 +651,9 @@ package nonisolated struct Warren_V1_IssueAdminCertificateResponse: Sendable {
   /// host:port of the managers' APIs.
   package var addresses: [String] = []
 
+  /// For a deployer: the services and paths of its stacks that it will not be able to change.
+  package var warnings: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1789,7 +1792,7 @@ nonisolated extension Warren_V1_IssueAdminCertificateRequest: SwiftProtobuf.Mess
 
 nonisolated extension Warren_V1_IssueAdminCertificateResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".IssueAdminCertificateResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}issued\0\u{1}addresses\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}issued\0\u{1}addresses\0\u{1}warnings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1799,6 +1802,7 @@ nonisolated extension Warren_V1_IssueAdminCertificateResponse: SwiftProtobuf.Mes
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._issued) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.addresses) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       default: break
       }
     }
@@ -1815,12 +1819,16 @@ nonisolated extension Warren_V1_IssueAdminCertificateResponse: SwiftProtobuf.Mes
     if !self.addresses.isEmpty {
       try visitor.visitRepeatedStringField(value: self.addresses, fieldNumber: 2)
     }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_IssueAdminCertificateResponse, rhs: Warren_V1_IssueAdminCertificateResponse) -> Bool {
     if lhs._issued != rhs._issued {return false}
     if lhs.addresses != rhs.addresses {return false}
+    if lhs.warnings != rhs.warnings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

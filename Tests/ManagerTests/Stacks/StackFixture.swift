@@ -26,16 +26,24 @@ struct StackFixture {
   /// The images of all tasks that were ever started.
   private(set) var started: [String] = []
   var connected: Set<NodeID> = ["n1"]
+  /// The nodes whose tasks start and stop.
+  private var workers: [NodeID] = []
   let sealer = SecretSealer { [keys = SealingKeyring()] in keys }
 
   var view: StoreView { cluster.view }
 
   init() throws {
-    try cluster.addNode("n1")
-    try cluster.update { transaction in
-      try transaction.put(Cluster(id: "c"))
-      var node = try #require(transaction.view.node("n1"))
-      node.description.underlay = Underlay(publicKey: [1])
+    try addWorker("n1")
+  }
+
+  mutating func addWorker(_ id: NodeID) throws {
+    workers.append(id)
+    connected.insert(id)
+    try cluster.addNode(id)
+    try cluster.update { [key = UInt8(workers.count)] transaction in
+      if transaction.view.cluster == nil { try transaction.put(Cluster(id: "c")) }
+      var node = try #require(transaction.view.node(id))
+      node.description.underlay = Underlay(publicKey: [key])
       try transaction.put(node)
       try AddressRules.admitNodesToNetwork(in: &transaction)
     }
@@ -184,7 +192,7 @@ struct StackFixture {
   }
 
   private mutating func runWorker() throws {
-    for task in view.tasks(onNode: "n1") where task.isPlaced && !task.status.state.isTerminal {
+    for task in workers.flatMap(view.tasks(onNode:)) where task.isPlaced && !task.status.state.isTerminal {
       var status = TaskStatus(state: .shutdown, since: cluster.now)
       if task.desiredState == .running {
         if task.status.state == .running { continue }
@@ -194,7 +202,7 @@ struct StackFixture {
         status.isStandby = task.isStandby
         status.state = image.hasSuffix("-broken") ? .failed : task.spec.restart.condition == .any ? .running : .complete
       }
-      try cluster.report(task, status, from: "n1")
+      try cluster.report(task, status, from: try #require(task.nodeID))
     }
   }
 

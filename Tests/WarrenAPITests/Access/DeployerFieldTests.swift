@@ -17,7 +17,7 @@ import WarrenProto
 
   /// These change what a service can reach.
   private static let refused = """
-    backups container.cap_add container.cap_drop container.configs container.devices container.image container.mounts
+    backups container.cap_add container.hostname container.configs container.devices container.image container.mounts
     container.secret_env container.secrets container.ulimits http https name options.device_cgroup_rules
     options.docker_api_paths options.host_ipc options.host_pid options.live_paths options.oom_score_adjust
     options.post_start options.pre_stop options.privileged options.security_options options.sysctls
@@ -27,7 +27,7 @@ import WarrenProto
   /// These change only what runs. `DeployerTests` has the labels that are an exception.
   private static let allowed = """
     container.allow_new_privileges container.args container.entrypoint container.entrypoint_set container.env
-    container.hostname container.init container.labels container.read_only container.stop_grace container.stop_signal
+    container.cap_drop container.init container.labels container.read_only container.stop_grace container.stop_signal
     container.user container.working_directory global grpc labels options.cpu_shares options.dns options.dns_options
     options.dns_search options.exposed_ports options.extra_hosts options.groups options.keep_files options.log_max_bytes
     options.log_max_files options.memory_swap_bytes options.pull_policy options.shm_bytes options.stdin_open options.tty
@@ -57,11 +57,24 @@ import WarrenProto
     return result
   }
 
+  /// The networks and secrets that the spec names exist, and are nobody's.
+  private func gains(of spec: ServiceSpec, in view: StoreView) -> [Grant] {
+    var view = view
+    for name in spec.task.networks.map(\.name) { view.set(ClusterNetwork(id: .random(), name: name)) }
+    for (use, reference) in spec.task.container.secretReferences {
+      view.set(ClusterSecret(id: .random(), kind: use.kind, name: reference.name))
+    }
+    let change = ReachChange(from: view, to: view, StackOwnership(stacks: ["shop"], view: view))
+    return change.gains(of: ClusterService(id: "s", spec: spec))
+  }
+
   @Test func everyFieldIsAllowedOrRefusedOnPurpose() throws {
     var base = ServiceSpec(name: "shop_app", task: TaskSpec(container: ContainerSpec(image: "app:1")))
     base.task.container.capDrop = ["ALL"]
     base.task.placement.constraints = ["node.role==worker"]
-    let limits = ServiceLimits(ownership: StackOwnership(stacks: ["shop"], view: StoreView()))
+    base.labels = [ServiceSpec.stackLabel: "shop"]
+    var view = StoreView()
+    view.set(ClusterService(id: "s", spec: base))
     let target = try json(base)
     let all = paths(in: "ServiceSpec", try ProtoSchema())
     var isRefused: [String: Bool] = [:]
@@ -72,11 +85,12 @@ import WarrenProto
         var target = target
         if ["global", "replicated"].contains(path[0]) { target["replicated"] = nil }
         let data = try JSONSerialization.data(withJSONObject: copying(path[...], from: source, to: target))
-        guard let spec = try? ServiceSpec(wire: .init(jsonUTF8Data: data)), spec != base else { continue }
-        let key = limits.violation(from: base, to: spec)
-        #expect(key != "its settings", "\(path) is refused without its key")
+        guard var spec = try? ServiceSpec(wire: .init(jsonUTF8Data: data)), spec != base else { continue }
+        spec.labels.merge(base.labels) { $1 }
+        let keys = ServiceLimits.violations(from: base, to: spec) + gains(of: spec, in: view).map(\.key)
+        #expect(!keys.contains("its settings"), "\(path) is refused without its key")
         let name = path.suffix(2).joined(separator: ".")
-        isRefused[name] = isRefused[name] == true || key != nil
+        isRefused[name] = isRefused[name] == true || !keys.isEmpty
       }
     }
     func words(_ text: String) -> [String] { text.split(whereSeparator: \.isWhitespace).map(String.init).sorted() }

@@ -1,0 +1,156 @@
+import ClusterModel
+package import ClusterStore
+import ManagerCore
+
+extension Deployer {
+  /// Refuses a transaction that changes another stack's objects, or what any stack can reach.
+  package func review(_ transaction: StoreTransaction) throws {
+    let before = StackOwnership(stacks: stacks, view: transaction.base)
+    var services: [(old: ClusterService?, new: ClusterService?)] = []
+    var runs: [ClusterTask] = []
+    for change in transaction.changes {
+      switch change {
+      case .service(let old, let new):
+        guard let name = (new ?? old)?.spec.name else { continue }
+        try requireOwn(old?.spec.labels, new?.spec.labels, ObjectName(.service, name), before)
+        if Self.isBookkeeping(old, new) { continue }
+        if let old { try requireConfined(old.spec.task, of: name, to: "change", in: before.view) }
+        services.append((old, new))
+      case .task(let old, let new):
+        try review(old, new, in: transaction.view, before)
+        if old == nil, let new { runs.append(new) }
+      case .volume(let old, let new): try review(old, new, before)
+      case .secret(var old, let new):
+        old?.bindings = new?.bindings ?? 0
+        if old != new { try review(old, new, before) }
+      case .network(var old, let new):
+        old?.bindings = new?.bindings ?? 0
+        if old != new { try review(old, new, before) }
+      case .stack(let old, let new):
+        if let name = (new ?? old)?.name, !stacks.contains(name) { throw foreign("stack \(name)") }
+      // These follow from the changes above, and no request names their content.
+      case .cluster, .node, .secretValue, .stackDeploy, .operation, .request, .image, .standbyGroup: break
+      default: throw refusal("change a \(change.kind)")
+      }
+    }
+    try reviewReach(of: transaction, changed: services, runs: runs)
+  }
+
+  private func reviewReach(
+    of transaction: StoreTransaction, changed: [(old: ClusterService?, new: ClusterService?)], runs: [ClusterTask]
+  ) throws {
+    // What the transaction has created counts as the stacks' own, but none of its changes to services.
+    var view = transaction.view
+    for case .service(let old, let new) in transaction.changes {
+      if let old { view.set(old) } else if let new { view.remove(new) }
+    }
+    let change = ReachChange(from: transaction.base, to: transaction.view, StackOwnership(stacks: stacks, view: view))
+    var refused = RefusedKeys()
+    refused.add(change.gained + change.unpublished)
+    for (old, new) in changed {
+      if let new, !new.deleting {
+        refused.add(ServiceLimits.violations(from: old?.spec, to: new.spec), of: new.spec.name)
+        refused.add(change.eventualGains(of: new))
+      } else if let old {
+        refused.add(ServiceLimits.obstaclesToRemoval(of: old.spec), of: old.spec.name)
+        refused.noteRemoval(of: old.spec.name)
+      }
+    }
+    for task in runs {
+      guard let service = transaction.view.service(task.serviceID) else { continue }
+      var run = service
+      run.spec.task = task.spec
+      refused.add(ServiceLimits.violations(from: service.spec, to: run.spec), of: task.serviceName)
+      refused.add(change.gains(of: run, slots: task.slot...task.slot))
+    }
+    if let action = refused.action { throw refusal(action) }
+    let others = change.changesToOthers
+    if !others.isEmpty { throw refusal("change \(others.abridgedList), which another stack has") }
+  }
+
+  /// Every deploy updates some records of the services that it leaves unchanged.
+  private static func isBookkeeping(_ old: ClusterService?, _ new: ClusterService?) -> Bool {
+    let isSame = old?.spec == new?.spec && old?.revision == new?.revision && old?.pulledDigest == new?.pulledDigest
+    let isInSameState = old?.deleting == new?.deleting && old?.control.isStopped == new?.control.isStopped
+    return isSame && isInSameState && old?.rollout == new?.rollout
+  }
+
+  private func review(
+    _ old: ClusterTask?, _ new: ClusterTask?, in view: StoreView, _ ownership: StackOwnership
+  ) throws {
+    guard let task = new ?? old else { return }
+    guard let service = view.service(task.serviceID), ownership.owns(service.spec.labels) else {
+      throw foreign("service \(task.serviceName)")
+    }
+    if old == nil {
+      try requireConfined(service.spec.task, of: task.serviceName, to: "enter", in: ownership.view)
+    } else if task.run != nil, old?.desiredState != new?.desiredState {
+      try requireConfined(task.spec, of: task.serviceName, to: "stop a run of", in: ownership.view)
+    }
+  }
+
+  /// A record that a mount leads to may change: whether the service may have that mount is judged with the service.
+  private func review(_ old: ClusterVolume?, _ new: ClusterVolume?, _ ownership: StackOwnership) throws {
+    guard let volume = new ?? old else { return }
+    if (old?.options.values ?? [:]) != (new?.options.values ?? [:]) {
+      throw refusal("change 'driver_opts' of volume \(volume.name)")
+    }
+    let isDeleted = new == nil ? volume.hasData && !volume.isPath : new?.disposal == .delete && old?.disposal != .delete
+    if isDeleted { throw refusal("delete the data of volume \(volume.name) for good") }
+    guard let new else { return }
+    // A deploy sets the others, and they say only how the stack's own files are mounted.
+    try requireSameLabels([ClusterVolume.promotedLabel, Drill.label], old?.labels, new.labels, "volume \(new.name)")
+    let isRelabelled = old?.labels[ServiceSpec.stackLabel] != new.labels[ServiceSpec.stackLabel]
+    let isNamed = old == nil && !new.isPath && new.owner == nil
+    if isRelabelled || isNamed { try requireOwn(old?.labels, new.labels, ObjectName(.volume, new.name), ownership) }
+    if let origin = new.origin, origin != old?.origin, !stacks.contains(origin.project) {
+      throw foreign("the path \(origin.path.quoted) of project \(origin.project.quoted)")
+    }
+  }
+
+  private func review(_ old: ClusterSecret?, _ new: ClusterSecret?, _ ownership: StackOwnership) throws {
+    guard let secret = new ?? old else { return }
+    let object = ObjectName(secret.kind, secret.name)
+    try requireOwn(old?.labels, new?.labels, object, ownership)
+    try requireSameLabels([Drill.label], old?.labels, new?.labels, "\(object)")
+    guard let old, old.version != new?.version else { return }
+    // A run stores a new value without rolling it out, so no change of its users would show this.
+    let users = ownership.view.services.filter { service in
+      !service.deleting && service.spec.task.container.secretReferences.contains { $0.reference.secretID == old.id }
+    }
+    guard let user = users.first(where: { !ownership.mayChange($0.spec) }) else { return }
+    throw refusal("change \(object), which service \(user.spec.name) uses")
+  }
+
+  private func review(_ old: ClusterNetwork?, _ new: ClusterNetwork?, _ ownership: StackOwnership) throws {
+    guard let network = new ?? old else { return }
+    let object = ObjectName(.network, network.name)
+    try requireOwn(old?.labels, new?.labels, object, ownership)
+    // The address decides where other stacks that join the network publish their ports.
+    let fixed = old == nil ? [Drill.label] : [Drill.label, ClusterNetwork.hostAddressLabel]
+    try requireSameLabels(fixed, old?.labels, new?.labels, "\(object)")
+    let name = network.name.lowercased()
+    if old == nil, name.hasSuffix("_default"), !stacks.contains(where: { name == "\($0.lowercased())_default" }) {
+      throw refusal("create \(object), which would be the default network of another stack")
+    }
+  }
+
+  private func requireSameLabels(
+    _ keys: [String], _ old: [String: String]?, _ new: [String: String]?, _ object: String
+  ) throws {
+    guard let new, let key = keys.first(where: { old?[$0] != new[$0] }) else { return }
+    throw refusal("change 'labels: \(key)' of \(object)")
+  }
+
+  /// - Parameters:
+  ///   - old: the object's labels; nil if it is new.
+  ///   - new: nil if it is removed.
+  private func requireOwn(
+    _ old: [String: String]?, _ new: [String: String]?, _ object: ObjectName, _ ownership: StackOwnership
+  ) throws {
+    guard [old, new].compactMap(\.self).allSatisfy(ownership.owns) else { throw foreign("\(object)") }
+    if old == nil, !ownership.mayCreate(object.name) {
+      throw refusal("create \(object), whose 'name' does not begin with that of its stack")
+    }
+  }
+}

@@ -1,0 +1,43 @@
+import ClusterModel
+import ManagerCore
+
+/// The Compose keys for which a deployer's change is refused. They are collected, so that one error names all.
+struct RefusedKeys {
+  private static let mostKeys = 20
+  private static let mostServices = 10
+
+  /// By service.
+  private var keys: [String: Set<String>] = [:]
+  private var removedServices: Set<String> = []
+
+  mutating func add(_ refused: [String], of service: String) {
+    if !refused.isEmpty { keys[service, default: []].formUnion(refused.map { "'\($0.clipped(toBytes: 200))'" }) }
+  }
+
+  mutating func add(_ grants: [Grant]) {
+    let unplaced = Set(grants.filter { $0.place == .unspecified }.map(\.key))
+    for grant in grants {
+      // A resource that is new as a whole needs no list of nodes.
+      let place =
+        switch unplaced.contains(grant.key) ? Grant.Place.unspecified : grant.place {
+        case .unspecified: ""
+        case .node(let node): " on node \(node)"
+        case .anyNode: " on any node"
+        }
+      add([grant.key + place], of: grant.service)
+    }
+  }
+
+  mutating func noteRemoval(of service: String) { removedServices.insert(service) }
+
+  /// What follows "may not"; nil if nothing is refused.
+  var action: String? {
+    if keys.isEmpty { return nil }
+    let parts = keys.sorted { $0.key < $1.key }.prefix(Self.mostServices).map { service, keys in
+      let list = keys.abridged(to: Self.mostKeys)
+      return removedServices.contains(service)
+        ? "remove service \(service), which has \(list)" : "change \(list) of service \(service)"
+    }
+    return parts.joined(separator: ", nor ")
+  }
+}

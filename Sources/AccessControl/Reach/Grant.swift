@@ -1,0 +1,45 @@
+import ClusterModel
+
+/// One thing outside its own stack that a service can reach, or answers for.
+struct Grant {
+  enum Resource: Hashable {
+    /// - Parameter options: how mounts below it are treated.
+    case path(String, options: [String])
+    /// A volume that is not the stack's own.
+    case volume(String, subpath: String)
+    case device(String)
+    /// A network that is not the stack's own.
+    case network(String)
+    /// A name or a fixed address that others may use in that network.
+    case name(String, network: String)
+    /// A published port.
+    case port(String)
+    /// A name under which the ingress publishes it, or a label from which a proxy makes routes.
+    case site(String)
+    /// Anything else that its text describes, such as a capability or another stack's secret.
+    case setting(String)
+  }
+
+  /// Where a resource that differs between nodes is reached.
+  enum Place: Hashable {
+    case unspecified
+    case node(NodeID)
+    /// On whichever node the scheduler chooses, also on one that joins later.
+    case anyNode
+  }
+
+  let service: String
+  /// The Compose key that gives it, with the value where that helps.
+  let key: String
+  let resource: Resource
+  var place = Place.unspecified
+  var isWritable = false
+
+  /// Whether clients depend on it. A deployer may not give it up, since it could not undo that.
+  var isPublished: Bool {
+    switch resource {
+    case .port, .site: true
+    default: false
+    }
+  }
+}

@@ -1,0 +1,195 @@
+import ClusterModel
+import ClusterStore
+import DataRules
+import Ingress
+import ManagerCore
+import Orchestration
+
+/// Computes what a deployer's stacks can reach, as a list of grants. Pure.
+///
+/// What belongs to those stacks is no grant: their volumes, secrets, builds, and networks that nobody else uses.
+struct StackReach {
+  /// Programs that read the Docker API make routes from these labels.
+  private static let proxyLabels = ["traefik.", "caddy"]
+  /// These say whose a container is, to Warren or to such programs.
+  private static let identityLabels = ["com.docker.", ServiceSpec.ownLabelPrefix]
+  /// Read-only, these show a container nothing that its image could not have.
+  private static let harmlessPaths = ["/etc/localtime", "/etc/timezone"]
+
+  let view: StoreView
+  private let ownership: StackOwnership
+  private let mounts: MountResolver
+  private let names: SharedNames
+
+  init(in view: StoreView, _ ownership: StackOwnership) {
+    self.view = view
+    self.ownership = ownership
+    mounts = MountResolver(view)
+    names = SharedNames(in: view, ownership)
+  }
+
+  var services: [ClusterService] { view.services.filter { !$0.deleting && ownership.owns($0.spec.labels) } }
+
+  /// The grants of all services of the stacks.
+  var grants: [Grant] {
+    let own = Set(services.map(\.spec.name))
+    let labelled = view.declaredHosts.filter { $0.isFromLabels && own.contains($0.service) }.map {
+      Grant(service: $0.service, key: "labels: \($0.name)", resource: .site("labels \($0.name)"))
+    }
+    return services.flatMap { grants(of: $0) } + labelled
+  }
+
+  /// - Parameter slots: nil for all of the service's.
+  func grants(of service: ClusterService, slots: ClosedRange<Int>? = nil) -> [Grant] {
+    let spec = service.spec
+    let settings = hostAccess(of: spec.task) + foreignObjects(of: spec)
+    return settings.map { Grant(service: spec.name, key: $0, resource: .setting($0)) }
+      + data(of: service, slots: slots ?? service.dataSlots) + devices(of: spec) + networks(of: spec)
+      + names.grants(of: spec) + ports(of: spec) + sites(of: spec) + labels(of: spec)
+  }
+
+  private func hostAccess(of task: TaskSpec) -> [String] {
+    let container = task.container
+    let options = container.options
+    let switches = [
+      "privileged": options.isPrivileged,
+      "pid: host": options.sharesHostPID,
+      "ipc: host": options.sharesHostIPC,
+      "network_mode: host": task.network == .host,
+      "post_start.privileged": options.postStart.contains(where: \.isPrivileged),
+      "pre_stop.privileged": options.preStop.contains(where: \.isPrivileged),
+      "volumes: the Docker socket": !options.dockerAPIPaths.isEmpty,
+      "x-warren.docker_logs": options.readsDockerLogs,
+      "oom_score_adj: \(options.oomScoreAdjust)": options.oomScoreAdjust < 0,
+      // Its lines could pass for those of a program of the node.
+      "logging.options.tag: \(options.logTag)": !options.logTag.isEmpty,
+    ]
+    let lists = [
+      "cap_add": container.capAdd.map(RootSetting.capability).filter { !RootSetting.defaultCapabilities.contains($0) },
+      "ulimits": container.ulimits.map { "\($0.name)=\($0.soft):\($0.hard)" },
+      "sysctls": options.sysctls,
+      "security_opt": options.securityOptions,
+      "device_cgroup_rules": options.deviceCgroupRules,
+    ]
+    return switches.filter(\.value).keys + lists.flatMap { key, values in values.map { "\(key): \($0)" } }
+  }
+
+  private func foreignObjects(of spec: ServiceSpec) -> [String] {
+    let task = spec.task
+    var keys = task.container.secretReferences.compactMap { use, reference -> String? in
+      guard let secret = view.secret(use.kind, named: reference.name), !ownership.owns(secret.labels) else {
+        return nil
+      }
+      return "\(secret.kind.noun)s: \(secret.name)"
+    }
+    if !ownership.mayRun(task.container.image) { keys.append("image: \(task.container.image)") }
+    let owner = view.service(named: task.networkOf)?.spec
+    if !task.networkOf.isEmpty, owner.map(ownership.mayChange) != true {
+      keys.append("network_mode: service:\(task.networkOf)")
+    }
+    return keys
+  }
+
+  private func data(of service: ClusterService, slots: ClosedRange<Int>) -> [Grant] {
+    let spec = service.spec
+    var grants = spec.task.container.options.livePaths.flatMap { path in
+      let grant = Grant(service: spec.name, key: "volumes: \(path.source)", resource: .path(path.source, options: []))
+      return grant.at([.node(path.nodeID)])
+    }
+    lazy var places = Set(slots.flatMap { self.places(of: service, slot: $0) })
+    for mount in spec.task.container.mounts {
+      for resource in resources(of: mount, of: service, slots: slots) {
+        var grant = Grant(service: spec.name, key: "volumes: \(mount.source)", resource: resource)
+        grant.isWritable = !mount.readOnly
+        let isSameEverywhere = mount.kind == .volume && view.volume(named: mount.source)?.options.isShared == true
+        grants += grant.at(isSameEverywhere ? [] : places)
+      }
+    }
+    // A service gets the anonymous volumes of a deleted one of its name.
+    for volume in view.volumes where volume.owner?.serviceName.lowercased() == spec.name.lowercased() {
+      guard volume.labels[ServiceSpec.stackLabel] != nil, !ownership.owns(volume.labels) else { continue }
+      grants.append(
+        Grant(service: spec.name, key: "volumes: \(volume.name)", resource: .volume(volume.name, subpath: "")))
+    }
+    return grants
+  }
+
+  private func resources(of mount: Mount, of service: ClusterService, slots: ClosedRange<Int>) -> [Grant.Resource] {
+    if mount.kind == .bind {
+      let path = mount.source.normalisedPath
+      if mount.readOnly, Self.harmlessPaths.contains(path) { return [] }
+      return [.path(path, options: [mount.propagation, mount.recursive].filter { !$0.isEmpty })]
+    }
+    guard mount.kind == .volume, !mount.source.isEmpty else { return [] }
+    let names = slots.map {
+      TaskTemplate(service: service.id, name: service.spec.name, slot: $0).resolve(mount.source) ?? mount.source
+    }
+    return Set(names).filter { !ownership.owns(volume: $0) }.map { .volume($0.lowercased(), subpath: mount.subpath) }
+  }
+
+  /// The node of the slot's data, or else all on which the scheduler may put it.
+  private func places(of service: ClusterService, slot: Int) -> Set<Grant.Place> {
+    if case .node(let node, _) = mounts.home(of: service, slot: slot), service.spec.allows(node, in: view) {
+      return [.node(node)]
+    }
+    return allowedPlaces(of: service.spec)
+  }
+
+  private func allowedPlaces(of spec: ServiceSpec) -> Set<Grant.Place> {
+    let nodes = view.workers(matching: spec.task.placement.constraints).map { Grant.Place.node($0.id) }
+    let isBound = spec.task.placement.constraints.contains { $0.hasPrefix(RelativePaths.constraint) }
+    return Set(isBound && !nodes.isEmpty ? nodes : nodes + [.anyNode])
+  }
+
+  private func devices(of spec: ServiceSpec) -> [Grant] {
+    spec.task.container.devices.flatMap {
+      Grant(service: spec.name, key: "devices: \($0)", resource: .device($0)).at(allowedPlaces(of: spec))
+    }
+  }
+
+  private func networks(of spec: ServiceSpec) -> [Grant] {
+    spec.task.memberships.flatMap { network in
+      var resources = network.address.map { [Grant.Resource.name("\($0)", network: network.name)] } ?? []
+      if names.isForeign(network: network.name) { resources.append(.network(network.name)) }
+      return resources.map { Grant(service: spec.name, key: "networks: \(network.name)", resource: $0) }
+    }
+  }
+
+  private func ports(of spec: ServiceSpec) -> [Grant] {
+    spec.task.ports.flatMap { port in
+      var port = port
+      if port.hostIP == "0.0.0.0" { port.hostIP = "" }
+      let text = port.displayText
+      var resources = [Grant.Resource.port(text)]
+      if port.isMesh { resources.append(.setting("\(text) on every node")) }
+      if port.servesIPv6 { resources.append(.setting("\(text) on IPv6")) }
+      return resources.map { Grant(service: spec.name, key: "ports: \(text)", resource: $0) }
+    }
+  }
+
+  private func sites(of spec: ServiceSpec) -> [Grant] {
+    let keys = spec.https.map { "x-warren.https: \($0.host)" } + spec.http.map { "x-warren.http: \($0.host)" }
+    return keys.map { Grant(service: spec.name, key: $0, resource: .site($0)) }
+  }
+
+  /// A label is its service's alone: on another one, a proxy would make other routes from it.
+  private func labels(of spec: ServiceSpec) -> [Grant] {
+    (Array(spec.labels) + spec.task.container.labels).compactMap { key, value in
+      let text = "\(spec.name) \(key)=\(value)"
+      if Self.proxyLabels.contains(where: key.lowercased().hasPrefix) {
+        return Grant(service: spec.name, key: "labels: \(key)", resource: .site(text))
+      }
+      let isOwnStack = key == ServiceSpec.stackLabel && value == spec.stack
+      let isFreeName = key == ServiceSpec.containerNameLabel && !names.isForeign(containerName: value)
+      guard Self.identityLabels.contains(where: key.hasPrefix), !isOwnStack, !isFreeName else { return nil }
+      return Grant(service: spec.name, key: "labels: \(key)", resource: .setting(text))
+    }
+  }
+}
+
+extension Grant {
+  /// The grant itself, and one for each place.
+  fileprivate func at(_ places: Set<Place>) -> [Grant] {
+    [self] + places.map { Grant(service: service, key: key, resource: resource, place: $0, isWritable: isWritable) }
+  }
+}
