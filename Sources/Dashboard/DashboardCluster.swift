@@ -8,7 +8,7 @@ import WarrenProto
 package struct DashboardCluster: DashboardBackend {
   let client: WarrenClient
   let call: CallOptions
-  /// Each log stream has a connection of its own.
+  /// Each log stream has a connection of its own, except through SSH.
   let connect: LogSubscription.Connect
 
   package init(client: WarrenClient, call: CallOptions, connect: @escaping LogSubscription.Connect) {

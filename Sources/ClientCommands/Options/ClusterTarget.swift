@@ -72,16 +72,14 @@ enum ClusterTarget: Sendable {
       return try await WarrenClient.connected(
         to: ManagerReach(addresses), tls: tls, patience: patience, mayBeStale: mayBeStale, body)
     case .ssh(var context, let name):
-      return try await SSHTunnel.open(to: context) { socket, manager in
-        // Otherwise each command would wait for a manager that is off.
-        if let name, manager != context.managers.first {
-          context.ssh = ([manager.url] + context.ssh).distinct(by: \.self)
-          try? ContextDirectory().keep(context, as: name)
-        }
-        // A new connection needs a new login.
-        return try await WarrenClient.connected(
-          to: socket, patience: max(patience, .seconds(10)), mayBeStale: mayBeStale, body)
+      let connection = try await SSHConnection.shared(to: context)
+      let manager = connection.tunnel.manager
+      // Otherwise each command would wait for a manager that is off.
+      if let name, manager != context.managers.first {
+        context.ssh = ([manager.url] + context.ssh).distinct(by: \.self)
+        try? ContextDirectory().keep(context, as: name)
       }
+      return try await connection.withClient(patience: patience, mayBeStale: mayBeStale, body)
     }
   }
 }

@@ -50,43 +50,36 @@ final class SSHTunnel: Sendable {
   private let state: Mutex<State>
   private let cluster: String
 
-  private init(_ context: SSHContext) {
+  init(_ context: SSHContext) {
     state = Mutex(State(destinations: context.managers))
     cluster = context.cluster ?? ""
   }
 
-  /// - Parameter body: gets the path of the local socket, and the manager that has answered.
-  static func open<Result>(
-    to context: SSHContext, _ body: (String, SSHDestination) async throws -> Result
-  ) async throws -> Result {
-    let tunnel = SSHTunnel(context)
+  /// The manager that answered last.
+  var manager: SSHDestination { state.withLock { $0.destinations[0] } }
+  /// The reason why the last attempt reached no manager.
+  var failure: WarrenError? { state.withLock { $0.failure } }
+
+  /// Logs in, and serves the local socket until the process ends.
+  /// - Returns: the socket's path.
+  func open() async throws -> String {
     // Before the client starts, so that ssh has the time to ask for a passphrase.
-    let first = try await tunnel.connect()
+    let first = try await connect()
     // The socket is reached through a descriptor, so that a command that is killed leaves no file.
     let (listener, handle) = try await LocalProgram.withTemporaryDirectory(in: "/tmp") { directory in
       let listener = try UnixListener(path: "\(directory)/socket", group: "")
-      return (listener.descriptor, Foundation.open(listener.path, openPathOnly | O_CLOEXEC))
+      return (listener.descriptor, Foundation.open(listener.path, Self.openPathOnly | O_CLOEXEC))
     }
-    defer { close(handle) }
-    let path = "/proc/self/fd/\(handle)"
-    let serving = Task { await tunnel.serve(listener, first: first) }
-    defer { serving.cancel() }
-    do {
-      return try await body(path, tunnel.state.withLock { $0.destinations[0] })
-    } catch let error as WarrenError where error.message.contains(path) {
-      let (failure, name) = tunnel.state.withLock { ($0.failure, $0.destinations[0].url) }
-      throw failure
-        ?? WarrenError(error.code, "the manager at \(name) does not answer, or the connection was lost; try again")
-    }
+    Task { await serve(listener, first: first) }
+    return "/proc/self/fd/\(handle)"
   }
 
   private func serve(_ listener: Int32, first: Session) async {
-    defer { close(listener) }
     _ = fcntl(listener, F_SETFL, fcntl(listener, F_GETFL) & ~O_NONBLOCK)
     var unused: Session? = first
     await withDiscardingTaskGroup { group in
-      while !Task.isCancelled {
-        let client = await ByteRelay.onThread({ accept(listener, nil, nil) }) { shutdown(listener, Int32(SHUT_RDWR)) }
+      while true {
+        let client = await ByteRelay.onThread({ accept(listener, nil, nil) }, onCancel: {})
         guard client >= 0 else { continue }
         _ = fcntl(client, F_SETFD, FD_CLOEXEC)
         group.addTask { [prepared = unused.take()] in
@@ -99,7 +92,6 @@ final class SSHTunnel: Sendable {
         }
       }
     }
-    unused?.close()
   }
 
   /// Takes the first manager that knows a leader, or else the first that answers.

@@ -85,7 +85,7 @@ struct VolumeExport: AsyncParsableCommand {
     }
   }
 
-  /// On a connection of its own, because unread data blocks the archive's.
+  /// Renews in a task of its own, because a slow reader blocks the one that receives the archive.
   private func renewLease(_ id: String, whileGrowing taken: Counter) async throws {
     var renewedAt: Int64 = 0
     while true {

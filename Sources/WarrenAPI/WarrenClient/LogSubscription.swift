@@ -4,7 +4,7 @@ package import WarrenProto
 
 /// Reads the logs of a service or task, each line once.
 package struct LogSubscription: Sendable {
-  /// Runs its argument with a new connection to the cluster.
+  /// Runs its argument with a connection to the cluster.
   package typealias Connect = @Sendable (_ body: (WarrenClient) async throws -> Void) async throws -> Void
 
   let onEntry: @Sendable (Warren_V1_LogEntry) async throws -> Void

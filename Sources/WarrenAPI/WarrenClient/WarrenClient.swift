@@ -21,7 +21,7 @@ package struct WarrenClient: Sendable {
   package let stub: Stub
   private let way: Way
   /// How long `call` goes on trying while no manager answers.
-  package let patience: Duration
+  package var patience: Duration
 
   /// Connects to the manager on this machine for as long as `body` runs. The connection is made again when it is lost.
   package static func connected<Result: Sendable>(
@@ -29,7 +29,26 @@ package struct WarrenClient: Sendable {
     _ body: (WarrenClient) async throws -> Result
   ) async throws -> Result {
     let executor = EventLoopExecutor(MultiThreadedEventLoopGroup.singleton.next())
-    let transport = try HTTP2ClientTransport.Posix(
+    let transport = try transport(to: socketPath, on: executor, backoff: .milliseconds(50)...(.seconds(1)))
+    let client = client(by: transport, mayBeStale: mayBeStale)
+    return try await client.whileConnected(on: executor) {
+      try await body(WarrenClient(stub: Stub(wrapping: client), way: .socket(socketPath, executor), patience: patience))
+    }
+  }
+
+  /// Connects to a manager's socket until the process ends.
+  /// - Parameter backoff: the pauses between attempts to make a lost connection again.
+  package static func lasting(to socketPath: String, backoff: ClosedRange<Duration>) throws -> WarrenClient {
+    let executor = EventLoopExecutor(MultiThreadedEventLoopGroup.singleton.next())
+    let client = client(by: try transport(to: socketPath, on: executor, backoff: backoff), mayBeStale: false)
+    Task(executorPreference: executor) { _ = try? await client.runConnections() }
+    return WarrenClient(stub: Stub(wrapping: client), way: .socket(socketPath, executor), patience: .seconds(2))
+  }
+
+  private static func transport(
+    to socketPath: String, on executor: EventLoopExecutor, backoff: ClosedRange<Duration>
+  ) throws -> HTTP2ClientTransport.Posix {
+    try HTTP2ClientTransport.Posix(
       target: .unixDomainSocket(path: socketPath, authority: "localhost"), transportSecurity: .plaintext,
       config: .defaults { config in
         // While the socket is unwritable, swift-nio-http2 1.46 queues a window update for each frame that it reads.
@@ -37,15 +56,11 @@ package struct WarrenClient: Sendable {
         config.http2.targetWindowSize = ManagerReach.windowSize
         config.connection.flushCoalescing = nil
         config.connection.maxIdleTime = nil
-        config.backoff.initial = .milliseconds(50)
-        config.backoff.max = .seconds(1)
+        config.backoff.initial = backoff.lowerBound
+        config.backoff.max = backoff.upperBound
         config.channelDebuggingCallbacks.onCreateHTTP2Stream = ClosedStreamGuard.install
       },
       serviceConfig: .warren, eventLoopGroup: executor.loop)
-    let client = client(by: transport, mayBeStale: mayBeStale)
-    return try await client.whileConnected(on: executor) {
-      try await body(WarrenClient(stub: Stub(wrapping: client), way: .socket(socketPath, executor), patience: patience))
-    }
   }
 
   /// Connects to the first of these managers that can be reached, over TLS, and to another when that one is lost.

@@ -59,6 +59,13 @@ check "and reaches every machine" eventually 20 serves two
 check "exec works" says two laptop service exec app_web -- /busybox cat /index.html
 check "and cp" laptop service cp app_web:/large "$MACHINE/large"
 check "which is exact" cmp "$project/large" "$MACHINE/large"
+logs_in_once() {
+  local before
+  before=$(cat "$log"/h?.sshd | grep -c Accepted)
+  laptop "$@" && equal $(($(cat "$log"/h?.sshd | grep -c Accepted) - before)) 1
+}
+check "stack logs logs in once" logs_in_once stack logs app
+check "and so does compose logs" logs_in_once compose -p app logs
 check "the audit log names the user" says 'me@h1' laptop audit --by me
 
 containers() { for host in h1 h2 h3; do on $host pgrep -x busybox; done; }
