@@ -30,7 +30,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
       socket: options.socket, manager: options.manager, context: options.context)
     var context: SSHContext?
     if case .ssh(let known, _) = target { context = known }
-    try await target.withClient(patience: .seconds(10)) { [context] client in
+    try await target.withClient(patience: .seconds(10), loginTimeout: options.timeout) { [context] client in
       let whole = try await look(client)
       let cluster = ClusterID(whole.info.clusterID)
       let absent = Set(whole.absentWorkers.map(\.id))

@@ -26,7 +26,10 @@ extension CompletionKind {
     .custom { arguments, _, prefix in
       guard let options = try? GlobalOptions.parse(CompletionConnection.arguments(arguments) + ["--timeout", "500ms"]) else { return [] }
       let names = try? await SudoPassword.$mayAsk.withValue(false) {
-        try await options.withClient(patience: .zero) { try await fetch($0, options.callOptions) }
+        // A login through SSH often takes longer than a call may.
+        try await options.target().withClient(patience: .zero, loginTimeout: .seconds(5)) {
+          try await fetch($0, options.callOptions)
+        }
       }
       return (names ?? []).filter { $0.hasPrefix(prefix) }
     }

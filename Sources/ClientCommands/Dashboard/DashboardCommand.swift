@@ -26,7 +26,8 @@ struct DashboardCommand: AsyncParsableCommand {
     var isReadOnly = readOnly
     let found = try await ClusterTarget.find(socket: options.socket, manager: options.manager, context: options.context)
     if case .managers(_, let credentials) = found.0, credentials.identity.role == .viewer { isReadOnly = true }
-    try await options.withClient { [options, isReadOnly] client in
+    // The default of 10 s is for calls, and too short to type a passphrase for SSH.
+    try await self.options.withClient { [options, isReadOnly] client in
       // Fails now if the cluster cannot be reached. A lost quorum is for the page to show.
       _ = try await StaleReads.allowed { try await client.allNodes(options.callOptions) }
       let cluster = DashboardCluster(client: client, call: options.callOptions) {

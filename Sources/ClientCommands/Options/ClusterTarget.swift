@@ -57,7 +57,8 @@ enum ClusterTarget: Sendable {
 
   /// Runs `body` with a connection to the cluster.
   func withClient<Result: Sendable>(
-    patience: Duration = .seconds(2), mayBeStale: Bool = false, _ body: (WarrenClient) async throws -> Result
+    patience: Duration = .seconds(2), mayBeStale: Bool = false, loginTimeout: Duration? = nil,
+    _ body: (WarrenClient) async throws -> Result
   ) async throws -> Result {
     switch self {
     case .sockets(let sockets):
@@ -72,7 +73,7 @@ enum ClusterTarget: Sendable {
       return try await WarrenClient.connected(
         to: ManagerReach(addresses), tls: tls, patience: patience, mayBeStale: mayBeStale, body)
     case .ssh(var context, let name):
-      let connection = try await SSHConnection.shared(to: context)
+      let connection = try await SSHConnection.shared(to: context, loginTimeout: loginTimeout)
       let manager = connection.tunnel.manager
       // Otherwise each command would wait for a manager that is off.
       if let name, manager != context.managers.first {

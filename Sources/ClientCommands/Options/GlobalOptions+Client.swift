@@ -5,7 +5,7 @@ import WarrenAPI
 extension GlobalOptions {
   /// Runs `body` with a connection to the cluster.
   func withClient<Result: Sendable>(patience: Duration = .seconds(2), _ body: (WarrenClient) async throws -> Result) async throws -> Result {
-    try await target().withClient(patience: patience, mayBeStale: stale, body)
+    try await target().withClient(patience: patience, mayBeStale: stale, loginTimeout: timeout, body)
   }
 
   func target() async throws -> ClusterTarget {

@@ -12,10 +12,10 @@ struct SSHConnection: Sendable {
   private let client: WarrenClient
 
   /// Logs in, unless this process has already done so.
-  static func shared(to context: SSHContext) async throws -> SSHConnection {
+  static func shared(to context: SSHContext, loginTimeout: Duration?) async throws -> SSHConnection {
     let managers = Set(context.managers)
     if let known = opened.withLock({ $0[managers] }) { return known }
-    let tunnel = SSHTunnel(context)
+    let tunnel = SSHTunnel(context, timeout: loginTimeout)
     let path = try await tunnel.open()
     // Attempts to reconnect are logins too, so they slow down to fewer than ufw admits.
     let client = try WarrenClient.lasting(to: path, backoff: .seconds(1)...(.seconds(8)))

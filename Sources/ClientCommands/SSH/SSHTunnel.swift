@@ -13,6 +13,8 @@ final class SSHTunnel: Sendable {
   /// The two have the same length.
   static let greeting = "warren: connected\n"
   static let leaderlessGreeting = "warren: no leader\n"
+  /// Long enough to type a passphrase.
+  private static let longestLogin = Duration.seconds(60)
   /// O_PATH, which Swift does not import.
   private static let openPathOnly: Int32 = 0o10000000
 
@@ -31,9 +33,31 @@ final class SSHTunnel: Sendable {
     ].joined(separator: " ")
   }
 
+  private enum Answer: Equatable {
+    case ready, leaderless, timedOut
+    case failed(reason: String)
+  }
+
   private struct Session {
     let socket: Int32
     let process: Task<String, Never>
+
+    /// Waits for the login. If that takes too long, ssh has ended when this returns.
+    func answer(within limit: Duration) async -> Answer {
+      let answer = try? await withDeadline(limit) { () -> Answer in
+        let end: @Sendable () -> Void = { shutdown(socket, Int32(SHUT_RDWR)) }
+        if let greeting = await ByteRelay.onThread({ SSHTunnel.awaitGreeting(on: socket) }, onCancel: end) {
+          return greeting == SSHTunnel.greeting ? .ready : .leaderless
+        }
+        end()
+        return await withTaskCancellationHandler {
+          .failed(reason: await process.value)
+        } onCancel: {
+          process.cancel()
+        }
+      }
+      return answer ?? .timedOut
+    }
 
     func close() {
       Foundation.close(socket)
@@ -49,8 +73,11 @@ final class SSHTunnel: Sendable {
 
   private let state: Mutex<State>
   private let cluster: String
+  private let loginTimeout: Duration
 
-  init(_ context: SSHContext) {
+  /// - Parameter timeout: for each login. A long one is meant for a deploy, and must not hold up the next manager.
+  init(_ context: SSHContext, timeout: Duration?) {
+    loginTimeout = min(timeout ?? Self.longestLogin, Self.longestLogin)
     state = Mutex(State(destinations: context.managers))
     cluster = context.cluster ?? ""
   }
@@ -97,25 +124,26 @@ final class SSHTunnel: Sendable {
   /// Takes the first manager that knows a leader, or else the first that answers.
   private func connect() async throws -> Session {
     var reasons: [String] = []
+    var code = WarrenError.Code.deadlineExceeded
     var leaderless: (session: Session, destination: SSHDestination)?
     defer { leaderless?.session.close() }
     for destination in state.withLock({ $0.destinations }) {
       let session = try start(destination)
-      let socket = session.socket
-      let greeting = await ByteRelay.onThread(
-        { Self.awaitGreeting(on: socket) }, onCancel: { shutdown(socket, Int32(SHUT_RDWR)) })
-      if greeting == Self.greeting { return use(session, at: destination) }
-      if greeting != nil, leaderless == nil {
+      let answer = await session.answer(within: loginTimeout)
+      if answer == .ready { return use(session, at: destination) }
+      if answer == .leaderless, leaderless == nil {
         leaderless = (session, destination)
         continue
       }
-      defer { session.close() }
+      session.close()
       try Task.checkCancellation()
-      shutdown(socket, Int32(SHUT_RDWR))
-      guard greeting == nil else { continue }
-      let reason = await session.process.value
-      if reason.contains("sudo"), try await SudoPassword.obtain(for: destination) { return try await connect() }
-      reasons.append("\(destination.url): \(reason)")
+      if case .failed(let reason) = answer {
+        if reason.contains("sudo"), try await SudoPassword.obtain(for: destination) { return try await connect() }
+        reasons.append("\(destination.url): \(reason)")
+        code = .unavailable
+      } else if answer == .timedOut {
+        reasons.append("\(destination.url): the login timed out")
+      }
     }
     if let (session, destination) = leaderless.take() { return use(session, at: destination) }
     let tried = reasons.joined(separator: " | ")
@@ -123,7 +151,7 @@ final class SSHTunnel: Sendable {
       tried.contains("sudo")
       ? "the user must be root, in the group warren, or have sudo, which needs a terminal if it asks for a password"
       : "check them with ssh, or name others with 'warren context add'"
-    let failure = WarrenError(.unavailable, "no manager answers; tried \(tried); \(remedy)")
+    let failure = WarrenError(code, "no manager answers; tried \(tried); \(remedy)")
     state.withLock { $0.failure = failure }
     throw failure
   }
@@ -149,9 +177,12 @@ final class SSHTunnel: Sendable {
     let input = FileDescriptor(rawValue: pair[1])
     let output = FileDescriptor(rawValue: fcntl(pair[1], F_DUPFD_CLOEXEC, 3))
     let process = Task {
+      var platform = PlatformOptions()
+      // SIGTERM lets an ssh that is asking for a passphrase turn the terminal's echo back on.
+      platform.teardownSequence = [.gracefulShutDown(allowedDurationToNextStep: .seconds(1))]
       do {
         let result = try await Subprocess.run(
-          .path("/bin/sh"), arguments: Arguments(arguments),
+          .path("/bin/sh"), arguments: Arguments(arguments), platformOptions: platform,
           input: .fileDescriptor(input, closeAfterSpawningProcess: true),
           output: .fileDescriptor(output, closeAfterSpawningProcess: true), error: .bytes(limit: 1 << 20))
         return SSHDestination.lastWords(result.standardError)

@@ -16,6 +16,9 @@ import Testing
         #!/bin/sh
         shift $(($# - 2))
         echo "$1" >>"$HOME/logins"
+        # The sleep stands for a login script that hangs.
+        [ "$1" != hangs ] || exec sleep 600
+        [ "$1" != refuses ] || exit 255
         exec sh -c "$2"
 
         """
@@ -40,10 +43,25 @@ import Testing
     let file = laptop.home + "/compose.yaml"
     let services = (1...3).map { "  s\($0): {image: busybox, deploy: {replicas: 0}}\n" }
     try ("services:\n" + services.joined()).write(toFile: file, atomically: true, encoding: .utf8)
-    let deployed = try await laptop.manager.run("stack", "deploy", "-c", file, "--detach", "shop")
+    let deployed = try await laptop.manager.run("stack", "deploy", "-c", file, "--detach", "--ignore-docker", "shop")
     try #require(deployed.code == 0, "\(deployed.errors)")
     let logs = try await laptop.run("stack", "logs", "shop", through: "m1")
     #expect(logs.code == 0, "\(logs.errors)")
     #expect(try laptop.logins == ["m1"])
+  }
+
+  @Test func aLoginThatHangsTimesOut() async throws {
+    let laptop = try await Laptop()
+    let alone = try await laptop.run("node", "list", "--timeout", "1s", through: "hangs")
+    #expect(alone.code == 6 && alone.errors.contains("the login timed out"), "\(alone.errors)")
+    let both = try await laptop.run("node", "list", "--timeout", "2s", through: "hangs", "refuses")
+    #expect(both.code == 5 && both.errors.contains("ssh://refuses"), "\(both.errors)")
+  }
+
+  @Test func theNextManagerIsTriedAfterALoginThatHangs() async throws {
+    let laptop = try await Laptop()
+    let listed = try await laptop.run("node", "list", "-q", "--timeout", "10s", through: "hangs", "m2")
+    #expect(listed.output == "n1\n", "\(listed.errors)")
+    #expect(try laptop.logins == ["hangs", "m2"])
   }
 }

@@ -65,8 +65,14 @@ logs_in_once() {
   laptop "$@" && equal $(($(cat "$log"/h?.sshd | grep -c Accepted) - before)) 1
 }
 check "stack logs logs in once" logs_in_once stack logs app
-check "and so does compose logs" logs_in_once compose -p app logs
+check "and so does compose logs" logs_in_once compose -f "$project/compose.yaml" logs
 check "the audit log names the user" says 'me@h1' laptop audit --by me
+# The sleep stands for a login script that hangs.
+on h3 sh -c 'echo "sleep 30" >>/home/me/.bashrc'
+check "a login that hangs obeys --timeout" refuses 6 'the login timed out' \
+  laptop service list --manager ssh://me@h3 --timeout 1s
+check "and the next manager is tried" says app_web laptop service list --manager ssh://me@h3,ssh://me@h1 --timeout 6s
+on h3 sed -i /sleep/d /home/me/.bashrc
 
 containers() { for host in h1 h2 h3; do on $host pgrep -x busybox; done; }
 before=$(containers)
