@@ -20,11 +20,14 @@ package enum WarrenMain {
   }
 
   /// - Returns: the exit status.
-  private static func execute(_ arguments: [String]) async -> Int32 {
+  private static func execute(_ typed: [String]) async -> Int32 {
+    var arguments = typed
     do {
+      let leading = try LeadingOptions(typed, root: WarrenCommand.self)
+      arguments = leading.arguments
       var command = try await parse(arguments)
       if var command = command as? any AsyncParsableCommand {
-        try await command.run()
+        try await LeadingOptions.$dockerContext.withValue(leading.contextForDocker) { try await command.run() }
       } else {
         try command.run()
       }

@@ -6,7 +6,8 @@ struct DockerGroup: AsyncParsableCommand {
     commandName: "docker", abstract: "Use the cluster with the commands of Docker.",
     discussion: example(
       "warren docker ps", "warren docker exec -it shop-db-1 psql", "warren docker compose up -d",
-      note: "A link named docker or docker-compose to warren runs it. WARREN_CONTEXT chooses the cluster."),
+      note: "A link named docker or docker-compose to warren runs it. "
+        + "WARREN_CONTEXT chooses the cluster, or --context NAME before the subcommand."),
     subcommands: [
       DockerPs.self, DockerLogs.self, DockerExec.self, DockerInspect.self, DockerCp.self, DockerStart.self,
       DockerStop.self, DockerRestart.self, DockerKill.self, DockerRm.self, DockerStats.self, DockerRun.self,

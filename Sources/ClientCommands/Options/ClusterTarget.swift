@@ -21,6 +21,7 @@ enum ClusterTarget: Sendable {
     socket: String? = nil, manager: String? = nil, context: String?
   ) async throws -> (target: ClusterTarget, context: String?) {
     let environment = Environment.process
+    let context = context ?? LeadingOptions.dockerContext
     if let socket { return (.sockets([socket]), nil) }
     let named = context ?? environment["WARREN_CONTEXT"]
     if let manager { return (try await target(at: manager, named), nil) }

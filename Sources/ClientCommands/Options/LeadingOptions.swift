@@ -1,0 +1,56 @@
+package import ArgumentParser
+import ClusterModel
+import CommandKit
+
+/// Reads the options of `GlobalOptions` that stand before the subcommand, as in `warren --context prod service list`.
+/// They move behind it, so that a command which lacks one, such as `leave`, refuses it.
+package struct LeadingOptions {
+  /// The context of `warren docker`, whose subcommands have only Docker's options.
+  @TaskLocal package static var dockerContext: String?
+
+  /// The command line to parse.
+  package let arguments: [String]
+  /// The value for `dockerContext`.
+  package private(set) var contextForDocker: String?
+
+  package init(_ typed: [String], root: any ParsableCommand.Type) throws {
+    var words = typed[...]
+    var command = root
+    var path: [String] = []
+    var options: [String] = []
+    // Compose reads the options before its verbs itself.
+    while path != ["compose"], !command.configuration.subcommands.isEmpty, let word = words.first {
+      if let option = try Self.takeOption(from: &words, isDocker: path == ["docker"]) {
+        options.append(option)
+      } else if path != ["docker"], let child = command.subcommand(named: word) {
+        command = child
+        path.append(words.removeFirst())
+      } else {
+        break
+      }
+    }
+    if path == ["docker"] {
+      contextForDocker = options.last { $0.hasPrefix("--context=") }.map { String($0.trimmingPrefix("--context=")) }
+      options.removeAll { $0.hasPrefix("--context=") }
+    } else if path != ["compose"], !command.configuration.subcommands.isEmpty, words.first?.hasPrefix("-") != true {
+      // No command is named, so help or an error about the unknown word follows.
+      options = []
+    }
+    arguments = path + options + words
+  }
+
+  /// - Returns: the option at the front of `words` as one word, or nil if something else is there.
+  private static func takeOption(from words: inout ArraySlice<String>, isDocker: Bool) throws -> String? {
+    guard let word = words.first else { return nil }
+    if word == "--stale" { return words.removeFirst() }
+    let spelling = String(word.prefix { $0 != "=" })
+    let name = isDocker && spelling == "-c" ? "--context" : spelling
+    guard ["--context", "--manager", "--socket", "--timeout"].contains(name) else { return nil }
+    words.removeFirst()
+    let value = word == spelling ? words.popFirst() ?? "" : String(word.dropFirst(spelling.count + 1))
+    if value.isEmpty || value.hasPrefix("-") {
+      throw WarrenError(.invalidArgument, "\(spelling) needs a value; give one, or leave the option out")
+    }
+    return "\(name)=\(value)"
+  }
+}
