@@ -103,8 +103,21 @@ package struct WarrenClient: Sendable {
     do {
       return try await body(stub)
     } catch let error as RPCError {
-      throw warrenError(error)
+      throw await refusal(behind: error) ?? warrenError(error)
     }
+  }
+
+  /// A manager cuts the connection of a revoked or expired certificate without a reason, but tells the next call.
+  private func refusal(behind error: RPCError) async -> WarrenError? {
+    guard case .network = way, error.code == .unavailable, error.detail == nil else { return nil }
+    var brief = self
+    brief.patience = .seconds(1)
+    do {
+      _ = try await StaleReads.allowed {
+        try await brief.call { try await $0.getClusterInfo(.init(), options: .limited(to: .seconds(2))) }
+      }
+      return nil
+    } catch { return (error as? WarrenError).flatMap { $0.code == .unauthenticated ? $0 : nil } }
   }
 
   private func warrenError(_ error: RPCError) -> WarrenError {

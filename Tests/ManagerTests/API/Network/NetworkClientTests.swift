@@ -66,6 +66,27 @@ import WarrenProto
     }
   }
 
+  @Test func aStreamThatIsCutByARevocationSaysSo() async throws {
+    try await NetworkFixture.run { fixture in
+      let admin = try await fixture.member(.admin, "alice")
+      let serial = admin.certificate.serialText
+      let tls = ManagerTLS(CurrentCredentials(admin), patience: NetworkFixture.patience, now: { fixture.clock.now })
+      let refusal = await failure {
+        try await WarrenClient.connected(to: try ManagerReach([fixture.address]), tls: tls) { client in
+          try await client.stream { stub in
+            try await stub.streamEvents(.with { $0.follow = true }) { response in
+              _ = try await WarrenClient.connected(to: fixture.socketPath) { local in
+                try await local.call { try await $0.revokeCertificate(.with { $0.serial = serial }) }
+              }
+              for try await _ in response.messages {}
+            }
+          }
+        }
+      }
+      #expect(refusal?.reason == .certificateRevoked, "\(String(describing: refusal))")
+    }
+  }
+
   @Test func aContextIsExportedUsedAndRevoked() async throws {
     try await NetworkFixture.run { fixture in
       let key = P256.Signing.PrivateKey()
