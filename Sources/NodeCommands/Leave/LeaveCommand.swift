@@ -16,7 +16,11 @@ struct LeaveCommand: AsyncParsableCommand {
 
   @Option(help: ArgumentHelp("The node's data directory.", valueName: "path"), completion: .directory, transform: PathText.parse)
   var dataDir = "/var/lib/warren"
-  @Flag(help: "Do not drain, and leave even without a daemon. A worker leaves also if no manager answers.")
+  @Flag(
+    help: """
+      Do not drain, and leave even if the other managers lose their quorum, or no daemon runs. A worker without a \
+      daemon leaves also if no manager answers.
+      """)
   var force = false
   @Option(durationHelp: "How long to wait for the drain (default: 5m).")
   var timeout: Duration?

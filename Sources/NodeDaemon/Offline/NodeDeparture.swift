@@ -69,16 +69,18 @@ package struct NodeDeparture: Sendable {
     return wasTold
   }
 
-  /// A manager's log may be deleted only if the cluster has answered that it does not know the node.
+  /// A manager's log may be deleted only if the cluster has answered that it does not know the node. A refused
+  /// certificate does not say that: a wrong clock has the same effect.
   private func requireNoVote(_ own: NodeCredentials, in directory: DataDirectory, after error: any Error) throws {
     guard own.identity.role == .manager, LogDatabase.exists(dataDirectory: directory.path) else { return }
     let others = try? PeerBook(dataDirectory: directory.path, logger: .silent).apiAddresses(except: own.identity.node)
     let code = (error as? WarrenError)?.code
-    if others?.isEmpty == true || code == .unauthenticated || code == .notFound { return }
+    if others?.isEmpty == true || code == .notFound { return }
     throw WarrenError(
       code ?? .unavailable,
       "manager \(own.identity.node) stays, since the others may need its vote (\(WarrenError.message(of: error))); "
-        + "start its daemon (systemctl start warren), then leave; if the cluster is gone for good, run: warren reset")
+        + "start its daemon (systemctl start warren), then leave; "
+        + "if the cluster is gone for good, or no longer lists this node, run: warren reset")
   }
 
   private func credentials(_ directory: DataDirectory) throws -> NodeCredentials {

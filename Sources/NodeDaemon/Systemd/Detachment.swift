@@ -38,7 +38,7 @@ package enum Detachment {
       throw WarrenError(
         error.code,
         "\(error.message); the manager has joined and stays, and finishes by itself once that is fixed "
-          + "(see 'warren cluster info'); to take it out again, run here: warren leave --force")
+          + "(see 'warren cluster info'); to take it out again, run on that machine: warren leave --force")
     } catch let error as WarrenError where !created.isEmpty {
       let outcome = await removeNewNode(directory, hasJoined: created == "node")
       throw WarrenError(error.code, "\(error.message); \(outcome)")
