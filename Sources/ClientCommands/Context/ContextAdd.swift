@@ -24,6 +24,8 @@ struct ContextAdd: AsyncParsableCommand {
         throw WarrenError(.alreadyExists, "context \(name) exists, and holds a key; remove it, or choose another name")
       }
       context.machines = old.machines
+      context.opensFirewall = old.opensFirewall
+      context.outsideWorkers = old.outsideWorkers
     }
     context.cluster = try await ClusterTarget.ssh(context).withClient(mayBeStale: true) { client in
       try await client.call { try await $0.getClusterInfo(.init()) }.clusterID

@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterSecurity
+import CommandKit
 import FoundationEssentials
 
 /// A context that reaches its managers through SSH. Its file holds no key.
@@ -14,8 +15,28 @@ struct SSHContext: Codable, Equatable, Sendable {
   var machines: [String: String] = [:]
   /// True once `--open-firewall` was given, after which promotions and removals change ufw's rules too.
   var opensFirewall: Bool?
+  /// The workers that `node add` has given other addresses of managers than the managers' own.
+  var outsideWorkers: [String]?
 
   var managers: [SSHDestination] { ssh.compactMap { try? SSHDestination($0) } }
+
+  /// The cluster knows only its managers' own addresses, so it cannot tell such a worker of another manager.
+  func warnOfOutsideWorkers() {
+    for node in outsideWorkers ?? [] {
+      Terminal.warn(
+        "\(node) knows only the public addresses of the managers that it was added with; if none of them is left, "
+          + "run: warren node add \(machines[node] ?? node) --manager-addr PUBLIC_ADDRESS")
+    }
+  }
+}
+
+extension GlobalOptions {
+  /// The context in use, if it reaches its managers through SSH and has a file.
+  func sshContext() async throws -> (name: String, context: SSHContext)? {
+    let (target, name) = try await ClusterTarget.find(socket: socket, manager: manager, context: context)
+    guard case .ssh = target, let name, let known = try? ContextDirectory().sshContext(name) else { return nil }
+    return (name, known)
+  }
 }
 
 extension ContextDirectory {

@@ -9,7 +9,9 @@ enum NodeFirewalls {
   private static let api = OwnPort.api
   private static let raft = OwnPort.raft
   private static let mesh = OwnPort.mesh
-  private static let remedy = "open it, or add --open-firewall for ufw; then run this command again"
+  private static let remedy =
+    "open it, or add --open-firewall for ufw; that admits a machine's own address, so for one behind a router's NAT "
+    + "admit the router's public address yourself; then run this command again"
 
   /// A port of a node, at the host under which it is tried.
   private struct Target {

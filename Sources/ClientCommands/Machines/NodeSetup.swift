@@ -76,13 +76,20 @@ enum NodeSetup {
   /// Returns when the node is ready, and as a manager votes.
   /// - Parameters:
   ///   - members: those that SSH reaches, for the check of the ports.
-  ///   - given: the managers' addresses for this node, in place of their own.
+  ///   - given: the managers' addresses for this node, in place of their own. A node that runs is restarted with them.
+  /// - Returns: whether the node was given other addresses than the managers' own.
+  @discardableResult
   static func join(
     _ node: PlannedNode, members: [PlannedNode], at given: [HostPort] = [], _ client: WarrenClient
-  ) async throws {
+  ) async throws -> Bool {
     let known = try await client.clusterNodes(.defaults)
-    if !node.machine.isRunning || !known.contains(where: { $0.id == node.id }) {
+    var isOutside = !given.isEmpty
+    if node.machine.isRunning, !given.isEmpty {
+      try await node.machine.destination.run("systemctl stop warren.service", to: "stop Warren")
+    }
+    if !node.machine.isRunning || !given.isEmpty || !known.contains(where: { $0.id == node.id }) {
       let detours = given.isEmpty ? try await NodeFirewalls.check(node, against: members) : [:]
+      if !detours.isEmpty { isOutside = true }
       for (manager, address) in detours.sorted(on: \.key) {
         Terminal.safeNote("Note: \(node.id) does not reach \(manager) at its own address, and uses \(address)")
       }
@@ -105,6 +112,7 @@ enum NodeSetup {
         .deadlineExceeded, "node \(node.id) has joined, but is not ready; see 'journalctl -u warren' on it")
     }
     Terminal.safeLine("✓ \(node.isManager ? "Manager" : "Worker") joined: \(node.id)")
+    return isOutside
   }
 
   private static func identityFlags(of node: PlannedNode) -> String {

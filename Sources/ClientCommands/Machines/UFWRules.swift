@@ -73,8 +73,6 @@ enum UFWRules {
 extension GlobalOptions {
   /// The context in use, if `--open-firewall` has made rules for its nodes.
   func contextWithFirewall() async throws -> SSHContext? {
-    let (target, _) = try await ClusterTarget.find(socket: socket, manager: manager, context: context)
-    guard case .ssh(let known, _) = target, known.opensFirewall == true else { return nil }
-    return known
+    try await sshContext().flatMap { $0.context.opensFirewall == true ? $0.context : nil }
   }
 }

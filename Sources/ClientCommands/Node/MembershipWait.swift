@@ -27,6 +27,14 @@ struct MembershipWait {
     try await holds { try await client.node(node).memberID == 0 }
   }
 
+  /// Whether its daemon has started again after a change of role.
+  func hasRestarted(_ node: String) async throws -> Bool {
+    try await holds {
+      let now = try await client.node(node)
+      return !now.restartsForRole && now.state == .ready
+    }
+  }
+
   func isReady(_ node: String) async throws -> Bool {
     try await holds { try await client.node(node).statusWord == "ready" }
   }

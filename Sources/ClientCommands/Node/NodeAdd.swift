@@ -31,8 +31,10 @@ struct NodeAdd: AsyncParsableCommand {
   }
 
   private static func managerAddress(_ text: String) throws -> HostPort {
-    let isPlain = text.wholeMatch(of: /[\w.:\[\]-]+/) != nil
-    if isPlain, let address = HostPort(text) ?? HostPort("\(text):\(OwnPort.api.port)") { return address }
+    let isPlain = text.wholeMatch(of: /(?:[\w.-]+|\[[0-9a-fA-F:]+\])(?::\d+)?/) != nil
+    if isPlain, let address = HostPort(text) ?? HostPort("\(text):\(OwnPort.api.port)"), !address.isWildcard {
+      return address
+    }
     throw ValidationError("--manager-addr takes HOST or HOST:PORT")
   }
 
@@ -41,6 +43,8 @@ struct NodeAdd: AsyncParsableCommand {
     let packages = try WarrenPackage.choices(from: setup.package)
     let (target, name) = try await ClusterTarget.find(context: context)
     let known = name.flatMap { try? ContextDirectory().sshContext($0) }
+    let opensFirewall = setup.openFirewall || known?.opensFirewall == true
+    var isOutside = false
     let added = try await target.withClient(patience: .seconds(30)) { client in
       let cluster = ClusterID(try await client.call { try await $0.getClusterInfo(.init()) }.clusterID)
       let nodes = try await client.clusterNodes(.defaults)
@@ -49,7 +53,7 @@ struct NodeAdd: AsyncParsableCommand {
         network: setup.network, id: nodeID.map { NodeID($0) })
       let node = plan.nodes[0]
       try check(node, among: nodes, version: packages.version)
-      let others = nodes.filter { $0.id != node.id && (setup.openFirewall || $0.isManager && $0.state == .ready) }
+      let others = nodes.filter { $0.id != node.id && (opensFirewall || $0.isManager && $0.state == .ready) }
       let members = try await members(others, of: cluster, known, destination)
       if node.isManager, nodes.count(where: { $0.isManager && $0.id != node.id }) % 2 == 1 {
         Terminal.warn("an even number of managers survives no more failures than one fewer; add another")
@@ -57,17 +61,18 @@ struct NodeAdd: AsyncParsableCommand {
       try setup.confirm(plan, "Add \(node.id) to cluster \(name ?? cluster.rawValue)?")
       try await NodeSetup.resumable {
         try await NodeSetup.prepare([node])
-        if setup.openFirewall {
+        if opensFirewall {
           try await UFWRules.open(node, to: members)
           for member in members { try await UFWRules.open(member, to: [node]) }
         }
-        try await NodeSetup.join(node, members: members, at: managerAddr, client)
+        isOutside = try await NodeSetup.join(node, members: members, at: managerAddr, client)
         if nodes.contains(where: { $0.id != node.id }) { try await NodeFirewalls.checkMesh(of: [node.id], client) }
       }
       return node
     }
     guard let name, var known else { return }
-    if setup.openFirewall { known.opensFirewall = true }
+    if opensFirewall { known.opensFirewall = true }
+    if isOutside { known.outsideWorkers = Set((known.outsideWorkers ?? []) + [added.id.rawValue]).sorted() }
     if added.isManager { SudoPassword.noteContext(of: [destination]) }
     known.machines[added.id.rawValue] = destination.url
     if added.isManager, !known.ssh.contains(destination.url) { known.ssh.append(destination.url) }
@@ -78,6 +83,9 @@ struct NodeAdd: AsyncParsableCommand {
     if node.machine.identity != nil {
       guard nodes.contains(where: { $0.id == node.id }) else {
         throw SetupPlan.refusal("\(node.id) was removed from this cluster", SetupPlan.resetAdvice)
+      }
+      if node.isManager, !managerAddr.isEmpty {
+        throw SetupPlan.refusal("\(node.id) is a manager of this cluster", "leave --manager-addr out")
       }
       if manager, !node.isManager {
         throw SetupPlan.refusal("\(node.id) is a worker of this cluster", "run: warren node promote \(node.id)")

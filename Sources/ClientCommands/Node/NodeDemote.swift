@@ -25,9 +25,22 @@ struct NodeDemote: AsyncParsableCommand {
       let request = Warren_V1_ChangeNodeRoleRequest.with { ($0.id, $0.role, $0.force) = (id, .worker, force) }
       let answer = try await client.call { try await $0.changeNodeRole(request, options: options.callOptions) }
       for note in answer.notes { Terminal.note("Note: \(note)") }
-      let isDone = waiting.detach ? false : try await MembershipWait(client: client).isWorker(id)
+      var isDone = waiting.detach ? false : try await MembershipWait(client: client).isWorker(id)
+      if isDone, answer.node.restartsForRole { isDone = try await awaitRestart(client) }
       let text = isDone ? "✓ Node is a worker: \(id)\n" : "✓ Node becomes a worker: \(id); its own daemon says when it is one\n"
       try format.print(answer.node, id: id, text: text)
     }
+    try await options.sshContext()?.context.warnOfOutsideWorkers()
+  }
+
+  /// - Returns: false if the manager that this command talks to has gone, so that nobody can tell.
+  private func awaitRestart(_ client: WarrenClient) async throws -> Bool {
+    let wait = MembershipWait(client: client, patience: options.timeout ?? .seconds(60))
+    if try await wait.hasRestarted(id) { return true }
+    guard (try? await client.node(id)) != nil else { return false }
+    throw WarrenError(
+      .deadlineExceeded,
+      "node \(id) is no longer a manager, but has not started as a worker; 'journalctl -u warren' there says why; "
+        + "a machine that was only a manager needs containerd now")
   }
 }

@@ -35,5 +35,11 @@ struct NodePromote: AsyncParsableCommand {
       let text = waiting.detach ? "✓ Node becomes a manager: \(id)\n" : "✓ Node is a manager: \(id)\n"
       try format.print(answer.node, id: id, text: text)
     }
+    // The context must still reach a manager when its present ones are demoted.
+    guard case (let name, var context)? = try await options.sshContext(), let url = context.machines[id],
+      !context.ssh.contains(url)
+    else { return }
+    context.ssh.append(url)
+    try ContextDirectory().keep(context, as: name)
   }
 }

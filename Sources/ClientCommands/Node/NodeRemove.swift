@@ -28,6 +28,7 @@ struct NodeRemove: AsyncParsableCommand {
         $0.force = force
         $0.requestID = newRequestID()
       }
+      let wasManager = (try? await client.node(id, options.callOptions))?.roles.contains(.manager) == true
       let answer = try await client.call { try await $0.removeNode(request, options: options.callOptions) }
       for note in answer.notes { Terminal.note("Note: \(note)") }
       var isDone = !answer.underWay
@@ -35,6 +36,7 @@ struct NodeRemove: AsyncParsableCommand {
       let text = isDone ? "✓ Node removed: \(id)\n" : "✓ Node is leaving: \(id); its own daemon says when it is out\n"
       let result: Google_Protobuf_Struct = ["id": .init(stringValue: id), "removed": .init(boolValue: isDone)]
       try format.print(result, id: id, text: text)
+      if wasManager { try await options.sshContext()?.context.warnOfOutsideWorkers() }
       guard let firewall else { return }
       // A manager that is still leaving needs its ports.
       do {

@@ -108,6 +108,9 @@ struct DaemonConfiguration: Sendable {
   /// The host under which others find what is bound to this address.
   private static func advertised(_ settings: DaemonSettings, _ address: HostPort, _ hostname: String) throws -> String {
     guard let host = settings.advertiseAddress else { return address.isWildcard ? hostname : address.host }
+    if host.count(where: { $0 == ":" }) == 1 {
+      throw WarrenError(.invalidArgument, "--advertise-addr \(host.quoted) has a port; give only the host")
+    }
     let checked = try HostPort(parsing: host.contains(":") && !host.hasPrefix("[") ? "[\(host)]:1" : "\(host):1", option: "--advertise-addr")
     guard !checked.isWildcard else {
       throw WarrenError(.invalidArgument, "--advertise-addr '\(host)' is unreachable for other nodes; name one")

@@ -23,6 +23,7 @@ struct Promotion {
   func accept(_ renewed: CertificateCalls.Renewed, keys: SealingKeyring, managers: [String]) async throws {
     do {
       try checkStart()
+      try await checkManagers(of: renewed)
       try directory.prepareForManager(configuration.nodeID, as: renewed, keys: keys)
       try adoptAddress(among: renewed.managers)
     } catch {
@@ -38,13 +39,31 @@ struct Promotion {
     try DiskRoom.check(configuration.dataDirectory)
   }
 
+  /// A worker may reach a manager at a NAT's public address. As a manager it would dial only that manager's own.
+  private func checkManagers(of renewed: CertificateCalls.Renewed) async throws {
+    let own = renewed.managers.filter { $0.node != configuration.nodeID }.map(\.apiAddress).filter { !$0.isEmpty }
+    if own.isEmpty { return }
+    let tls = ManagerTLS(CurrentCredentials(renewed.credentials), now: { .now })
+    do {
+      try await WarrenClient.connected(to: ManagerReach(own), tls: tls, patience: .seconds(10), mayBeStale: true) {
+        _ = try await $0.node(configuration.nodeID.rawValue, .limited(to: .seconds(10)))
+      }
+    } catch let error as WarrenError where [.unavailable, .deadlineExceeded].contains(error.code) {
+      throw WarrenError(
+        error.code,
+        "this node reaches no manager at its own address (\(own.joined(separator: ", "))), as a manager must; "
+          + "promote a node of their network")
+    }
+  }
+
   /// Managers that advertise addresses may not resolve host names, so a node that was given no address advertises the
   /// one from which it reaches them.
   private func adoptAddress(among managers: [ClusterJoin.Manager]) throws {
     var settings = try directory.settings() ?? DaemonSettings()
     guard settings.advertiseAddress == nil, settings.bindAddress == nil, settings.apiAddress == nil else { return }
     let others = managers.filter { $0.node != configuration.nodeID }.compactMap { HostPort($0.raftAddress) }
-    guard let first = others.first, others.allSatisfy({ IPAddressText.isValid($0.host) }) else { return }
+    // Another node that is being promoted is listed under its host name until it has started.
+    guard let first = others.first(where: { IPAddressText.isValid($0.host) }) else { return }
     settings.advertiseAddress = HostRoutes.sourceAddress(towards: first)
     try directory.keep(settings)
   }

@@ -44,7 +44,8 @@ check "there was no failover" standby_is shop_rows '.lastFailover == null'
 check "a failover is still possible" eventually 90 standby_is shop_rows .autoReady
 
 hold_role_change "$primary"
-check "it is demoted" api node demote "$primary"
+check "it is demoted, and the command says that it is not back" refuses 6 'has not started as a worker' \
+  api node demote "$primary" --timeout 5s
 check "and waited for" is_awaited "$primary" 60
 check "status says so" has_condition restart-overdue 'change of role'
 check "it does not return, and is down" eventually 100 node_holds "$primary" '.state == "NODE_STATE_DOWN"'

@@ -29,7 +29,7 @@ check "no task was replaced" equal "$(tasks)" "$before"
 
 API=h2
 hold_role_change h1
-check "the leader is demoted" api node demote h1
+check "the leader is demoted" api node demote h1 --detach
 check "its successor waits for it" is_awaited h1 $held_for
 release_role_change h1
 check "until it is back" eventually 60 restart_is_over h1

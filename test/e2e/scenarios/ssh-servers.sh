@@ -72,6 +72,7 @@ for host in h1 h2; do on $host sed -i 's/(ALL) ALL/(ALL) NOPASSWD: ALL/' /etc/su
 echo "  -- a promotion and a removal"
 check "the worker is promoted" laptop node promote h2
 check "under its address" equal "$(laptop node inspect h2 -o json | jq -r .raftAddress)" 192.168.1.12:7946
+check "the context follows" says ssh://me@second laptop context list -o json
 check "and demoted" laptop node demote h2
 
 echo "  -- a worker from elsewhere"
@@ -81,6 +82,17 @@ is_ready() { equal "$(laptop node inspect "$1" -o json | jq -r .state)" NODE_STA
 for host in h1 h2 h3; do on $host systemctl restart warren.service; done
 # Only a node with a session can list its images.
 for node in h2 h3; do check "$node finds the manager after a restart" eventually 60 laptop image list --node $node; done
+check "it declines a promotion, since it does not reach the manager's own address" \
+  refuses 1 'stays a worker' laptop node promote h3
+check "and keeps its session" eventually 60 laptop image list --node h3
+check "another manager is promoted" laptop node promote h2
+on h2 ufw allow from 10.250.0.13 >/dev/null
+check "the demotion of the first warns of the worker" says 'warren node add ssh://me@home --manager-addr' \
+  laptop node demote h1
+check "that advice works" laptop node add ssh://me@home --manager-addr 10.250.0.12 --yes
+check "the worker has a session" eventually 60 laptop image list --node h3
+check "the first takes over again" eval 'laptop node promote h1 && laptop node demote h2'
+check "and the worker follows" laptop node add me@home --manager-addr 10.250.0.11 --yes
 check "a node is removed" laptop node remove h2 --force
 check "and so are its rules" not on h1 sh -c 'ufw status | grep 192.168.1.12'
 
