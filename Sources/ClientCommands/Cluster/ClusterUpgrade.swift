@@ -38,7 +38,8 @@ struct ClusterUpgrade: AsyncParsableCommand {
         whole.absentWorkers, of: cluster, given: absent.isEmpty ? [] : given, context: context, optional: absent)
       let skipped = absent.subtracting(reached.keys)
       let left = whole.nodes.filter {
-        skipped.contains($0.id) && (reinstall || $0.description.warrenVersion != packages.version)
+        skipped.contains($0.id)
+          && (reinstall || $0.description.warrenVersion != packages.version || $0.hasUnfinishedUpgrade)
       }
       let start = whole.without(skipped)
       let outdated = start.nodes.filter {
@@ -67,6 +68,9 @@ struct ClusterUpgrade: AsyncParsableCommand {
           "\(node.id) (\(machine.destination)): \(node.description.warrenVersion) → \(packages.version)")
       }
       for node in left { Terminal.safeLine("\(node.id) is down and SSH does not reach it, so it is skipped") }
+      for node in left where node.hasUnfinishedUpgrade {
+        Terminal.warn("\(node.id) went down during its upgrade; unless it was switched off, the package may be the cause")
+      }
       try confirmation.require("Upgrade \(counted(pending.count, "node"))?")
       let backup = try await backUp(cluster, before: packages.version, client)
       var current = start

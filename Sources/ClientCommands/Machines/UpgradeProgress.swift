@@ -8,11 +8,8 @@ struct UpgradeProgress {
   var info: Warren_V1_GetClusterInfoResponse
   var volumes: [Warren_V1_Volume] = []
 
-  /// The workers that are down, as at a site where some machine is always off. One that went down during its upgrade is
-  /// not among them: the package may be the cause.
-  var absentWorkers: [ClusterNode] {
-    nodes.filter { $0.state != .ready && !$0.holdsLog && !$0.hasUnfinishedUpgrade }
-  }
+  /// The workers that are down, as at a site where some machine is always off.
+  var absentWorkers: [ClusterNode] { nodes.filter { $0.state != .ready && !$0.holdsLog } }
 
   func without(_ skipped: Set<NodeID>) -> UpgradeProgress {
     var rest = self

@@ -31,12 +31,12 @@ import WarrenProto
     #expect(progress.onlyCasualty == nil)
   }
 
-  @Test mutating func aWorkerThatIsOffCanBeSkippedUnlessItsUpgradeHasBegun() {
+  @Test mutating func aWorkerThatIsOffCanBeSkippedButNoManager() {
     progress.nodes[0].state = .down
     #expect(progress.absentWorkers.map(\.id) == ["a-worker"] && progress.without(["a-worker"]).obstacle == nil)
     progress.nodes[0].orderedRestart = OrderedRestart(.upgrade, orderedAt: .epoch)
     progress.nodes[1].state = .down
-    #expect(progress.absentWorkers.isEmpty)
+    #expect(progress.absentWorkers.map(\.id) == ["a-worker"])
   }
 
   @Test mutating func aNodeWhoseUpgradeWasInterruptedComesFirstThoughItCountsAsReady() {
