@@ -46,8 +46,8 @@ struct RegistryLoginCommand: AsyncParsableCommand {
     if passwordStdin {
       let bytes = Array(try SecretInput.read("-", for: .registry))
       password = Data(try ApplyFiles.text(bytes, of: "the password").utf8)
-    } else if Terminal.Stream.input.isTerminal, let typed = getpass("Password: ") {
-      password = Data(bytes: typed, count: strlen(typed))
+    } else if Terminal.Stream.input.isTerminal {
+      password = Data(try PasswordPrompt.ask("Password: "))
     } else {
       throw WarrenError(.invalidArgument, "there is no terminal to ask for the password on; give it with --password-stdin")
     }

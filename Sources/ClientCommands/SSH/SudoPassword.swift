@@ -20,14 +20,14 @@ enum SudoPassword {
   /// so that one which all share is typed once.
   /// - Returns: whether the command is worth repeating, with `line`.
   static func obtain(for machine: SSHDestination) async throws -> Bool {
-    guard mayAsk, Terminal.Stream.input.isTerminal, line(for: machine) == nil else { return false }
+    guard mayAsk, PasswordPrompt.hasTerminal, line(for: machine) == nil else { return false }
     let asks = "command -v sudo && ! sudo -n true"
     guard try await machine.runAsUser(["sh", "-c", asks]).status.isSuccess else { return false }
     let known = accepted.withLock { Set($0.filter { $0.key.user == machine.user }.values) }
     for password in known where try await tryPassword(password, on: machine) { return true }
     for _ in 1...3 {
-      guard let typed = getpass("Password for sudo on \(machine): ") else { break }
-      if try await tryPassword(String(cString: typed), on: machine) { return true }
+      let typed = try PasswordPrompt.ask("Password for sudo on \(machine): ")
+      if try await tryPassword(String(decoding: typed, as: UTF8.self), on: machine) { return true }
     }
     throw WarrenError(
       .permissionDenied, "sudo on \(machine) did not accept the password; check it, and that the user may use sudo")

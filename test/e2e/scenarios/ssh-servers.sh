@@ -38,10 +38,13 @@ END
 done
 # typed PASSWORD ARGUMENT...: the client, on a terminal.
 typed() { on laptop "$E2E/terminal.py" "$1" env "PATH=$MACHINE/laptop/bin" "HOME=$MACHINE/laptop" "$WARREN" "${@:2}"; }
+# detached ARGUMENT...: the client, with no terminal.
+detached() { on laptop setsid --wait env "PATH=$MACHINE/laptop/bin" "HOME=$MACHINE/laptop" "$WARREN" "$@" </dev/null; }
 create=(cluster create prod me@first me@second --yes --open-firewall)
 
 echo "  -- sudo and apt"
-check "without a terminal it says what sudo needs" refuses 1 'on a terminal' laptop "${create[@]}" </dev/null
+check "without a terminal it says what sudo needs" refuses 1 'on a terminal' detached "${create[@]}"
+check "Ctrl-C ends the question" refuses 130 'no password was given' typed $'\003' "${create[@]}"
 check "a wrong password is named" refuses 7 'did not accept the password' typed wrong "${create[@]}"
 on h2 sh -ec 'echo "deb http://127.0.0.1:1/debian stable main" >/etc/apt/sources.list
   sed -i "/^Package: conntrack$/,/^$/d" /var/lib/dpkg/status'
