@@ -32,7 +32,9 @@ struct NodeAdd: AsyncParsableCommand {
 
   private static func managerAddress(_ text: String) throws -> HostPort {
     let isPlain = text.wholeMatch(of: /(?:[\w.-]+|\[[0-9a-fA-F:]+\])(?::\d+)?/) != nil
-    if isPlain, let address = HostPort(text) ?? HostPort("\(text):\(OwnPort.api.port)"), !address.isWildcard {
+    if isPlain, let address = HostPort(text) ?? HostPort("\(text):\(OwnPort.api.port)"),
+      !["0.0.0.0", "::"].contains(address.host)
+    {
       return address
     }
     throw ValidationError("--manager-addr takes HOST or HOST:PORT")

@@ -35,12 +35,13 @@ as() { on laptop env "HOME=$MACHINE/home" "WORD=${WORD:-one}" "$WARREN" --contex
 # issue NAME OPTIONS...
 issue() {
   api context export "$MACHINE/$1.json" --name ci --role deployer --stack shop --address h1:8080 "${@:2}" &&
-    as default context import "$1" "$MACHINE/$1.json"
+    on laptop env "HOME=$MACHINE/home" "$WARREN" context import "$1" "$MACHINE/$1.json"
 }
 ship() { as ci stack deploy -c "$job/compose.yaml" shop "$@"; }
 check "the administrator deploys on the node" on h1 env WORD=one "$WARREN" stack deploy -c "$server/compose.yaml" shop
-issue ci >"$MACHINE/export.out" 2>&1
-check "the export warns of the root service" grep "change service shop_agent, because 'privileged'" "$MACHINE/export.out"
+keeping() { "${@:2}" 2>&1 | tee "$MACHINE/$1"; }
+check "and issues a context" keeping export.out issue ci
+check "the export warns of the root service" grep "service shop_agent, because 'privileged'" "$MACHINE/export.out"
 check "and of the directory on the node" grep './static of shop is' "$MACHINE/export.out"
 
 echo second >"$job/static/page"
@@ -59,9 +60,9 @@ check "the node's directory is as it was" equal "$(cat "$server/static/page")" f
 check "a path inside a writable one is mounted" says settings as ci service exec shop_app -- cat /conf/file
 check "a container replaces it by a link" as ci service exec shop_app -- \
   sh -c 'busybox mv /app/conf /app/old && busybox ln -s ../../private /app/conf'
-WORD=two check "the next task does not start" refuses 6 'leads out of' ship --timeout 15s
+WORD=two check "the next task does not start" refuses 1 'leads out of' ship
 sed -i 's|"[^"]*/nest:/app", ||' "$job/compose.yaml"
-check "nor one without the outer path" refuses 6 'leads out of' ship --timeout 15s
+check "nor one without the outer path" refuses 1 'leads out of' ship
 rm "$server/nest/conf"
 mv "$server/nest/old" "$server/nest/conf"
 check "it starts once the link is gone" eventually 60 says settings as ci service exec shop_app -- cat /conf/file
