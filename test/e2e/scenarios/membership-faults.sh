@@ -28,6 +28,8 @@ unit() { on h4 systemctl "$1" warren.service; }
 own() { on h4 /usr/bin/warren "$@"; }
 join() { own manager join --leader h1:8080 --token "$manager_token" --node-id h4 --manager-only --detach; }
 
+check "a clock can be set wrong" clang -shared -fPIC -O2 -o "$log/clock-shift.so" "$E2E/clock-shift.c"
+
 # joins_badly MANAGERS
 joins_badly() {
   on h4 touch /run/never-ready
@@ -39,6 +41,8 @@ joins_badly() {
   cut_off
   check "without an answer a forced leave keeps its log" refuses 5 'may need its vote' own leave --force
   heal
+  check "so does one whose clock is wrong" refuses 7 'may need its vote' \
+    on h4 env "LD_PRELOAD=$log/clock-shift.so" CLOCK_SHIFT_SECONDS=-172800 /usr/bin/warren leave --force
   check "it starts again" unit start
   check "and the cluster takes a write" eventually 60 writes
   check "the advice takes it out" own leave --force
