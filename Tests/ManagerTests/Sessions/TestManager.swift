@@ -3,6 +3,7 @@ import GRPCCore
 import GRPCNIOTransportHTTP2Posix
 import Logging
 import NIOConcurrencyHelpers
+import NIOCore
 import SwiftProtobuf
 import TestKit
 import WarrenAPI
@@ -24,6 +25,8 @@ final class TestManager: Sendable {
   /// Whether calls are refused as of nobody that is known. Connections and sessions that there are go on.
   let refuses = NIOLockedValueBox(false)
   private let life: Task<Void, any Error>
+  /// Nil once it is being killed.
+  private let connections = NIOLockedValueBox<[any Channel]?>([])
 
   /// - Parameter peer: who everybody is that connects.
   init(_ store: ClusterStore, peer: NodeID = "n1") async throws {
@@ -35,9 +38,14 @@ final class TestManager: Sendable {
     let service = WorkerSessionService(dispatcher: { dispatcher }, workers: workers, managers: feed, clock: clock) { _ in peer }
     let transport = HTTP2ServerTransport.Posix(
       address: .ipv4(host: "127.0.0.1", port: 0), transportSecurity: .plaintext,
-      config: .defaults { config in
+      config: .defaults { [connections] config in
         config.rpc.maxRequestPayloadSize = RequestLimit.mostBytes
         config.connection.flushCoalescing = nil
+        config.channelDebuggingCallbacks.onAcceptTCPConnection = { channel in
+          channel.eventLoop.makeCompletedFuture {
+            if connections.withLockedValue({ $0?.append(channel) }) == nil { throw CancellationError() }
+          }
+        }
       })
     let observer = CallObserver(logger: logger, isStopping: { false })
     let server = GRPCServer(transport: transport, services: [service], interceptors: [observer, Refusal(refuses: refuses)])
@@ -56,6 +64,8 @@ final class TestManager: Sendable {
 
   /// As by `kill -9`, seen from a worker: all connections are closed, and nobody listens any more.
   func kill() async {
+    // A cancelled server drops the connection that it is just accepting, and NIO ends the process if that is open.
+    for channel in connections.withLockedValue({ $0.take() }) ?? [] { try? await channel.close() }
     life.cancel()
     _ = await life.result
   }
