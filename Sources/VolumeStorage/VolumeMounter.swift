@@ -89,7 +89,9 @@ package actor VolumeMounter {
   /// - Returns: false if no container can change where the source leads.
   private func pin(_ source: String, on point: String, written: [String]) async throws -> Bool {
     try await calls.run(source, "the file system of \(source)", abandoned: { Self.detach(point) }) { [writable] in
-      let found = try WritablePaths.resolve(source, to: "mount", writable: writable.all() + written)
+      let found = try writable.resolve(source, to: "mount", alsoWritable: written)
+      // A full disk must not keep a task from starting.
+      try? writable.noteTarget(found.path, of: source)
       guard found.isExposed else { return false }
       let subpath = Subpath(resolved: found.path)
       try subpath.withDescriptor { try subpath.mount($0, on: point) }
@@ -108,7 +110,7 @@ package actor VolumeMounter {
   package func makeDirectory(_ path: String) async throws {
     try await calls.run(path, "the file system of \(path)") { [writable] in
       guard access(path, F_OK) != 0 else { return }
-      _ = try WritablePaths.resolve(path, to: "mount", writable: writable.all())
+      _ = try writable.resolve(path, to: "mount")
       if let target = try? FileManager.default.destinationOfSymbolicLink(atPath: path) {
         throw WarrenError(.failedPrecondition, "\(path) is a link to \(target), which is missing; mount or create that")
       }
@@ -183,9 +185,8 @@ package actor VolumeMounter {
     let server = "the server of volume \(binding.name)"
     try await calls.run(binding.dataID, server, abandoned: { Self.detach(path) }) { [writable] in
       var call = try MountCall(binding.options, resolve: MountCall.address)
-      let found = try binding.options.boundPath.map {
-        try WritablePaths.resolve($0, to: "mount", writable: writable.all())
-      }
+      let found = try binding.options.boundPath.map { try writable.resolve($0, to: "mount") }
+      if let found { try? writable.noteTarget(found.path, of: binding.options.device) }
       guard let found, found.isExposed else { return try call.mount(on: path, volume: binding.name) }
       try Subpath(resolved: found.path).withDescriptor {
         call.device = "/proc/self/fd/\($0)"

@@ -8,49 +8,73 @@ import SystemPackage
 /// A container may have put a symbolic link anywhere in such a directory (CVE-2017-1002101), and the link outlasts the
 /// container. So the list is a file, and a link in one of its directories is followed only if it stays inside.
 struct WritablePaths: Sendable {
-  /// The oldest are forgotten. Only an administrator can add one.
-  private static let mostPaths = 4096
+  private struct Stored: Codable, Equatable {
+    /// Without links, the oldest first.
+    var directories: [String] = []
+    /// By a mount's source that goes through links: where it led while no container could have made those. It may go on
+    /// leading there after a directory around it has become writable.
+    var targets: [String: String] = [:]
+  }
+
+  /// Of each kind. Only an administrator can add an entry.
+  private static let mostEntries = 4096
   /// As in path_resolution(7).
   private static let mostLinks = 40
   /// A container that writes to one of these is root on the node anyway, and the system's own links lead out of them.
-  private static let systemDirectories = ["/bin", "/etc", "/home", "/lib", "/root", "/sbin", "/usr", "/var"]
+  private static let systemDirectories = [
+    "/", "/bin", "/etc", "/home", "/lib", "/root", "/run", "/sbin", "/usr", "/var",
+  ]
+  private static let kernelTrees = ["/dev", "/proc", "/sys"]
   private static let updates = Mutex(())
 
   let directories: VolumeDirectories
 
   private var file: String { "\(directories.notesRoot)/writable-paths.json" }
-
-  /// The directories, without links.
-  func all() -> [String] { [String].decoded(fromFile: file) ?? [] }
+  private var stored: Stored { Stored.decoded(fromFile: file) ?? Stored() }
 
   /// Does nothing for a file, or for a path that does not exist.
   func add(_ source: String) throws {
-    let path = try Self.resolve(source, to: "mount", writable: all()).path
-    guard fileType(of: path) == S_IFDIR, !Self.systemDirectories.contains(path),
-      Mount(kind: .bind, source: path, target: path).dataPath != nil
-    else { return }
+    let path = try resolve(source, to: "mount").path
+    let isKernels = Self.kernelTrees.contains(where: path.isWithin) && !path.isWithin("/dev/shm")
+    guard fileType(of: path) == S_IFDIR, !Self.systemDirectories.contains(path), !isKernels else { return }
+    try update { stored in
+      if stored.directories.contains(path) { return }
+      stored.directories = (stored.directories + [path]).suffix(Self.mostEntries)
+    }
+  }
+
+  /// Remembers the result of `resolve` for a source that is being mounted.
+  func noteTarget(_ target: String, of source: String) throws {
+    if target == source.normalisedPath { return }
+    try update { if $0.targets.count < Self.mostEntries { $0.targets[source.normalisedPath] = target } }
+  }
+
+  private func update(_ change: (inout Stored) -> Void) throws {
     try Self.updates.withLock { _ in
-      let known = all()
-      if known.contains(path) { return }
+      let old = stored
+      var new = old
+      change(&new)
+      if new == old { return }
       try createDirectories(directories.notesRoot, mode: 0o700)
-      try replaceFile(file, with: JSONEncoder().encode(Array((known + [path]).suffix(Self.mostPaths))))
+      try replaceFile(file, with: JSONEncoder().encode(new))
     }
   }
 
   /// Follows the links of a path, as far as it exists.
   /// - Parameters:
-  ///   - writable: the directories in which a link may be a container's, without links.
   ///   - verb: for the error, such as `mount`.
+  ///   - others: further directories in which a link may be a container's, without links.
   /// - Returns: the path without links, and whether a container could change where the given one leads.
-  /// - Throws: `failedPrecondition` if a link leads out of such a directory.
-  static func resolve(
-    _ path: String, to verb: String, writable: [String]
+  /// - Throws: `failedPrecondition` if a link leads out of a writable directory.
+  func resolve(
+    _ path: String, to verb: String, alsoWritable others: [String] = []
   ) throws(WarrenError) -> (path: String, isExposed: Bool) {
+    let stored = stored
     var rest = Array(FilePath(path).components)[...]
     var current = FilePath("/")
     var links: [FilePath] = []
     var isExposed = false
-    let roots = writable.map { FilePath($0) }
+    let roots = (stored.directories + others).map { FilePath($0) }
     while let part = rest.popFirst() {
       if roots.contains(where: current.starts(with:)) { isExposed = true }
       let next = current.appending(part).lexicallyNormalized()
@@ -58,13 +82,14 @@ struct WritablePaths: Sendable {
         current = next
         continue
       }
-      guard links.count < mostLinks else {
+      guard links.count < Self.mostLinks else {
         throw WarrenError(.failedPrecondition, "cannot \(verb) \(path); its links form a loop; remove one of them")
       }
       links.append(next)
       if FilePath(target).isAbsolute { current = "/" }
       rest.insert(contentsOf: FilePath(target).components, at: rest.startIndex)
     }
+    if stored.targets[path.normalisedPath] == current.string { return (current.string, isExposed) }
     for root in roots where !current.starts(with: root) {
       guard let link = links.first(where: { $0.removingLastComponent().starts(with: root) }) else { continue }
       throw WarrenError(

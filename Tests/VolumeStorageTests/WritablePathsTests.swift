@@ -61,6 +61,21 @@ import Testing
     await #expect(throws: WarrenError.self) { try await self.mounting("app/conf/link") }
   }
 
+  @Test func aLinkThatWasMountedBeforeItsDirectoryBecameWritableKeepsItsTarget() async throws {
+    try await shell("mkdir apps; ln -s ../secret apps/data")
+    #expect(try await mounting("apps/data") == "outside\n")
+    try await mounter().noteWritable("\(base)/apps")
+    #expect(try await mounting("apps/data") == "outside\n")
+    try await shell("ln -sfn ../app/conf apps/data")
+    await #expect(throws: WarrenError.self) { try await self.mounting("apps/data") }
+  }
+
+  @Test func directoriesWithoutARecordOfDataCountToo() async throws {
+    try await shell("ln -s /etc out")
+    try await mounter().noteWritable("/tmp")
+    await #expect(throws: WarrenError.self) { try await self.mounting("out", ":") }
+  }
+
   @Test func theDeviceOfAVolumeIsTreatedAlike() async throws {
     func mounting(device: String) async throws -> String {
       var volume = ClusterVolume(id: "a", name: "data")

@@ -32,8 +32,7 @@ package struct OriginalData: Sendable {
     let notes = PathNotes(directories: directories).all()
     // The notes also have the paths that an earlier release has mounted.
     let noted = real == given ? [] : notes.values.compactMap(\.path).compactMap(Self.realPath)
-    let writable = noted + WritablePaths(directories: directories).all()
-    path = try WritablePaths.resolve(given, to: "copy", writable: writable).path
+    path = try WritablePaths(directories: directories).resolve(given, to: "copy", alsoWritable: noted).path
     if let point = notes[id]?.mountPoint, (try? firstNames(1, in: path))?.isEmpty == true,
       try !MountTable.current().mountPoints.contains(point)
     {

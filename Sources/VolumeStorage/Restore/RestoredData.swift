@@ -58,8 +58,7 @@ package struct RestoredData: Sendable {
   }
 
   private func prepare(_ fetch: SnapshotFetch, writers: [String: String]) throws -> StagedPath {
-    let writable = WritablePaths(directories: directories).all()
-    let path = try WritablePaths.resolve(fetch.volume.path, to: "restore", writable: writable).path
+    let path = try WritablePaths(directories: directories).resolve(fetch.volume.path, to: "restore").path
     let mounts = try MountTable.current().mountPoints
     let staged = StagedPath(id: fetch.volume.dataID, path: path, isMountPoint: mounts.contains(path))
     if let reason = obstacle(to: staged, of: fetch, mounts: mounts, writers: writers) {
