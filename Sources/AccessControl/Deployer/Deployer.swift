@@ -134,14 +134,15 @@ package struct Deployer: Sendable {
 
   /// Fails a deploy that would leave files of the checkout out. A person reads the warning about that; a job does not.
   package func requireShipped(_ paths: [ResolvedPath]) throws {
-    let unused = Set(paths.compactMap(\.unusedPath)).map { $0.isEmpty ? "PATH" : $0 }.sorted()
+    let unused = Set(paths.compactMap(\.unusedPath)).map { $0.isEmpty ? "a relative path" : $0 }
     if unused.isEmpty { return }
-    let options = unused.map { "--use-local \($0)" }.joined(separator: " ")
+    // No line to paste: the choice differs from path to path, and the wrong one takes data away from the application.
     throw WarrenError(
       .failedPrecondition,
-      "the files in \(unused.abridgedList) would not be shipped, because the stack uses a directory on a node for "
-        + "them; nothing was changed; if that directory has the application's data, delete the path from the checkout "
-        + "before the deploy; to replace it with these files, deploy once with \(options)")
+      "the files in \(unused.abridgedList) would not be shipped, because the stack mounts that from a node; nothing "
+        + "was changed; decide for each path: to keep what the node has, such as the application's data, delete the "
+        + "path from the checkout before the deploy; to mount the checkout's files instead, deploy once with "
+        + "--use-local PATH, which only an administrator can undo")
   }
 
   /// What it will not be able to deploy, for the administrator who issues its context.

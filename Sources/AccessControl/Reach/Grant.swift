@@ -33,7 +33,8 @@ struct Grant {
   let key: String
   let resource: Resource
   var place = Place.unspecified
-  var isWritable = false
+  /// A grant includes the same one at a lower level, as a writable mount includes a read-only one.
+  var level: UInt64 = 0
 
   /// Whether clients depend on it. A deployer may not give it up, since it could not undo that.
   var isPublished: Bool {

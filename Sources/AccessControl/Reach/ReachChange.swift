@@ -74,7 +74,7 @@ struct ReachChange {
 
   private func isHeld(_ grant: Grant) -> Bool {
     held[grant.resource, default: []].contains {
-      $0.place == grant.place && ($0.isWritable || !grant.isWritable)
+      $0.place == grant.place && $0.level >= grant.level
         && ($0.service == grant.service || changeable.contains($0.service))
     }
   }

@@ -20,12 +20,17 @@ struct StackReach {
   private let ownership: StackOwnership
   private let mounts: MountResolver
   private let names: SharedNames
+  /// The other stacks' services that publish a port on their own node only.
+  private let foreignPublishers: [ServiceSpec]
 
   init(in view: StoreView, _ ownership: StackOwnership) {
     self.view = view
     self.ownership = ownership
     mounts = MountResolver(view)
     names = SharedNames(in: view, ownership)
+    foreignPublishers = view.services.map(\.spec).filter {
+      !ownership.owns($0.labels) && $0.task.ports.contains { !$0.isMesh }
+    }
   }
 
   var services: [ClusterService] { view.services.filter { !$0.deleting && ownership.owns($0.spec.labels) } }
@@ -45,7 +50,7 @@ struct StackReach {
     let settings = hostAccess(of: spec.task) + foreignObjects(of: spec)
     return settings.map { Grant(service: spec.name, key: $0, resource: .setting($0)) }
       + data(of: service, slots: slots ?? service.dataSlots) + devices(of: spec) + networks(of: spec)
-      + names.grants(of: spec) + ports(of: spec) + sites(of: spec) + labels(of: spec)
+      + ulimits(of: spec) + names.grants(of: spec) + ports(of: spec) + sites(of: spec) + labels(of: spec)
   }
 
   private func hostAccess(of task: TaskSpec) -> [String] {
@@ -66,12 +71,19 @@ struct StackReach {
     ]
     let lists = [
       "cap_add": container.capAdd.map(RootSetting.capability).filter { !RootSetting.defaultCapabilities.contains($0) },
-      "ulimits": container.ulimits.map { "\($0.name)=\($0.soft):\($0.hard)" },
       "sysctls": options.sysctls,
       "security_opt": options.securityOptions,
       "device_cgroup_rules": options.deviceCgroupRules,
     ]
     return switches.filter(\.value).keys + lists.flatMap { key, values in values.map { "\(key): \($0)" } }
+  }
+
+  /// A process can raise its soft limit to the hard one.
+  private func ulimits(of spec: ServiceSpec) -> [Grant] {
+    spec.task.container.ulimits.map {
+      let key = "ulimits: \($0.name)"
+      return Grant(service: spec.name, key: key, resource: .setting(key), level: $0.hard)
+    }
   }
 
   private func foreignObjects(of spec: ServiceSpec) -> [String] {
@@ -100,7 +112,7 @@ struct StackReach {
     for mount in spec.task.container.mounts {
       for resource in resources(of: mount, of: service, slots: slots) {
         var grant = Grant(service: spec.name, key: "volumes: \(mount.source)", resource: resource)
-        grant.isWritable = !mount.readOnly
+        grant.level = mount.readOnly ? 0 : 1
         let isSameEverywhere = mount.kind == .volume && view.volume(named: mount.source)?.options.isShared == true
         grants += grant.at(isSameEverywhere ? [] : places)
       }
@@ -163,8 +175,17 @@ struct StackReach {
       var resources = [Grant.Resource.port(text)]
       if port.isMesh { resources.append(.setting("\(text) on every node")) }
       if port.servesIPv6 { resources.append(.setting("\(text) on IPv6")) }
-      return resources.map { Grant(service: spec.name, key: "ports: \(text)", resource: $0) }
+      let grants = resources.map { Grant(service: spec.name, key: "ports: \(text)", resource: $0) }
+      return grants + contestedPlaces(of: port, spec).map {
+        Grant(service: spec.name, key: "ports: \(text)", resource: .setting("\(text) beside another stack"), place: $0)
+      }
     }
+  }
+
+  /// The nodes on which both the service and one of another stack may publish this port. The first to start gets it.
+  private func contestedPlaces(of port: PublishedPort, _ spec: ServiceSpec) -> Set<Grant.Place> {
+    let rivals = foreignPublishers.filter { $0.task.ports.contains(where: port.conflicts) }
+    return rivals.isEmpty ? [] : allowedPlaces(of: spec).intersection(rivals.flatMap(allowedPlaces))
   }
 
   private func sites(of spec: ServiceSpec) -> [Grant] {
@@ -190,6 +211,6 @@ struct StackReach {
 extension Grant {
   /// The grant itself, and one for each place.
   fileprivate func at(_ places: Set<Place>) -> [Grant] {
-    [self] + places.map { Grant(service: service, key: key, resource: resource, place: $0, isWritable: isWritable) }
+    [self] + places.map { Grant(service: service, key: key, resource: resource, place: $0, level: level) }
   }
 }

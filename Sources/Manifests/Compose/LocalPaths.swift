@@ -48,6 +48,9 @@ package struct LocalPaths {
     let aboveWritten = Set(written.flatMap(\.enclosingPaths))
     for var path in paths {
       path.homePath = Self.homePath(of: path, in: set, records)
+      path.isOnOtherNode = records.relative.contains { [origin = path.origin] in
+        $0.isPath && $0.origin == origin && $0.nodeID != home?.node
+      }
       let enclosing = path.mount.source.enclosingPaths
       // What one service writes, another must see.
       let isWritten = aboveWritten.contains(path.mount.source) || enclosing.contains(where: written.contains)

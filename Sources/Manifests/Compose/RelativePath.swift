@@ -12,6 +12,8 @@ package struct RelativePath {
   let project: ComposeProject?
   /// The source as it is written, if that begins with `~/` and is its identity.
   var homePath: String?
+  /// The cluster has it as a directory of a node that is not this machine.
+  var isOnOtherNode = false
 
   package var origin: ClusterVolume.Origin {
     homePath.map { .init(project: project?.name ?? "", path: $0) } ?? origin(of: mount.source)
@@ -24,7 +26,11 @@ package struct RelativePath {
 
   /// A file, or a directory with entries. What this user may not read counts: it is often a container's data.
   package var hasContent: Bool {
-    do { return try isFile || !FileManager.default.contentsOfDirectory(atPath: mount.source).isEmpty } catch {
+    // Git stores no empty directory, so a checkout has one of these files where the node has the data.
+    let placeholders: Set = isOnOtherNode ? [".gitkeep", ".keep", ".gitignore"] : []
+    do {
+      return try isFile || !placeholders.isSuperset(of: FileManager.default.contentsOfDirectory(atPath: mount.source))
+    } catch {
       return access(mount.source, F_OK) == 0 || errno == EACCES
     }
   }

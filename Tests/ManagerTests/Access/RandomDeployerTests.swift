@@ -80,13 +80,13 @@ import Testing
       (Bool.random(using: &run.random) ? Self.harmless : Self.risky).randomElement(using: &run.random)
     }
     let change: Change = { spec in for change in changes { change(&spec) } }
-    let name = ["shop_app", "shop_app", "shop_app", "shop_new", "shop_db", "shop_agent"].randomElement(
-      using: &run.random)!
+    let names = ["shop_app", "shop_app", "shop_app", "shop_new", "shop_db", "shop_agent"]
+    let name = names[Int.random(in: names.indices, using: &run.random)]
     var file = run.file
     if !file.services.contains(where: { $0.name == name }) {
       file.services.append(TwoTeams.service(name, in: ["shop_default"]))
     }
-    change(&file.services[file.services.firstIndex { $0.name == name }!])
+    for index in file.services.indices where file.services[index].name == name { change(&file.services[index]) }
     switch Int.random(in: 0..<10, using: &run.random) {
     case 0...2:
       try run.teams.deploy(file)

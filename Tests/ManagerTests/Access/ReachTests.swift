@@ -94,6 +94,23 @@ import WarrenProto
     #expect(teams.deployer.obstacles(in: teams.view).contains { $0.contains("shop_reader, because it may run") })
   }
 
+  @Test mutating func aPortIsNotTakenToTheNodeOnWhichAnotherStackHasIt() throws {
+    func publisher(_ name: String, on node: String) -> ServiceSpec {
+      TwoTeams.service(name, in: ["\(name.prefix(4))_default"]) {
+        $0.task.ports = [PublishedPort(hostPort: 8090, containerPort: 80)]
+        $0.task.placement.constraints = ["node.id==\(node)"]
+      }
+    }
+    var blog = TwoTeams.blog
+    blog.services.append(publisher("blog_port", on: "n2"))
+    try teams.deployAsAdministrator(blog)
+    var shop = TwoTeams.shop
+    shop.services.append(publisher("shop_port", on: "n1"))
+    try teams.deployAsAdministrator(shop)
+    shop.services.append(publisher("shop_more", on: "n2"))
+    #expect(refusal { try $0.deploy(shop) }.contains("'ports: 8090/tcp on node n2' of service shop_more"))
+  }
+
   @Test mutating func aFailingUpdateDoesNotUndoAnAdministratorsNarrowing() throws {
     var file = TwoTeams.shop
     file.services[0].task.container.mounts.removeLast()
@@ -126,7 +143,7 @@ import WarrenProto
       $0.task.container.mounts = [TwoTeams.path("/srv/data"), TwoTeams.path("/etc/localtime", readOnly: true)]
       $0.task.container.capDrop = ["ALL"]
       $0.task.container.capAdd = ["CHOWN", "NET_ADMIN"]
-      $0.task.container.ulimits = [Ulimit(name: "nofile", soft: 9, hard: 9)]
+      $0.task.container.ulimits = [Ulimit(name: "nofile", soft: 4, hard: 8)]
     }
     #expect(refusal(adding: worker) == "")
   }

@@ -45,9 +45,12 @@ check "the export warns of the root service" grep "service shop_agent, because '
 check "and of the directory on the node" grep './static of shop is' "$MACHINE/export.out"
 
 echo second >"$job/static/page"
-check "a deploy that would not ship its files fails" refuses 1 'deploy once with --use-local ./static' ship
+check "a deploy that would not ship its files fails" refuses 1 './static would not be shipped' ship
 mv "$job/static" "$job/aside"
 check "without those files it succeeds" ship
+install -D /dev/null "$job/static/.gitkeep"
+check "and with only a placeholder" ship
+rm -r "$job/static"
 check "and the node's stay" says first as ci service exec shop_web -- cat /static/page
 mv "$job/aside" "$job/static"
 check "the other advice works too" ship --use-local ./static
