@@ -69,7 +69,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
       }
       for node in left { Terminal.safeLine("\(node.id) is down and SSH does not reach it, so it is skipped") }
       for node in left where node.hasUnfinishedUpgrade {
-        Terminal.warn("\(node.id) went down during its upgrade; unless it is switched off, the package may be the cause")
+        Terminal.warn("\(node.id) went down during its upgrade; unless it is off, the package may be the cause")
       }
       try confirmation.require("Upgrade \(counted(pending.count, "node"))?")
       let backup = try await backUp(cluster, before: packages.version, client)
