@@ -176,9 +176,10 @@ struct StackReach {
       if port.isMesh { resources.append(.setting("\(text) on every node")) }
       if port.servesIPv6 { resources.append(.setting("\(text) on IPv6")) }
       let grants = resources.map { Grant(service: spec.name, key: "ports: \(text)", resource: $0) }
-      return grants + contestedPlaces(of: port, spec).map {
+      let contested = contestedPlaces(of: port, spec).map {
         Grant(service: spec.name, key: "ports: \(text)", resource: .setting("\(text) beside another stack"), place: $0)
       }
+      return grants + contested
     }
   }
 
