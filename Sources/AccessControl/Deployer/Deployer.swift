@@ -145,7 +145,7 @@ package struct Deployer: Sendable {
         + "--use-local PATH, which only an administrator can undo")
   }
 
-  /// What it will not be able to deploy, for the administrator who issues its context.
+  /// Warnings for `context export`: the services and paths that this deployer will not be able to deploy.
   package func obstacles(in view: StoreView) -> [String] {
     let ownership = StackOwnership(stacks: stacks, view: view)
     let services = view.services.filter { !$0.deleting && ownership.owns($0.spec.labels) }

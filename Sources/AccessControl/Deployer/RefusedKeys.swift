@@ -6,7 +6,7 @@ struct RefusedKeys {
   private static let mostKeys = 20
   private static let mostServices = 10
 
-  /// By service.
+  /// The refused keys, by the name of their service.
   private var keys: [String: Set<String>] = [:]
   private var removedServices: Set<String> = []
 
@@ -30,7 +30,7 @@ struct RefusedKeys {
 
   mutating func noteRemoval(of service: String) { removedServices.insert(service) }
 
-  /// What follows "may not"; nil if nothing is refused.
+  /// The refused action, which completes "deployer NAME may not"; nil if nothing is refused.
   var action: String? {
     if keys.isEmpty { return nil }
     let parts = keys.sorted { $0.key < $1.key }.prefix(Self.mostServices).map { service, keys in

@@ -23,7 +23,7 @@ struct ReachChange {
     changeable = Set(before.services.map(\.spec).filter(ownership.mayChange).map(\.name))
   }
 
-  /// What the stacks' services gain.
+  /// The grants that the stacks have after the transaction, and did not have before.
   var gained: [Grant] { after.grants.filter { !isHeld($0) } }
 
   /// The ports and sites that the stacks give up.
@@ -32,7 +32,7 @@ struct ReachChange {
     return held.values.joined().filter { $0.isPublished && !kept.contains($0.resource) }
   }
 
-  /// What a service that the transaction has changed may come to reach later, with no further transaction.
+  /// The grants that a changed service may gain later, through the scheduler or an automatic rollback.
   func eventualGains(of service: ClusterService) -> [Grant] {
     var gains = after.grants(of: service).filter(reachesForeignData)
     // A failing rollout may return to a template from before an administrator's change. A paused one keeps its tasks.
@@ -50,7 +50,7 @@ struct ReachChange {
     return gains
   }
 
-  /// What a service would gain by this template, which is that of a run or of a request.
+  /// The grants that the stacks would gain from a service that is not stored: that of a run or of a request.
   func gains(of service: ClusterService, slots: ClosedRange<Int>? = nil) -> [Grant] {
     after.grants(of: service, slots: slots).filter { !isHeld($0) || reachesForeignData($0) }
   }

@@ -13,7 +13,7 @@ struct SharedNames {
 
   private let view: StoreView
   private let ownership: StackOwnership
-  /// By the name of a network: the other stacks' services in it.
+  /// The other stacks' services, by the name of each network that they are in.
   private var members: [String: [ServiceSpec]] = [:]
   /// The services whose network namespace a published service has joined, in lower case.
   private let publishedOwners: Set<String>

@@ -7,7 +7,7 @@ import Orchestration
 
 /// Computes what a deployer's stacks can reach, as a list of grants. Pure.
 ///
-/// What belongs to those stacks is no grant: their volumes, secrets, builds, and networks that nobody else uses.
+/// The stacks' own volumes, secrets and builds need no grant, nor do networks that no other stack uses.
 struct StackReach {
   /// Programs that read the Docker API make routes from these labels.
   private static let proxyLabels = ["traefik.", "caddy"]
