@@ -84,9 +84,6 @@ enum NodeSetup {
   ) async throws -> Bool {
     let known = try await client.clusterNodes(.defaults)
     var isOutside = !given.isEmpty
-    if node.machine.isRunning, !given.isEmpty {
-      try await node.machine.destination.run("systemctl stop warren.service", to: "stop Warren")
-    }
     if !node.machine.isRunning || !given.isEmpty || !known.contains(where: { $0.id == node.id }) {
       let detours = given.isEmpty ? try await NodeFirewalls.check(node, against: members) : [:]
       if !detours.isEmpty { isOutside = true }
@@ -100,6 +97,9 @@ enum NodeSetup {
       let token = try await client.call { try await $0.generateJoinToken(request) }.token
       let own = known.filter { $0.isManager && $0.id != node.id }.map { detours[$0.id]?.description ?? $0.apiAddress }
       let managers = (given.isEmpty ? own : given.map(\.description)).joined(separator: ",")
+      if node.machine.isRunning, !given.isEmpty {
+        try await node.machine.destination.run("systemctl stop warren.service", to: "stop Warren")
+      }
       let verb = node.isManager ? "manager join --leader" : "worker start --manager"
       try await node.machine.destination.run(
         "warren \(verb) \(managers.shellQuoted) --token-file - --detach \(identityFlags(of: node))",

@@ -119,8 +119,8 @@ struct NodeAdd: AsyncParsableCommand {
     let optional = nodes.filter { !setup.openFirewall || $0.state != .ready }.map(\.id)
     let machines = try await ClusterMachines.find(
       nodes, of: cluster, context: known, fallback: fallback, optional: Set(optional))
-    for id in optional where setup.openFirewall && machines[id] == nil {
-      Terminal.warn("\(id) is down and gets no rule; when it is back, run this command again")
+    for id in optional where (setup.openFirewall || known?.opensFirewall == true) && machines[id] == nil {
+      Terminal.warn("SSH does not reach \(id), so it gets no rule; when it is back, run this command again")
     }
     return try nodes.compactMap { node in
       try machines[node.id].map { try PlannedNode(node, on: $0, isManager: node.isManager, network: setup.network) }
