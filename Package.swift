@@ -61,20 +61,29 @@ extension Target.Dependency {
   static let yams = product(name: "Yams", package: "Yams")
 }
 
-func library(_ name: String, _ dependencies: [Target.Dependency] = [], _ more: [SwiftSetting] = []) -> Target {
-  .target(name: name, dependencies: dependencies, swiftSettings: settings + more)
+/// A target is named after the last component of its path.
+func targetName(_ path: String) -> String { URL(fileURLWithPath: path).lastPathComponent }
+
+func library(
+  _ path: String, _ dependencies: [Target.Dependency] = [], _ more: [SwiftSetting] = [], resources: [Resource]? = nil
+) -> Target {
+  .target(
+    name: targetName(path), dependencies: dependencies, path: "Sources/\(path)", resources: resources,
+    swiftSettings: settings + more)
 }
 
-func testLibrary(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
-  .target(name: name, dependencies: dependencies, path: "TestSupport/\(name)", swiftSettings: settings)
+func testLibrary(_ path: String, _ dependencies: [Target.Dependency] = []) -> Target {
+  .target(name: targetName(path), dependencies: dependencies, path: "Tests/\(path)", swiftSettings: settings)
 }
 
-func testProgram(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-  .executableTarget(name: name, dependencies: dependencies, path: "TestSupport/\(name)", swiftSettings: settings)
+func testProgram(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
+  .executableTarget(name: targetName(path), dependencies: dependencies, path: "Tests/\(path)", swiftSettings: settings)
 }
 
-func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = [], resources: [Resource] = []) -> Target {
-  .testTarget(name: name, dependencies: dependencies, exclude: exclude, resources: resources, swiftSettings: settings)
+func tests(_ path: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
+  .testTarget(
+    name: targetName(path), dependencies: dependencies, path: "Tests/\(path)", exclude: exclude, swiftSettings: settings
+  )
 }
 
 let package = Package(
@@ -108,146 +117,121 @@ let package = Package(
     .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
   ],
   targets: [
-    // L0: values and algorithms, no package dependencies.
-    library("ClusterModel"),
-    library("OCI"),
-    library("Orchestration", ["ClusterModel"]),
-    library("Raft"),
+    // In the order of ARCHITECTURE.md. TargetDependencyTests checks which group may import which.
+    library("Model/ClusterModel"),
+    library("Model/OCI"),
+    library("Model/Orchestration", ["ClusterModel"]),
 
-    // L1: one outside thing each.
-    library("ChildProcess", ["ClusterModel", .subprocess, .systemPackage]),
-    .target(name: "CLinux"),
-    library("FileCopy", ["ClusterModel", .systemPackage]),
-    library("Lego", ["ChildProcess", "ClusterModel", .systemPackage], small),
-    library("Listeners", ["ClusterModel", .nioCore, .nioPosix]),
-    library("HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
-    library("DockerAPI", ["CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging, .nioCore], small),
-    library("ProgramSupport", ["ClusterModel"]),
-    library("Restic", ["ChildProcess", "ClusterModel", .crypto, .cryptoExtras], small),
-    library("Sockets", ["CLinux", "ClusterModel"]),
-    library("ClusterDNS", ["CLinux", "ClusterModel", "Sockets"]),
-    library("GRPCSupport", ["ClusterModel", .grpc, .nioCore]),
-    library("WarrenProto", [.grpc, .grpcProtobuf, .protobuf], uncheckedAccess),
+    library("Support/ChildProcess", ["ClusterModel", .subprocess, .systemPackage]),
+    .target(name: "CLinux", path: "Sources/Support/CLinux"),
+    library("Support/FileCopy", ["ClusterModel", .systemPackage]),
+    library("Support/Listeners", ["ClusterModel", .nioCore, .nioPosix]),
+    library("Support/HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
+    library("Support/ProgramSupport", ["ClusterModel"]),
+    library("Support/Restic", ["ChildProcess", "ClusterModel", .crypto, .cryptoExtras], small),
+
+    library("API/GRPCSupport", ["ClusterModel", .grpc, .nioCore]),
+    library("API/WarrenProto", [.grpc, .grpcProtobuf, .protobuf], uncheckedAccess),
     library(
-      "WarrenAPI",
+      "API/WarrenAPI",
       [
         "ClusterModel", "ClusterSecurity", "ClusterTLS", "GRPCSupport", "WarrenProto",
         .crypto, .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .nioConcurrency, .nioCore, .nioPosix,
       ]),
+    library("API/ClusterSecurity", ["ClusterModel", .asn1, .crypto, .x509]),
     library(
-      "RaftTransport",
-      [
-        "ClusterModel", "Listeners", "Raft", .deque, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .nioTLS,
-        .protobuf,
-      ]),
-    library("ClusterSecurity", ["ClusterModel", .asn1, .crypto, .x509]),
-    library(
-      "ClusterTLS",
+      "API/ClusterTLS",
       [
         "ClusterModel", "ClusterSecurity", "GRPCSupport", "Listeners",
         .crypto, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .nioTLS,
         .x509,
       ]),
-    library("RaftStorage", ["CLinux", "ClusterModel", "Raft", .grdb, .logging, .nioConcurrency]),
-    library(
-      "Containerd",
-      [
-        "ChildProcess", "CLinux", "ClusterModel", "GRPCSupport", "OCI", .asyncAlgorithms, .asyncHTTPClient, .crypto,
-        .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .logging, "Sockets", .nioCore, .nioPosix,
-        .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .toml,
-      ],
-      small),
-    library("HostNetwork", ["ChildProcess", "CLinux", "ClusterDNS", "ClusterModel", "Sockets", .logging, .metrics, .nioCore, .nioPosix]),
-    library(
-      "VolumeStorage",
-      ["ChildProcess", "CLinux", "ClusterModel", "FileCopy", .asyncAlgorithms, .crypto, .systemPackage]),
-    library(
-      "HealthProbes",
-      ["CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP1, .nioHTTP2, .nioPosix, .protobuf]),
-    library("Manifests", ["ClusterModel", "OCI", .yams], small),
-    .target(
-      name: "Dashboard",
-      dependencies: [
-        "ClusterModel", "HTTPServing", "WarrenAPI", "WarrenProto",
-        .asyncAlgorithms, .grpc, .httpTypes, .hummingbird, .nioCore, .protobuf,
-      ],
-      resources: dashboardAssets.map { .embedInCode("Assets/\($0)") }, swiftSettings: settings + small),
-    library(
-      "Observability",
-      ["ClusterModel", "HTTPServing", "Listeners", .coreMetrics, .httpTypes, .hummingbird, .lifecycle, .logging, .nioConcurrency, .nioCore], small),
 
-    // L2: the parts of a node.
+    library("Raft/Raft"),
     library(
-      "Consensus",
+      "Raft/RaftTransport",
+      [
+        "ClusterModel", "Listeners", "Raft", .deque, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .nioTLS,
+        .protobuf,
+      ]),
+    library("Raft/RaftStorage", ["CLinux", "ClusterModel", "Raft", .grdb, .logging, .nioConcurrency]),
+    library(
+      "Raft/Consensus",
       ["ClusterModel", "Raft", "RaftStorage", "RaftTransport", .lifecycle, .logging, .metrics, .nioConcurrency]),
+
+    library("Manager/Lego", ["ChildProcess", "ClusterModel", .systemPackage], small),
     library(
-      "ClusterStore",
+      "Manager/ClusterStore",
       [
         "ClusterModel", "Consensus", "Orchestration", "Raft", "WarrenAPI", "WarrenProto",
         .collections, .metrics, .nioConcurrency, .protobuf,
       ]),
     library(
-      "ManagerCore",
+      "Manager/ManagerCore",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "Consensus", "OCI", "Orchestration", "WarrenAPI",
         "WarrenProto", .grpc, .logging, .metrics, .nioConcurrency, .protobuf,
       ]),
     library(
-      "DataRules",
+      "Manager/DataRules",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ManagerCore", "Orchestration", "WarrenAPI", "WarrenProto",
         .logging, .nioConcurrency,
       ]),
     library(
-      "Ingress",
+      "Manager/Ingress",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "Lego", "ManagerCore", "WarrenAPI", "WarrenProto", .crypto,
         .logging, .asn1, .x509,
       ]),
     library(
-      "Stacks",
+      "Manager/Stacks",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "Consensus", "DataRules", "Ingress", "ManagerCore", "OCI",
         "Orchestration", "WarrenAPI", "WarrenProto", .logging, .metrics, .lifecycle, .protobuf,
       ]),
     library(
-      "Protection",
+      "Manager/Protection",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "DataRules", "ManagerCore", "Orchestration", "Restic",
         "Stacks", "WarrenAPI", "WarrenProto", .logging, .nioConcurrency, .protobuf,
       ]),
     library(
-      "NodeMembership",
+      "Manager/NodeMembership",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "Consensus", "DataRules", "ManagerCore", "Orchestration",
         "Protection", "Raft", "RaftStorage", "RaftTransport", "WarrenAPI", "WarrenProto", .crypto, .logging,
         .nioConcurrency, .nioSSL, .lifecycle, .asn1, .protobuf, .x509,
       ]),
     library(
-      "Conditions",
+      "Manager/Conditions",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "Consensus", "DataRules", "Ingress", "ManagerCore",
         "NodeMembership", "Orchestration", "Protection", "Raft", "Stacks", "WarrenAPI", "WarrenProto", .logging,
         .nioConcurrency, .x509,
       ]),
     library(
-      "Dispatching",
+      "Manager/Dispatching",
       [
         "ClusterModel", "ClusterStore", "Conditions", "DataRules", "GRPCSupport", "Ingress", "ManagerCore",
         "NodeMembership", "Orchestration", "Protection", "Raft", "WarrenAPI", "WarrenProto", .grpc, .logging, .metrics,
         .nioConcurrency, .lifecycle, .protobuf,
       ]),
     library(
-      "AccessControl",
-      ["DataRules", "Ingress", "ManagerCore", "OCI", "WarrenAPI", .logging, .nioConcurrency, .protobuf], small),
+      "Manager/AccessControl",
+      [
+        "ClusterModel", "ClusterStore", "DataRules", "Ingress", "ManagerCore", "OCI", "Orchestration", "WarrenAPI",
+        "WarrenProto", .logging, .nioConcurrency, .protobuf,
+      ],
+      small),
     library(
-      "Leader",
+      "Manager/Leader",
       [
         "ClusterModel", "ClusterStore", "Conditions", "Consensus", "DataRules", "Dispatching", "Ingress", "Lego",
         "ManagerCore", "NodeMembership", "Protection", "Stacks", .logging, .nioConcurrency, .lifecycle,
       ]),
     library(
-      "ManagerAPI",
+      "Manager/ManagerAPI",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "OCI",
         "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership", "Conditions", "Dispatching",
@@ -255,8 +239,27 @@ let package = Package(
         "Containerd", "Listeners", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto", .nioHTTP2,
         .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .protobuf, .x509,
       ]),
+
+    library("Worker/DockerAPI", ["CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging, .nioCore], small),
+    library("Worker/Sockets", ["CLinux", "ClusterModel"]),
+    library("Worker/ClusterDNS", ["CLinux", "ClusterModel", "Sockets"]),
     library(
-      "Worker",
+      "Worker/Containerd",
+      [
+        "ChildProcess", "CLinux", "ClusterModel", "GRPCSupport", "OCI", .asyncAlgorithms, .asyncHTTPClient, .crypto,
+        .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .logging, "Sockets", .nioCore, .nioPosix,
+        .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .toml,
+      ],
+      small),
+    library("Worker/HostNetwork", ["ChildProcess", "CLinux", "ClusterDNS", "ClusterModel", "Sockets", .logging, .metrics, .nioCore, .nioPosix]),
+    library(
+      "Worker/VolumeStorage",
+      ["ChildProcess", "CLinux", "ClusterModel", "FileCopy", .asyncAlgorithms, .crypto, .systemPackage]),
+    library(
+      "Worker/HealthProbes",
+      ["CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP1, .nioHTTP2, .nioPosix, .protobuf]),
+    library(
+      "Worker/Worker",
       [
         "ClusterModel", "ClusterSecurity", "Containerd", "DockerAPI", "GRPCSupport", "HealthProbes", "HostNetwork", "OCI",
         "FileCopy", "Listeners", "Orchestration", "Restic", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto",
@@ -264,9 +267,36 @@ let package = Package(
         "HTTPServing", .httpTypes, .hummingbird,
       ]),
 
-    // L3: programs.
+    library("Client/Manifests", ["ClusterModel", "OCI", .yams], small),
     library(
-      "NodeDaemon",
+      "Client/Dashboard",
+      [
+        "ClusterModel", "HTTPServing", "WarrenAPI", "WarrenProto",
+        .asyncAlgorithms, .grpc, .httpTypes, .hummingbird, .nioCore, .protobuf,
+      ],
+      small, resources: dashboardAssets.map { .embedInCode("Assets/\($0)") }),
+    library(
+      "Client/CommandKit",
+      [
+        "ClusterModel", "GRPCSupport", "Manifests", "ProgramSupport", "WarrenAPI",
+        .argumentParser, .grpc, .nioConcurrency, .protobuf, .yams,
+      ],
+      small),
+    library(
+      "Client/ClientCommands",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "Dashboard", "HTTPServing", "Listeners",
+        "FileCopy", "Manifests", "OCI", "ProgramSupport", "WarrenAPI", "WarrenProto",
+        .argumentParser, .crypto, .grpc, .hummingbird, .lifecycle, .logging, .nioConcurrency, .nioCore, .protobuf,
+        .subprocess, .systemPackage,
+      ],
+      small, resources: packaging.map { .embedInCode("Machines/Packaging/\($0)") }),
+
+    library(
+      "Programs/Observability",
+      ["ClusterModel", "HTTPServing", "Listeners", .coreMetrics, .httpTypes, .hummingbird, .lifecycle, .logging, .nioConcurrency, .nioCore], small),
+    library(
+      "Programs/NodeDaemon",
       [
         "CLinux", "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "Containerd", "DockerAPI",
         "HostNetwork", "Listeners", "ManagerAPI", "Observability", "OCI", "Raft", "RaftStorage", "RaftTransport",
@@ -277,45 +307,28 @@ let package = Package(
       ],
       small),
     library(
-      "CommandKit",
-      [
-        "ClusterModel", "GRPCSupport", "Manifests", "ProgramSupport", "WarrenAPI",
-        .argumentParser, .grpc, .nioConcurrency, .protobuf, .yams,
-      ],
-      small),
-    // It must not depend on the daemon's targets: see TargetDependencyTests.
-    .target(
-      name: "ClientCommands",
-      dependencies: [
-        "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "Dashboard", "HTTPServing", "Listeners",
-        "FileCopy", "Manifests", "OCI", "ProgramSupport", "WarrenAPI", "WarrenProto",
-        .argumentParser, .crypto, .grpc, .hummingbird, .lifecycle, .logging, .nioConcurrency, .nioCore, .protobuf,
-        .subprocess, .systemPackage,
-      ],
-      resources: packaging.map { .embedInCode("Machines/Packaging/\($0)") }, swiftSettings: settings + small),
-    library(
-      "NodeCommands",
+      "Programs/NodeCommands",
       [
         "ClusterModel", "ClusterSecurity", "CommandKit", "Manifests", "NodeDaemon", "ProgramSupport", "WarrenAPI",
         .argumentParser, .logging, .protobuf,
       ],
       small),
     library(
-      "WarrenCommands", ["ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", .argumentParser], small),
+      "Programs/WarrenCommands", ["ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", .argumentParser], small),
     .executableTarget(
       name: "warren", dependencies: ["ClusterDNS", "Containerd", "HostNetwork", "WarrenCommands"],
-      swiftSettings: settings,
+      path: "Sources/Programs/warren", swiftSettings: settings,
       linkerSettings: [.unsafeFlags(packedRelocations, .when(platforms: [.linux], configuration: .release))]),
 
     // For tests only. The simulators do without TestKit, whose dependencies take minutes to build.
-    testLibrary("SimulationEngine"),
-    testLibrary("RaftSimulator", ["Raft", "SimulationEngine"]),
-    testLibrary("RolloutSimulator", ["ClusterModel", "Orchestration", "SimulationEngine"]),
-    testLibrary("LeaseSimulator", ["ClusterModel", "Orchestration", "SimulationEngine"]),
-    testProgram("lease-sim", ["LeaseSimulator", "SimulationEngine"]),
-    testProgram("raft-script", ["Raft"]),
-    testProgram("raft-sim", ["RaftSimulator", "SimulationEngine"]),
-    testProgram("rollout-sim", ["RolloutSimulator", "SimulationEngine"]),
+    testLibrary("Support/SimulationEngine"),
+    testLibrary("Support/RaftSimulator", ["Raft", "SimulationEngine"]),
+    testLibrary("Support/RolloutSimulator", ["ClusterModel", "Orchestration", "SimulationEngine"]),
+    testLibrary("Support/LeaseSimulator", ["ClusterModel", "Orchestration", "SimulationEngine"]),
+    testProgram("Support/lease-sim", ["LeaseSimulator", "SimulationEngine"]),
+    testProgram("Support/raft-script", ["Raft"]),
+    testProgram("Support/raft-sim", ["RaftSimulator", "SimulationEngine"]),
+    testProgram("Support/rollout-sim", ["RolloutSimulator", "SimulationEngine"]),
     .executableTarget(
       name: "warren-bench",
       dependencies: [
@@ -330,42 +343,42 @@ let package = Package(
       ],
       swiftSettings: settings),
     testProgram(
-      "warren-faults",
+      "Support/warren-faults",
       ["ClusterModel", "RaftSimulator", "SimulationEngine", "WarrenAPI", "WarrenProto", .argumentParser, .grpc, .protobuf]),
     testLibrary(
-      "TestKit",
+      "Support/TestKit",
       [
         "ClusterModel", "Containerd", "OCI", "Raft", "RaftTransport", "Worker", .asn1, .crypto, .logging,
         .nioConcurrency, .nioSSL,
         .grpc, .grpcTransport, .protobuf, .subprocess, .systemPackage, .x509, "WarrenAPI", "WarrenProto",
       ]),
 
-    tests("ChildProcessTests", ["ChildProcess", "ClusterModel"]),
-    tests("ClusterModelTests", ["ClusterModel"]),
-    tests("FaultTests", ["warren-faults"]),
-    tests("LeaseSimulatorTests", ["LeaseSimulator", "SimulationEngine"], exclude: ["Mutations"]),
-    tests("OCITests", ["OCI"]),
-    tests("WarrenAPITests", ["AccessControl", "ManagerAPI", "TestKit", .grpc, .protobuf, .nioCore, .nioEmbedded]),
-    tests("RaftTests", ["Raft", "raft-script"], exclude: ["Vectors", "Scripts"]),
-    tests("RaftSimulatorTests", ["Raft", "RaftSimulator", "SimulationEngine"], exclude: ["Mutations"]),
-    tests("RolloutSimulatorTests", ["ClusterModel", "Orchestration", "RolloutSimulator"], exclude: ["Mutations"]),
+    tests("Support/ChildProcessTests", ["ChildProcess", "ClusterModel"]),
+    tests("Model/ClusterModelTests", ["ClusterModel"]),
+    tests("Support/FaultTests", ["warren-faults"]),
+    tests("Model/LeaseSimulatorTests", ["LeaseSimulator", "SimulationEngine"], exclude: ["Mutations"]),
+    tests("Model/OCITests", ["OCI"]),
+    tests("API/WarrenAPITests", ["AccessControl", "ManagerAPI", "TestKit", .grpc, .protobuf, .nioCore, .nioEmbedded]),
+    tests("Raft/RaftTests", ["Raft", "raft-script"], exclude: ["Vectors", "Scripts"]),
+    tests("Raft/RaftSimulatorTests", ["Raft", "RaftSimulator", "SimulationEngine"], exclude: ["Mutations"]),
+    tests("Model/RolloutSimulatorTests", ["ClusterModel", "Orchestration", "RolloutSimulator"], exclude: ["Mutations"]),
     tests(
-      "RaftTransportTests",
+      "Raft/RaftTransportTests",
       ["ClusterModel", "Raft", "RaftTransport", "TestKit", .logging, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .protobuf]),
     tests(
-      "ClusterSecurityTests",
+      "API/ClusterSecurityTests",
       ["ClusterSecurity", "ClusterModel", "ManagerAPI", "TestKit", .asn1, .crypto, .nioCore, .nioEmbedded, .nioSSL, .nioTLS, .x509]),
-    tests("RaftStorageTests", ["RaftStorage", "RaftSimulator", "SimulationEngine", "ClusterModel", "Raft", .grdb, .logging]),
+    tests("Raft/RaftStorageTests", ["RaftStorage", "RaftSimulator", "SimulationEngine", "ClusterModel", "Raft", .grdb, .logging]),
     tests(
-      "ContainerdTests", ["Containerd", "ClusterModel", "OCI", "TestKit", .nioConcurrency, .nioCore, .nioPosix, .nioHTTP1, .nioSSL],
+      "Worker/ContainerdTests", ["Containerd", "ClusterModel", "OCI", "TestKit", .nioConcurrency, .nioCore, .nioPosix, .nioHTTP1, .nioSSL],
       exclude: ["Golden"]),
-    tests("HealthProbesTests", ["HealthProbes", "CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix]),
-    tests("HostNetworkTests", ["HostNetwork", "ClusterModel", "SimulationEngine", "TestKit"]),
-    tests("DashboardTests", ["Dashboard", "WarrenAPI", "WarrenProto", .httpTypes, .hummingbird, .nioCore, .protobuf]),
-    tests("DockerAPITests", ["DockerAPI", "ClusterModel"]),
-    tests("ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),
+    tests("Worker/HealthProbesTests", ["HealthProbes", "CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix]),
+    tests("Worker/HostNetworkTests", ["HostNetwork", "ClusterModel", "SimulationEngine", "TestKit"]),
+    tests("Client/DashboardTests", ["Dashboard", "WarrenAPI", "WarrenProto", .httpTypes, .hummingbird, .nioCore, .protobuf]),
+    tests("Worker/DockerAPITests", ["DockerAPI", "ClusterModel"]),
+    tests("Worker/ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),
     tests(
-      "ManagerTests",
+      "Manager/ManagerTests",
       [
         "ClusterModel", "ClusterTLS", "GRPCSupport", "Orchestration", "Raft", "RaftStorage", "RaftTransport",
         "ClusterSecurity", "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership",
@@ -374,15 +387,15 @@ let package = Package(
         "AccessControl", .crypto, .grpc, .grpcTransport, .lifecycle,
         .logging, .metricsTestKit, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .protobuf,
       ]),
-    tests("VolumeStorageTests", ["VolumeStorage", "ClusterModel", "FileCopy"]),
+    tests("Worker/VolumeStorageTests", ["VolumeStorage", "ClusterModel", "FileCopy"]),
     tests(
-      "WorkerTests",
+      "Worker/WorkerTests",
       [
         "Worker", "ChildProcess", "ClusterModel", "DockerAPI", "HostNetwork", "Sockets", "TestKit", "VolumeStorage",
         .grdb, .logging, .nioConcurrency,
       ]),
     tests(
-      "WarrenCommandsTests",
+      "Programs/WarrenCommandsTests",
       [
         "WarrenCommands", "ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", "WarrenAPI",
         "Manifests", "NodeDaemon", "Observability", "HTTPServing", .hummingbird,
@@ -390,7 +403,7 @@ let package = Package(
         "Conditions", "Ingress", "NodeMembership", "Dispatching", .nioCore, .nioPosix, .nioHTTP1,
       ]),
     tests(
-      "IntegrationTests",
+      "Worker/IntegrationTests",
       [
         "ClusterModel", "Containerd", "DockerAPI", "HostNetwork", "Worker", "TestKit", "OCI", .grpc, .logging,
         .nioConcurrency, .nioCore, .subprocess,

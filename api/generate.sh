@@ -28,7 +28,7 @@ generate() {
 }
 
 mapfile -t warren < <(cd api/proto && grep -l '^package warren.v1;' -- *.proto)
-generate Sources/WarrenProto/Generated true "${warren[@]}"
+generate Sources/API/WarrenProto/Generated true "${warren[@]}"
 mapfile -t containerd < <(cd api/proto && find containerd -name '*.proto' | sort)
-generate Sources/Containerd/Generated false "${containerd[@]}"
-generate Sources/RaftTransport/Generated false raft_transport.proto
+generate Sources/Worker/Containerd/Generated false "${containerd[@]}"
+generate Sources/Raft/RaftTransport/Generated false raft_transport.proto

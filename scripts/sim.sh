@@ -2,11 +2,11 @@
 # Builds a simulator by itself, optimised, and runs it: that of Raft, of rollouts, or of leases.
 #
 #   scripts/sim.sh run [options of raft-sim]             runs seeds
-#   scripts/sim.sh mutants [SEEDS [PATTERN]]             shows that each bug in Tests/RaftSimulatorTests/Mutations is caught within so many seeds
+#   scripts/sim.sh mutants [SEEDS [PATTERN]]             shows that each bug in Tests/Raft/RaftSimulatorTests/Mutations is caught within so many seeds
 #   scripts/sim.sh rollouts [options of rollout-sim]     runs seeds
-#   scripts/sim.sh rollout-mutants [SEEDS [PATTERN]]     the same for the bugs in Tests/RolloutSimulatorTests/Mutations
+#   scripts/sim.sh rollout-mutants [SEEDS [PATTERN]]     the same for the bugs in Tests/Model/RolloutSimulatorTests/Mutations
 #   scripts/sim.sh leases [options of lease-sim]         runs seeds
-#   scripts/sim.sh lease-mutants [SEEDS [PATTERN]]       the same for the bugs in Tests/LeaseSimulatorTests/Mutations
+#   scripts/sim.sh lease-mutants [SEEDS [PATTERN]]       the same for the bugs in Tests/Model/LeaseSimulatorTests/Mutations
 #   scripts/sim.sh check-mutations                       checks that every bug still applies to the sources
 #
 # They have no package dependencies, so this takes a minute where a release build of everything takes ten. Checks for exclusive access
@@ -19,17 +19,17 @@ root=$PWD
 simulate() {
   case $1 in
     raft)
-      program=raft-sim mutations=Tests/RaftSimulatorTests/Mutations
+      program=raft-sim mutations=Tests/Raft/RaftSimulatorTests/Mutations
       targets=(SimulationEngine Raft RaftSimulator raft-sim)
       mutable=(Raft RaftSimulator)
       ;;
     rollout)
-      program=rollout-sim mutations=Tests/RolloutSimulatorTests/Mutations
+      program=rollout-sim mutations=Tests/Model/RolloutSimulatorTests/Mutations
       targets=(SimulationEngine ClusterModel Orchestration RolloutSimulator rollout-sim)
       mutable=(ClusterModel Orchestration)
       ;;
     lease)
-      program=lease-sim mutations=Tests/LeaseSimulatorTests/Mutations
+      program=lease-sim mutations=Tests/Model/LeaseSimulatorTests/Mutations
       targets=(SimulationEngine ClusterModel Orchestration LeaseSimulator lease-sim)
       mutable=(Orchestration)
       ;;
@@ -38,7 +38,7 @@ simulate() {
 }
 
 # directory TARGET: where its sources are, relative to a package.
-directory() { if [ -d "$root/Sources/$1" ]; then echo "Sources/$1"; else echo "TestSupport/$1"; fi; }
+directory() { (cd "$root" && find Sources Tests -mindepth 2 -maxdepth 2 -name "$1"); }
 
 # package DIR: a package of the targets in DIR, whose sources are there already, with their dependencies as in Package.swift.
 package() {
@@ -46,18 +46,19 @@ package() {
   {
     cat <<EOF
 // swift-tools-version: 6.2
+import Foundation
 import PackageDescription
 
 let strict = false
 $(sed -n '/^let settings/,/^$/p' Package.swift)
-$(sed -n -E '/^func (library|testLibrary|testProgram)\(/,/^$/p' Package.swift)
+$(sed -n -E '/^func (targetName|library|testLibrary|testProgram)\(/,/^$/p' Package.swift)
 
 let package = Package(
   name: "simulator",
   targets: [
 EOF
     for target in "${targets[@]}"; do
-      grep -E "^    (library|testLibrary|testProgram)\(\"$target\"" Package.swift || {
+      grep -E "^    (library|testLibrary|testProgram)\(\"\w+/$target\"" Package.swift || {
         echo "error: $target is not on one line of Package.swift" >&2
         return 1
       }
@@ -79,7 +80,7 @@ build() {
 
 run() {
   local dir=$work
-  mkdir -p "$dir"/{Sources,TestSupport}
+  mkdir -p "$dir"/{Sources/{Model,Raft},Tests/Support}
   for target in "${targets[@]}"; do ln -sfn "$root/$(directory "$target")" "$dir/$(directory "$target")"; done
   package "$dir"
   "$(build "$dir")" "$@"
@@ -89,8 +90,8 @@ run() {
 mutate() {
   local dir=$1 number=0 patch
   names=('')
-  rm -rf "$dir"/{Sources,TestSupport}
-  mkdir -p "$dir"/{Sources,TestSupport}
+  rm -rf "$dir"/{Sources,Tests}
+  mkdir -p "$dir"/{Sources/{Model,Raft},Tests/Support}
   for target in "${targets[@]}"; do cp -R "$(directory "$target")" "$dir/$(directory "$target")"; done
   for target in "${mutable[@]}"; do
     cat >"$dir/$(directory "$target")/Mutant.swift" <<'EOF'
@@ -113,7 +114,7 @@ mutants() {
   local seeds=${1:-500} dir=$work-mutants number name missed=0
   mutate "$dir/next"
   # Files that are the same keep their times, and are not compiled again.
-  rsync --recursive --checksum --delete "$dir"/next/{Sources,TestSupport} "$dir"
+  rsync --recursive --checksum --delete "$dir"/next/{Sources,Tests} "$dir"
   package "$dir"
   local built
   built=$(build "$dir")

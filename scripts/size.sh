@@ -17,5 +17,7 @@ row() {
 }
 
 printf '%-18s %7s %9s\n' TARGET LINES BYTES
-for target in Sources/*; do row "${target#*/}" "$target"; done
+# Releases up to 0.4.0 have no groups.
+if [ -d Sources/Model ]; then targets=(Sources/*/*); else targets=(Sources/*); fi
+for target in "${targets[@]}"; do row "${target##*/}" "$target"; done
 row total Sources

@@ -11,7 +11,7 @@
 address_of() { cat "$FLEET/$FABRIC-$1/address" 2>/dev/null || echo "$1"; }
 
 traefik_name() {
-  sed -n 's/.*defaultImage = "\(.*\)"/\1/p' "$E2E/../../Sources/ClusterModel/Ingress/IngressProxy.swift"
+  sed -n 's/.*defaultImage = "\(.*\)"/\1/p' "$E2E/../../Sources/Model/ClusterModel/Ingress/IngressProxy.swift"
 }
 
 ipv6_of() { address_of "$1" | sed 's/.*\./fd00:250::/'; }

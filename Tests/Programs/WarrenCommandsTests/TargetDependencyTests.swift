@@ -1,0 +1,102 @@
+import Foundation
+import Testing
+
+/// The package's own targets under `Sources`. Manifest and sources are read as text, because SwiftPM is locked while
+/// it runs tests.
+private struct TargetGraph {
+  /// The folder of `Sources` that holds each target.
+  var group: [String: String] = [:]
+  var declared: [String: Set<String>] = [:]
+  /// SwiftPM lets a target import any module that happens to be built first, so imports may exceed `declared`.
+  var imported: [String: Set<String>] = [:]
+
+  init() throws {
+    let root = URL(filePath: #filePath).appending(path: "../../../..").standardized
+    let manifest = try String(contentsOf: root.appending(path: "Package.swift"), encoding: .utf8)
+    let sources = root.appending(path: "Sources")
+    for folder in try Self.names(in: sources) {
+      for target in try Self.names(in: sources.appending(path: folder)) { group[target] = folder }
+    }
+    for (target, folder) in group {
+      let directory = sources.appending(path: "\(folder)/\(target)")
+      declared[target] = try Self.dependencies(of: target, in: manifest).intersection(group.keys)
+      imported[target] = try Self.imports(under: directory).intersection(group.keys)
+    }
+  }
+
+  /// The target and all that it depends on, directly or transitively.
+  func closure(of target: String) -> Set<String> {
+    declared[target, default: []].reduce([target]) { $0.union(closure(of: $1)) }
+  }
+
+  private static func names(in directory: URL) throws -> [String] {
+    try FileManager.default.contentsOfDirectory(atPath: directory.path).filter { !$0.hasPrefix(".") }
+  }
+
+  private static func dependencies(of target: String, in manifest: String) throws -> Set<String> {
+    let start = #"(?:library\(\s*"\w+/|\.(?:target|executableTarget)\(\s*name:\s*")\#(target)""#
+    let list = #"(?:\)|, path|,\s*(?:dependencies:\s*)?\[([^\]]*)\])"#
+    let match = try #require(manifest.firstMatch(of: try Regex(start + list)), "\(target) is not in Package.swift")
+    return Set((match[1].substring ?? "").matches(of: /"(\w+)"/).map { String($0.1) })
+  }
+
+  private static func imports(under directory: URL) throws -> Set<String> {
+    let statement = /(?:@\S+ )*(?:\w+ )?import (?:(?:struct|class|enum|protocol|typealias|func|var|let) )?(\w+)/
+    var modules: Set<String> = []
+    for file in try FileManager.default.subpathsOfDirectory(atPath: directory.path) where file.hasSuffix(".swift") {
+      let lines = try Data(contentsOf: directory.appending(path: file)).split(separator: UInt8(ascii: "\n"))
+      for line in lines.map({ String(decoding: $0, as: UTF8.self) }) where line.contains("import ") {
+        if let match = line.trimmingPrefix(while: \.isWhitespace).prefixMatch(of: statement) {
+          modules.insert(String(match.1))
+        }
+      }
+    }
+    return modules
+  }
+}
+
+@Suite struct TargetDependencyTests {
+  /// The other groups that each group may import, as ARCHITECTURE.md draws them.
+  private static let allowed: [String: Set<String>] = [
+    "Model": [],
+    "Support": ["Model"],
+    "API": ["Model", "Support"],
+    "Raft": ["Model", "Support"],
+    "Manager": ["Model", "Support", "API", "Raft"],
+    "Worker": ["Model", "Support", "API"],
+    "Client": ["Model", "Support", "API"],
+    "Programs": ["Model", "Support", "API", "Raft", "Manager", "Worker", "Client"],
+  ]
+  private static let graph = Result { try TargetGraph() }
+
+  @Test func `A group imports only the groups below it`() throws {
+    let graph = try Self.graph.get()
+    #expect(Set(graph.group.values) == Set(Self.allowed.keys))
+    for (target, group) in graph.group {
+      let allowed = Self.allowed[group, default: []].union([group])
+      let used = graph.imported[target, default: []].union(graph.declared[target, default: []])
+      let forbidden = used.filter { !allowed.contains(graph.group[$0, default: ""]) }
+      #expect(forbidden == [], "\(group)/\(target) must not depend on these targets")
+    }
+  }
+
+  @Test func `The client does not depend on Linux's system calls`() throws {
+    #expect(try !Self.graph.get().closure(of: "ClientCommands").contains("CLinux"))
+  }
+
+  @Test func `Targets import only what they declare`() throws {
+    let graph = try Self.graph.get()
+    for (target, imported) in graph.imported {
+      let undeclared = imported.subtracting(try #require(graph.declared[target]))
+      #expect(undeclared == [], "\(target) imports targets that Package.swift does not declare for it")
+    }
+  }
+
+  /// Without this, a change of the manifest's layout could make the other tests pass on an empty graph.
+  @Test func `The graph has transitive dependencies and imports`() throws {
+    let graph = try Self.graph.get()
+    #expect(graph.closure(of: "NodeCommands").isSuperset(of: ["CLinux", "Containerd", "ManagerAPI", "Raft", "Worker"]))
+    #expect(graph.closure(of: "ClientCommands").isSuperset(of: ["CommandKit", "Dashboard", "GRPCSupport"]))
+    #expect(graph.imported["ClientCommands"]?.isSuperset(of: ["CommandKit", "WarrenAPI"]) == true)
+  }
+}
