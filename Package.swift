@@ -19,7 +19,8 @@ let uncheckedAccess: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unche
 let packedRelocations = ["-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "pack-relative-relocs"]
 let packaging = ["control", "postinst", "postrm", "prerm", "warren.service"]
 let dashboardAssets = [
-  "index.html", "icon.svg", "style.css", "actions.js", "app.js", "charts.js", "dom.js", "lists.js", "logs.js", "network.js",
+  "index.html", "icon.svg", "style.css", "actions.js", "app.js", "charts.js", "dom.js", "lists.js", "logs.js",
+  "network.js",
   "overview.js", "services.js", "state.js", "widgets.js",
 ]
 
@@ -151,7 +152,8 @@ let package = Package(
     library(
       "Raft/RaftTransport",
       [
-        "ClusterModel", "Listeners", "Raft", .deque, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .nioTLS,
+        "ClusterModel", "Listeners", "Raft", .deque, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore,
+        .nioPosix, .nioSSL, .nioTLS,
         .protobuf,
       ]),
     library("Raft/RaftStorage", ["CLinux", "ClusterModel", "Raft", .grdb, .logging, .nioConcurrency]),
@@ -240,7 +242,12 @@ let package = Package(
         .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .protobuf, .x509,
       ]),
 
-    library("Worker/DockerAPI", ["CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging, .nioCore], small),
+    library(
+      "Worker/DockerAPI",
+      [
+        "CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging,
+        .nioCore,
+      ], small),
     library("Worker/Sockets", ["CLinux", "ClusterModel"]),
     library("Worker/ClusterDNS", ["CLinux", "ClusterModel", "Sockets"]),
     library(
@@ -251,7 +258,9 @@ let package = Package(
         .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .toml,
       ],
       small),
-    library("Worker/HostNetwork", ["ChildProcess", "CLinux", "ClusterDNS", "ClusterModel", "Sockets", .logging, .metrics, .nioCore, .nioPosix]),
+    library(
+      "Worker/HostNetwork",
+      ["ChildProcess", "CLinux", "ClusterDNS", "ClusterModel", "Sockets", .logging, .metrics, .nioCore, .nioPosix]),
     library(
       "Worker/VolumeStorage",
       ["ChildProcess", "CLinux", "ClusterModel", "FileCopy", .asyncAlgorithms, .crypto, .systemPackage]),
@@ -261,7 +270,8 @@ let package = Package(
     library(
       "Worker/Worker",
       [
-        "ClusterModel", "ClusterSecurity", "Containerd", "DockerAPI", "GRPCSupport", "HealthProbes", "HostNetwork", "OCI",
+        "ClusterModel", "ClusterSecurity", "Containerd", "DockerAPI", "GRPCSupport", "HealthProbes", "HostNetwork",
+        "OCI",
         "FileCopy", "Listeners", "Orchestration", "Restic", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto",
         .crypto, .grdb, .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .protobuf,
         "HTTPServing", .httpTypes, .hummingbird,
@@ -294,15 +304,20 @@ let package = Package(
 
     library(
       "Programs/Observability",
-      ["ClusterModel", "HTTPServing", "Listeners", .coreMetrics, .httpTypes, .hummingbird, .lifecycle, .logging, .nioConcurrency, .nioCore], small),
+      [
+        "ClusterModel", "HTTPServing", "Listeners", .coreMetrics, .httpTypes, .hummingbird, .lifecycle, .logging,
+        .nioConcurrency, .nioCore,
+      ], small),
     library(
       "Programs/NodeDaemon",
       [
-        "CLinux", "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "Containerd", "DockerAPI",
+        "CLinux", "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "Containerd",
+        "DockerAPI",
         "HostNetwork", "Listeners", "ManagerAPI", "Observability", "OCI", "Raft", "RaftStorage", "RaftTransport",
         "ManagerCore", "Ingress", "Protection", "NodeMembership", "Conditions", "Dispatching", "Leader", "DataRules",
         "ChildProcess", "ProgramSupport", "Restic", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto", "Worker",
-        .coreMetrics, .crypto, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioPosix, .protobuf,
+        .coreMetrics, .crypto, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioPosix,
+        .protobuf,
         .asyncHTTPClient, .nioHTTP1, .nioSSL,
       ],
       small),
@@ -314,7 +329,8 @@ let package = Package(
       ],
       small),
     library(
-      "Programs/WarrenCommands", ["ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", .argumentParser], small),
+      "Programs/WarrenCommands", ["ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", .argumentParser],
+      small),
     .executableTarget(
       name: "warren", dependencies: ["ClusterDNS", "Containerd", "HostNetwork", "WarrenCommands"],
       path: "Sources/Programs/warren", swiftSettings: settings,
@@ -334,17 +350,23 @@ let package = Package(
       dependencies: [
         "ClusterModel", "ClusterTLS", "GRPCSupport", "Raft", "RaftStorage", "RaftTransport", "TestKit", "WarrenAPI",
         "Worker", "ClusterStore", "Consensus", "ManagerAPI", "WarrenProto",
-        .argumentParser, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix, .protobuf,
+        .argumentParser, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2,
+        .nioPosix, .protobuf,
       ],
       path: "Benchmarks",
       exclude: [
-        "catch-up.sh", "cluster.sh", "creations.py", "network.sh", "raft.sh", "requests.py", "rollout.sh", "service.sh", "steady.sh", "volumes.sh",
-        "backups.sh", "compose.py", "dashboard.sh", "standby.sh", "compare.sh", "ingress.sh", "rest.sh", "instructions.sh",
+        "catch-up.sh", "cluster.sh", "creations.py", "network.sh", "raft.sh", "requests.py", "rollout.sh", "service.sh",
+        "steady.sh", "volumes.sh",
+        "backups.sh", "compose.py", "dashboard.sh", "standby.sh", "compare.sh", "ingress.sh", "rest.sh",
+        "instructions.sh",
       ],
       swiftSettings: settings),
     testProgram(
       "Support/warren-faults",
-      ["ClusterModel", "RaftSimulator", "SimulationEngine", "WarrenAPI", "WarrenProto", .argumentParser, .grpc, .protobuf]),
+      [
+        "ClusterModel", "RaftSimulator", "SimulationEngine", "WarrenAPI", "WarrenProto", .argumentParser, .grpc,
+        .protobuf,
+      ]),
     testLibrary(
       "Support/TestKit",
       [
@@ -361,20 +383,33 @@ let package = Package(
     tests("API/WarrenAPITests", ["AccessControl", "ManagerAPI", "TestKit", .grpc, .protobuf, .nioCore, .nioEmbedded]),
     tests("Raft/RaftTests", ["Raft", "raft-script"], exclude: ["Vectors", "Scripts"]),
     tests("Raft/RaftSimulatorTests", ["Raft", "RaftSimulator", "SimulationEngine"], exclude: ["Mutations"]),
-    tests("Model/RolloutSimulatorTests", ["ClusterModel", "Orchestration", "RolloutSimulator"], exclude: ["Mutations"]),
+    tests(
+      "Model/RolloutSimulatorTests", ["ClusterModel", "Orchestration", "RolloutSimulator"], exclude: ["Mutations"]),
     tests(
       "Raft/RaftTransportTests",
-      ["ClusterModel", "Raft", "RaftTransport", "TestKit", .logging, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .protobuf]),
+      [
+        "ClusterModel", "Raft", "RaftTransport", "TestKit", .logging, .nioConcurrency, .nioCore, .nioPosix, .nioSSL,
+        .protobuf,
+      ]),
     tests(
       "API/ClusterSecurityTests",
-      ["ClusterSecurity", "ClusterModel", "ManagerAPI", "TestKit", .asn1, .crypto, .nioCore, .nioEmbedded, .nioSSL, .nioTLS, .x509]),
-    tests("Raft/RaftStorageTests", ["RaftStorage", "RaftSimulator", "SimulationEngine", "ClusterModel", "Raft", .grdb, .logging]),
+      [
+        "ClusterSecurity", "ClusterModel", "ManagerAPI", "TestKit", .asn1, .crypto, .nioCore, .nioEmbedded, .nioSSL,
+        .nioTLS, .x509,
+      ]),
     tests(
-      "Worker/ContainerdTests", ["Containerd", "ClusterModel", "OCI", "TestKit", .nioConcurrency, .nioCore, .nioPosix, .nioHTTP1, .nioSSL],
+      "Raft/RaftStorageTests",
+      ["RaftStorage", "RaftSimulator", "SimulationEngine", "ClusterModel", "Raft", .grdb, .logging]),
+    tests(
+      "Worker/ContainerdTests",
+      ["Containerd", "ClusterModel", "OCI", "TestKit", .nioConcurrency, .nioCore, .nioPosix, .nioHTTP1, .nioSSL],
       exclude: ["Golden"]),
-    tests("Worker/HealthProbesTests", ["HealthProbes", "CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix]),
+    tests(
+      "Worker/HealthProbesTests",
+      ["HealthProbes", "CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix]),
     tests("Worker/HostNetworkTests", ["HostNetwork", "ClusterModel", "SimulationEngine", "TestKit"]),
-    tests("Client/DashboardTests", ["Dashboard", "WarrenAPI", "WarrenProto", .httpTypes, .hummingbird, .nioCore, .protobuf]),
+    tests(
+      "Client/DashboardTests", ["Dashboard", "WarrenAPI", "WarrenProto", .httpTypes, .hummingbird, .nioCore, .protobuf]),
     tests("Worker/DockerAPITests", ["DockerAPI", "ClusterModel"]),
     tests("Worker/ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),
     tests(

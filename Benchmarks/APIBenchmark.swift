@@ -5,9 +5,11 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Services created a second over the socket of a running daemon, each durable before it is answered; beside synced appends to the same disk.
+/// Services created a second over the socket of a running daemon, each durable before it is answered; beside synced
+/// appends to the same disk.
 struct APIBenchmark: AsyncParsableCommand {
-  static let configuration = CommandConfiguration(commandName: "api", abstract: "Services created a second over the API, with 0 replicas.")
+  static let configuration = CommandConfiguration(
+    commandName: "api", abstract: "Services created a second over the API, with 0 replicas.")
 
   @Option(help: "The daemon's socket.") var socket = "/run/warren/warren.sock"
   @Option(help: "The daemon's process: how much processor time a creation takes it.") var daemon: Int
@@ -31,7 +33,8 @@ struct APIBenchmark: AsyncParsableCommand {
       let limit = try SyncedAppends.perSecond(in: directory, for: .seconds(1))
       let found = try await WarrenClient.connected(to: socket) { try await create($0, callers: count) }
       let columns = [
-        "\(count)".leftPadded(7), "\(Int(found.rate))".leftPadded(12), "\(found.latencies[found.latencies.count / 2])".leftPadded(10),
+        "\(count)".leftPadded(7), "\(Int(found.rate))".leftPadded(12),
+        "\(found.latencies[found.latencies.count / 2])".leftPadded(10),
         "\(found.latencies[found.latencies.count * 99 / 100])".leftPadded(10), "\(Int(found.daemon))".leftPadded(17),
         "\(Int(found.caller))".leftPadded(17), "\(Int(limit))".leftPadded(18),
       ]
@@ -70,7 +73,9 @@ struct APIBenchmark: AsyncParsableCommand {
       rate: count / seconds, latencies: made.map(\.micros).sorted(),
       daemon: (try ProcessorTime.of(process: daemon) - daemonBefore) / count,
       caller: (ProcessorTime.ofThisProcess() - callerBefore) / count)
-    for service in made { _ = try await client.call { stub in try await stub.deleteService(.with { $0.id = service.id }) } }
+    for service in made {
+      _ = try await client.call { stub in try await stub.deleteService(.with { $0.id = service.id }) }
+    }
     return finding
   }
 }

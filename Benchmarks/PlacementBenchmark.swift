@@ -53,7 +53,9 @@ struct PlacementBenchmark: AsyncParsableCommand {
     print(
       "created after_ms \(milliseconds(created)) p50_ms \(milliseconds(latencies[latencies.count / 2])) p99_ms \(milliseconds(latencies[latencies.count * 99 / 100]))"
     )
-    print("all_running after_ms \(milliseconds(placed)) tasks_per_node \(nodes.values.min() ?? 0)-\(nodes.values.max() ?? 0)")
+    print(
+      "all_running after_ms \(milliseconds(placed)) tasks_per_node \(nodes.values.min() ?? 0)-\(nodes.values.max() ?? 0)"
+    )
     print("memory_mib \(try memory())")
   }
 

@@ -10,7 +10,8 @@ import Raft
 /// Commits of the Raft core alone in a second of processor time, so that a busy machine measures the same.
 struct RaftCoreBenchmark: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "raft-core", abstract: "Commits in a second of processor time of the Raft core: three members, one thread, logs in memory.")
+    commandName: "raft-core",
+    abstract: "Commits in a second of processor time of the Raft core: three members, one thread, logs in memory.")
 
   @Option(help: "Bytes of a command.") var bytes = 200
   @Option(help: "How many commands each measurement commits.") var commands = 200_000

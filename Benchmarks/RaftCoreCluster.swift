@@ -1,6 +1,7 @@
 import Raft
 
-/// Three members in one thread with their logs in memory: what the Raft core itself costs, without disks, networks or tasks.
+/// Three members in one thread with their logs in memory: what the Raft core itself costs, without disks, networks or
+/// tasks.
 struct RaftCoreCluster {
   private var nodes: [RawNode] = []
   /// Under way to each member.

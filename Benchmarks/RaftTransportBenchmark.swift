@@ -11,7 +11,8 @@ import TestKit
 /// What the transport between managers carries: appends one way, acknowledgements back, over TLS on the loopback.
 struct RaftTransportBenchmark: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "raft-transport", abstract: "Messages a second and round trips between two members on the loopback, on two event loops.")
+    commandName: "raft-transport",
+    abstract: "Messages a second and round trips between two members on the loopback, on two event loops.")
 
   @Option(help: "Bytes of a message's payload.") var bytes = 1024
   @Option(help: "How many messages each measurement sends.") var messages = 200_000
@@ -27,7 +28,8 @@ struct RaftTransportBenchmark: AsyncParsableCommand {
       let configuration = TransportConfiguration(
         cluster: "benchmark", member: member, listen: HostPort(host: "127.0.0.1", port: 0),
         security: .mutualTLS(try authority.certificates(for: member)))
-      transports.append(try await NetworkTransport.listen(configuration, on: group.next(), logger: Logger(label: "benchmark")))
+      transports.append(
+        try await NetworkTransport.listen(configuration, on: group.next(), logger: Logger(label: "benchmark")))
     }
     transports[0].attach(sender)
     transports[1].attach(receiver)
@@ -45,7 +47,8 @@ struct RaftTransportBenchmark: AsyncParsableCommand {
       let result = await sender.measure(messages, window: window)
       let cost = (ProcessorTime.ofThisProcess() - processor) / Double(messages)
       print(
-        "\(window)".leftPadded(6), "\(Int(Double(messages) / result.seconds))".leftPadded(13), "\(result.median)".leftPadded(9),
+        "\(window)".leftPadded(6), "\(Int(Double(messages) / result.seconds))".leftPadded(13),
+        "\(result.median)".leftPadded(9),
         "\(result.high)".leftPadded(9), "\(Int(cost))".leftPadded(25))
     }
     for transport in transports { await transport.stop() }
@@ -93,7 +96,8 @@ private final class WindowedSender: MessageUser {
     }
     let trips = state.withLockedValue { $0.trips }.sorted()
     func microseconds(_ part: Double) -> Int { Int(trips[Int(Double(trips.count - 1) * part)] / .microseconds(1)) }
-    return Result(seconds: (ContinuousClock.now - start) / .seconds(1), median: microseconds(0.5), high: microseconds(0.99))
+    return Result(
+      seconds: (ContinuousClock.now - start) / .seconds(1), median: microseconds(0.5), high: microseconds(0.99))
   }
 
   func receive(_ messages: [Message]) {
@@ -121,7 +125,8 @@ private final class WindowedSender: MessageUser {
       state.departures.append(.now)
       state.sent += 1
       let index = UInt64(state.sent)
-      return Message(.append, to: 2, from: 1, term: 1, index: index, entries: [Entry(term: 1, index: index + 1, data: payload)])
+      return Message(
+        .append, to: 2, from: 1, term: 1, index: index, entries: [Entry(term: 1, index: index + 1, data: payload)])
     }
   }
 }

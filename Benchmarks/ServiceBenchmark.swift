@@ -1,14 +1,17 @@
 import ArgumentParser
 import ClusterModel
 
-/// How soon services run and answer, beside `ctr run -d` of the same image, in turns. Runs where the daemon and its containerd are.
+/// How soon services run and answer, beside `ctr run -d` of the same image, in turns. Runs where the daemon and its
+/// containerd are.
 struct ServiceBenchmark: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "service", abstract: "From 'service create' until it runs and until the first HTTP answer, beside 'ctr run -d'.")
+    commandName: "service",
+    abstract: "From 'service create' until it runs and until the first HTTP answer, beside 'ctr run -d'.")
 
   @Option(help: "The warren program.") var warren: String
   @Option(help: "containerd's socket.") var containerd: String
-  @Option(help: "An image on the node, by its full name, whose server listens on port 80.") var image = "docker.io/library/web:demo"
+  @Option(help: "An image on the node, by its full name, whose server listens on port 80.") var image =
+    "docker.io/library/web:demo"
   @Option(help: "How often each is measured; medians are printed.") var rounds = 10
   @Option(help: "Numbers of replicas.") var replicas = [1, 10]
 
@@ -46,7 +49,8 @@ struct ServiceBenchmark: AsyncParsableCommand {
   /// The command returns once it has seen the tasks run for a moment.
   private func service(replicas: Int) throws -> TimedCommand.Times {
     let arguments = [
-      "service", "create", "bench", "--image", image, "--replicas", "\(replicas)", "--publish", "\(Self.published):80", "--stop-timeout", "0s",
+      "service", "create", "bench", "--image", image, "--replicas", "\(replicas)", "--publish", "\(Self.published):80",
+      "--stop-timeout", "0s",
     ]
     let times = try TimedCommand.run(warren, arguments, port: Self.published)
     _ = try TimedCommand.run(warren, ["service", "delete", "bench"], port: nil)

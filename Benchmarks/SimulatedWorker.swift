@@ -5,7 +5,8 @@ import Logging
 import WarrenAPI
 import Worker
 
-/// A worker that joins and holds its session as real ones do, and whose runtime is a word: what it is told to run, it says runs.
+/// A worker that joins and holds its session as real ones do, and whose runtime is a word: what it is told to run, it
+/// says runs.
 struct SimulatedWorker: Sendable {
   let id: NodeID
   let manager: String
@@ -27,7 +28,8 @@ struct SimulatedWorker: Sendable {
   func run(_ member: ClusterJoin.Member, ready: @Sendable () -> Void) async throws {
     let tls = ManagerTLS(CurrentCredentials(member.credentials), now: Self.now)
     let session = NetworkSession(
-      seeds: [manager], journal: try Journal(path: "\(directory)/\(id).db"), logger: Logger(label: "worker") { _ in SwiftLogNoOpLogHandler() }
+      seeds: [manager], journal: try Journal(path: "\(directory)/\(id).db"),
+      logger: Logger(label: "worker") { _ in SwiftLogNoOpLogHandler() }
     ) { ManagerConnection(try ManagerReach(HostPort(manager: $0)).transport(tls)) }
     let assignments = try await session.open(node)
     ready()
@@ -42,6 +44,7 @@ struct SimulatedWorker: Sendable {
   private func answer(_ task: ClusterTask) -> TaskStatusUpdate? {
     let wanted: TaskState = task.desiredState == .running ? .running : .shutdown
     guard task.status.state < wanted else { return nil }
-    return TaskStatusUpdate(taskID: task.id, status: TaskStatus(state: wanted, attempt: task.status.attempt, since: Self.now()))
+    return TaskStatusUpdate(
+      taskID: task.id, status: TaskStatus(state: wanted, attempt: task.status.attempt, since: Self.now()))
   }
 }

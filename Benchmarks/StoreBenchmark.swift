@@ -9,7 +9,8 @@ import RaftStorage
 
 /// Durable transactions a second, beside bare appends of the same size, each synced.
 struct StoreBenchmark: AsyncParsableCommand {
-  static let configuration = CommandConfiguration(commandName: "store", abstract: "Store transactions a second, by number of writers.")
+  static let configuration = CommandConfiguration(
+    commandName: "store", abstract: "Store transactions a second, by number of writers.")
 
   @Option(help: "Where to write; the disk to be measured.") var directory = "/var/tmp"
   @Option(help: "How long each measurement takes, in seconds.") var seconds = 3.0
@@ -20,7 +21,8 @@ struct StoreBenchmark: AsyncParsableCommand {
     let path = "\(directory)/warren-bench-\(getpid())"
     defer { try? FileManager.default.removeItem(atPath: path) }
     let logger = Logger(label: "bench") { _ in SwiftLogNoOpLogHandler() }
-    let storage = try LogDatabase.create(dataDirectory: path, identity: LogIdentity(clusterID: .random(), nodeID: .random()), logger: logger)
+    let storage = try LogDatabase.create(
+      dataDirectory: path, identity: LogIdentity(clusterID: .random(), nodeID: .random()), logger: logger)
     let store = ClusterStore { Timestamp(nanosecondsSinceEpoch: Int64(Date().timeIntervalSince1970 * 1e9)) }
     let log = try await RaftMember.start(storage: storage, stateMachine: store, logger: logger)
     store.attach(to: log)
@@ -65,6 +67,8 @@ struct StoreBenchmark: AsyncParsableCommand {
   }
 
   private static func service(_ name: String) -> ClusterService {
-    ClusterService(id: .random(), spec: ServiceSpec(name: name, task: TaskSpec(container: ContainerSpec(image: "docker.io/library/nginx:latest"))))
+    ClusterService(
+      id: .random(),
+      spec: ServiceSpec(name: name, task: TaskSpec(container: ContainerSpec(image: "docker.io/library/nginx:latest"))))
   }
 }

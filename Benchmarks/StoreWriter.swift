@@ -6,7 +6,8 @@ import Glibc
 import Logging
 import RaftStorage
 
-/// For crash tests: writes without end and prints the name of each service once it is acknowledged. Opens the log that is there, or makes one.
+/// For crash tests: writes without end and prints the name of each service once it is acknowledged. Opens the log that
+/// is there, or makes one.
 struct StoreWriter: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "store-writer", abstract: "Write services and print each acknowledged one.", shouldDisplay: false)
@@ -21,7 +22,8 @@ struct StoreWriter: AsyncParsableCommand {
     let storage =
       LogDatabase.exists(dataDirectory: dataDir)
       ? try LogDatabase.open(dataDirectory: dataDir, logger: logger)
-      : try LogDatabase.create(dataDirectory: dataDir, identity: LogIdentity(clusterID: "c", nodeID: "n"), logger: logger)
+      : try LogDatabase.create(
+        dataDirectory: dataDir, identity: LogIdentity(clusterID: "c", nodeID: "n"), logger: logger)
     let store = ClusterStore { .epoch }
     var limits = RaftMember.Limits()
     limits.entriesPerSnapshot = snapshotEvery
@@ -33,7 +35,9 @@ struct StoreWriter: AsyncParsableCommand {
           for number in 0... {
             let name = "\(prefix)-\(writer)-\(number)"
             try await store.update {
-              try $0.put(ClusterService(id: .random(), spec: ServiceSpec(name: name, task: TaskSpec(container: ContainerSpec(image: "i")))))
+              try $0.put(
+                ClusterService(
+                  id: .random(), spec: ServiceSpec(name: name, task: TaskSpec(container: ContainerSpec(image: "i")))))
             }
             // Every byte is out before the next write begins.
             let line = Array("\(name)\n".utf8)

@@ -17,7 +17,9 @@ enum SyncedAppends {
     let start = clock.now
     var count = 0
     while clock.now - start < duration {
-      guard write(file, record, size) == size, fdatasync(file) == 0 else { throw WarrenError(.failedPrecondition, "Cannot sync to \(directory).") }
+      guard write(file, record, size) == size, fdatasync(file) == 0 else {
+        throw WarrenError(.failedPrecondition, "Cannot sync to \(directory).")
+      }
       count += 1
     }
     return Double(count) / Double((clock.now - start).nanoseconds) * 1e9

@@ -1,8 +1,8 @@
 import ClusterModel
 import Glibc
 
-/// A program that is started, waited for, and timed; beside it a port of this machine is asked until it answers. One loop does both, so that
-/// whoever is measured is measured alike and no other program is started meanwhile.
+/// A program that is started, waited for, and timed; beside it a port of this machine is asked until it answers. One
+/// loop does both, so that whoever is measured is measured alike and no other program is started meanwhile.
 enum TimedCommand {
   /// From the start of the program, in microseconds.
   struct Times {
@@ -27,14 +27,18 @@ enum TimedCommand {
       if returned == nil {
         var status: Int32 = 0
         if waitpid(process, &status, WNOHANG) == process {
-          guard status == 0 else { throw WarrenError(.internalError, "'\(program) \(arguments.joined(separator: " "))' failed (status \(status)).") }
+          guard status == 0 else {
+            throw WarrenError(
+              .internalError, "'\(program) \(arguments.joined(separator: " "))' failed (status \(status)).")
+          }
           returned = elapsed()
         }
       }
       if let port, answered == nil, answers(port) { answered = elapsed() }
       guard clock.now - start < patience else {
         kill(process, SIGKILL)
-        throw WarrenError(.deadlineExceeded, "'\(program) \(arguments.joined(separator: " "))' took longer than a minute.")
+        throw WarrenError(
+          .deadlineExceeded, "'\(program) \(arguments.joined(separator: " "))' took longer than a minute.")
       }
       if returned == nil || (port != nil && answered == nil) { usleep(pause) }
     }
@@ -50,7 +54,9 @@ enum TimedCommand {
     defer { for word in words { free(word) } }
     var process: pid_t = 0
     let failure = posix_spawnp(&process, program, &actions, nil, &words, environ)
-    guard failure == 0 else { throw WarrenError(.failedPrecondition, "Cannot start '\(program)': \(String(cString: strerror(failure))).") }
+    guard failure == 0 else {
+      throw WarrenError(.failedPrecondition, "Cannot start '\(program)': \(String(cString: strerror(failure))).")
+    }
     return process
   }
 
@@ -61,16 +67,22 @@ enum TimedCommand {
     defer { close(descriptor) }
     // Holds for connecting as well.
     var limit = timeval(tv_sec: 1, tv_usec: 0)
-    for option in [SO_RCVTIMEO, SO_SNDTIMEO] { setsockopt(descriptor, SOL_SOCKET, option, &limit, socklen_t(MemoryLayout<timeval>.size)) }
+    for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
+      setsockopt(descriptor, SOL_SOCKET, option, &limit, socklen_t(MemoryLayout<timeval>.size))
+    }
     var address = sockaddr_in()
     address.sin_family = sa_family_t(AF_INET)
     address.sin_port = port.bigEndian
     address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
     let connected = withUnsafePointer(to: &address) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0 }
+      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+        connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0
+      }
     }
     let request = Array("GET / HTTP/1.0\r\n\r\n".utf8)
-    guard connected, send(descriptor, request, request.count, Int32(MSG_NOSIGNAL)) == request.count else { return false }
+    guard connected, send(descriptor, request, request.count, Int32(MSG_NOSIGNAL)) == request.count else {
+      return false
+    }
     var answer = [UInt8](repeating: 0, count: 64)
     let count = recv(descriptor, &answer, answer.count, 0)
     return count > 12 && answer[8..<13].elementsEqual(" 200 ".utf8)

@@ -7,7 +7,8 @@ import WarrenProto
 /// How long changes stand still while something happens to the managers.
 struct WriteGap: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "gap", abstract: "Create services one after the other; print the longest time between two that were acknowledged.")
+    commandName: "gap",
+    abstract: "Create services one after the other; print the longest time between two that were acknowledged.")
 
   @Option(help: "A daemon's socket.") var socket = "/run/warren/warren.sock"
   @Option(help: "Tells the names of one run from another's.") var prefix: String

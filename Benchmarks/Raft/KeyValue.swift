@@ -2,7 +2,8 @@ import Consensus
 import NIOConcurrencyHelpers
 import Raft
 
-/// What etcd's `KV.Put` takes (https://etcd.io/docs/v3.4/dev-guide/api_reference_v3/), so that one client loads both: a key and a value.
+/// What etcd's `KV.Put` takes (https://etcd.io/docs/v3.4/dev-guide/api_reference_v3/), so that one client loads both: a
+/// key and a value.
 struct KeyValuePut: Sendable {
   var key: [UInt8]
   var value: [UInt8]

@@ -17,7 +17,9 @@ final class KeyValueClient: Sendable {
     _ = try await call(KeyValuePut.path, KeyValuePut(key: key, value: value).bytes, timeout: timeout)
   }
 
-  func leads(timeout: Duration) async -> Bool { (try? await call(KeyValueServer.isLeader, [], timeout: timeout)) == [1] }
+  func leads(timeout: Duration) async -> Bool {
+    (try? await call(KeyValueServer.isLeader, [], timeout: timeout)) == [1]
+  }
 
   func close() async {
     let channel = try? await connection.withLockedValue { $0 }?.get()
@@ -96,7 +98,8 @@ private final class CallHandler: ChannelInboundHandler {
     calls[stream] = Call(promise: promise, limit: limit)
     UnaryCall.write(
       UnaryCall.headers([
-        ":method": "POST", ":scheme": "http", ":path": path, ":authority": "localhost", "content-type": "application/grpc", "te": "trailers",
+        ":method": "POST", ":scheme": "http", ":path": path, ":authority": "localhost",
+        "content-type": "application/grpc", "te": "trailers",
       ]), on: stream, context)
     UnaryCall.write(UnaryCall.message(message, end: true, context), on: stream, context)
     context.flush()
@@ -120,7 +123,9 @@ private final class CallHandler: ChannelInboundHandler {
       guard let body = calls[frame.streamID]?.body else { return }
       let status = headers.headers.first(name: "grpc-status") ?? "?"
       finish(
-        frame.streamID, status == "0" ? .success(Array(body.dropFirst(5))) : .failure(WarrenError(.unavailable, "The call ended with \(status).")))
+        frame.streamID,
+        status == "0"
+          ? .success(Array(body.dropFirst(5))) : .failure(WarrenError(.unavailable, "The call ended with \(status).")))
     case .rstStream: finish(frame.streamID, .failure(ChannelError.eof))
     default: break
     }

@@ -52,7 +52,11 @@ private final class CallHandler: ChannelInboundHandler {
     case .data(let data):
       guard var call = calls.removeValue(forKey: frame.streamID) else { return }
       UnaryCall.append(data.data, to: &call.body)
-      if data.endStream { serve(call.path, Array(call.body.dropFirst(5)), frame.streamID, context) } else { calls[frame.streamID] = call }
+      if data.endStream {
+        serve(call.path, Array(call.body.dropFirst(5)), frame.streamID, context)
+      } else {
+        calls[frame.streamID] = call
+      }
     case .rstStream: calls[frame.streamID] = nil
     default: break
     }
@@ -65,7 +69,9 @@ private final class CallHandler: ChannelInboundHandler {
       .whenComplete { Self.respond($0, on: stream, context.value) }
   }
 
-  private static func respond(_ response: Result<[UInt8], any Error>, on stream: HTTP2StreamID, _ context: ChannelHandlerContext) {
+  private static func respond(
+    _ response: Result<[UInt8], any Error>, on stream: HTTP2StreamID, _ context: ChannelHandlerContext
+  ) {
     var headers: HPACKHeaders = [":status": "200", "content-type": "application/grpc"]
     switch response {
     case .success(let message):

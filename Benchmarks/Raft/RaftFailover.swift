@@ -7,8 +7,11 @@ import NIOConcurrencyHelpers
 struct RaftFailover: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "raft-failover",
-    abstract: "Three members on this machine: harm the leader, and see when the next write through another member is committed.",
-    discussion: "Run it as root, and in a network namespace of its own: unshare -n sh -c 'ip link set lo up; warren-bench raft-failover'.")
+    abstract:
+      "Three members on this machine: harm the leader, and see when the next write through another member is committed.",
+    discussion:
+      "Run it as root, and in a network namespace of its own: unshare -n sh -c 'ip link set lo up; warren-bench raft-failover'."
+  )
 
   enum Fault: String, CaseIterable, ExpressibleByArgument {
     case kill, term, stop, partition
@@ -21,7 +24,8 @@ struct RaftFailover: AsyncParsableCommand {
 
   func run() async throws {
     try? FileManager.default.removeItem(atPath: directory)
-    let group = try RaftGroup(binary: CommandLine.arguments[0], directory: directory, ports: Array(port..<port + 6), hasUsers: true)
+    let group = try RaftGroup(
+      binary: CommandLine.arguments[0], directory: directory, ports: Array(port..<port + 6), hasUsers: true)
     defer { try? FileManager.default.removeItem(atPath: directory) }
     do {
       for member in 0..<3 { try group.start(member) }
@@ -31,12 +35,15 @@ struct RaftFailover: AsyncParsableCommand {
         for _ in 0..<trials { found.append(try await trial(fault, group)) }
         let columns = [found.map(\.next), found.map(\.silence)].flatMap { values -> [String] in
           let sorted = values.sorted()
-          return [sorted[sorted.count / 2], sorted[min(sorted.count - 1, sorted.count * 99 / 100)], sorted[sorted.count - 1]].map {
+          return [
+            sorted[sorted.count / 2], sorted[min(sorted.count - 1, sorted.count * 99 / 100)], sorted[sorted.count - 1],
+          ].map {
             "\(($0 * 10).rounded() / 10)"
           }
         }
         print(
-          fault.rawValue.padding(toLength: 12, withPad: " ", startingAt: 0), "\(trials)".leftPadded(6), columns[0].leftPadded(18),
+          fault.rawValue.padding(toLength: 12, withPad: " ", startingAt: 0), "\(trials)".leftPadded(6),
+          columns[0].leftPadded(18),
           columns[1].leftPadded(6),
           columns[2].leftPadded(6), columns[3].leftPadded(17), columns[4].leftPadded(6), columns[5].leftPadded(6))
       }
@@ -47,7 +54,8 @@ struct RaftFailover: AsyncParsableCommand {
     await group.stop()
   }
 
-  /// Writers at the two others write one after the other all the time; right after the fault, each of the two is given one more write.
+  /// Writers at the two others write one after the other all the time; right after the fault, each of the two is given
+  /// one more write.
   private func trial(_ fault: Fault, _ group: RaftGroup) async throws -> (next: Double, silence: Double) {
     let leader = try await group.leader()
     let acknowledged = NIOLockedValueBox<[ContinuousClock.Instant]>([])
@@ -56,7 +64,9 @@ struct RaftFailover: AsyncParsableCommand {
     let writers = survivors.enumerated().map { number, client in
       Task {
         while !Task.isCancelled {
-          guard (try? await client.put(key: [UInt8(number)], value: [1], timeout: .seconds(10))) != nil else { continue }
+          guard (try? await client.put(key: [UInt8(number)], value: [1], timeout: .seconds(10))) != nil else {
+            continue
+          }
           acknowledged.withLockedValue { $0.append(clock.now) }
         }
       }
@@ -87,7 +97,9 @@ struct RaftFailover: AsyncParsableCommand {
     case .stop: group.signal(SIGCONT, leader)
     case .partition: try group.heal()
     }
-    guard let next else { throw WarrenError(.deadlineExceeded, "No write was committed within 15 s after: \(fault.rawValue).") }
+    guard let next else {
+      throw WarrenError(.deadlineExceeded, "No write was committed within 15 s after: \(fault.rawValue).")
+    }
     let times = acknowledged.withLockedValue { $0.sorted() }.filter { $0 > start - .milliseconds(100) }
     let silence = zip(times, times.dropFirst()).map { $1 - $0 }.max() ?? .zero
     return (Self.milliseconds(next - start), Self.milliseconds(silence))

@@ -2,8 +2,8 @@ import ClusterModel
 import Foundation
 import TestKit
 
-/// Three members in processes of their own, which this process may harm. For `partition`, each runs as a user of its own, so that a packet
-/// filter can tell whose packets are whose; that needs root.
+/// Three members in processes of their own, which this process may harm. For `partition`, each runs as a user of its
+/// own, so that a packet filter can tell whose packets are whose; that needs root.
 final class RaftGroup {
   let directory: String
   let clientPorts: [Int]
@@ -78,13 +78,17 @@ final class RaftGroup {
     input.fileHandleForWriting.write(Data(rules.utf8))
     try input.fileHandleForWriting.close()
     process.waitUntilExit()
-    if process.terminationStatus != 0 { throw WarrenError(.failedPrecondition, "nft refused the rules of the partition. Run this as root.") }
+    if process.terminationStatus != 0 {
+      throw WarrenError(.failedPrecondition, "nft refused the rules of the partition. Run this as root.")
+    }
   }
 
   /// The member that leads once all three can be written to, with time for the slowest to catch up.
   func leader() async throws -> Int {
     for client in clients {
-      try await eventually("a member takes a write") { (try? await client.put(key: [0], value: [0], timeout: .seconds(2))) != nil }
+      try await eventually("a member takes a write") {
+        (try? await client.put(key: [0], value: [0], timeout: .seconds(2))) != nil
+      }
     }
     var leader: Int?
     try await eventually("a member leads") {

@@ -2,7 +2,8 @@ import ArgumentParser
 import ClusterModel
 import TestKit
 
-/// Puts a second and how long each takes, for a group of three members that is running, ours or etcd's. Clients are spread over the members.
+/// Puts a second and how long each takes, for a group of three members that is running, ours or etcd's. Clients are
+/// spread over the members.
 struct RaftLoad: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "raft-load", abstract: "Load a running group through gRPC: etcd's KV.Put.", shouldDisplay: false)
@@ -32,7 +33,8 @@ struct RaftLoad: AsyncParsableCommand {
     let used = try processes.reduce(0) { $0 + (try ProcessorTime.of(process: $1)) } - before
     let perHundredThousand = times.isEmpty ? 0 : used / Double(times.count) * 100_000 / 1e6
     let columns = [
-      label, "\(clients)", "\(Int(Double(times.count) / elapsed))", "\(times[times.count / 2])", "\(times[times.count * 99 / 100])",
+      label, "\(clients)", "\(Int(Double(times.count) / elapsed))", "\(times[times.count / 2])",
+      "\(times[times.count * 99 / 100])",
       processes.isEmpty ? "-" : "\((perHundredThousand * 10).rounded() / 10)",
     ]
     print(columns.joined(separator: "\t"))

@@ -9,7 +9,8 @@ import ServiceLifecycle
 import TestKit
 import UnixSignals
 
-/// One member of a group, in a process of its own, with a log on disk and clients over gRPC. It ends on SIGTERM as a manager does.
+/// One member of a group, in a process of its own, with a log on disk and clients over gRPC. It ends on SIGTERM as a
+/// manager does.
 struct RaftMemberProcess: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "raft-member", abstract: "Be one member of a Raft group on this machine.", shouldDisplay: false)
@@ -30,10 +31,12 @@ struct RaftMemberProcess: AsyncParsableCommand {
       LogDatabase.exists(dataDirectory: dataDir)
       ? try LogDatabase.open(dataDirectory: dataDir, logger: logger)
       : try LogDatabase.create(
-        dataDirectory: dataDir, identity: LogIdentity(clusterID: "bench", nodeID: NodeID("n\(id)"), memberID: id), founders: MemberSet(ids),
+        dataDirectory: dataDir, identity: LogIdentity(clusterID: "bench", nodeID: NodeID("n\(id)"), memberID: id),
+        founders: MemberSet(ids),
         logger: logger)
     let configuration = TransportConfiguration(
-      cluster: "bench", member: MemberID(rawValue: id), listen: HostPort(host: "127.0.0.1", port: peerPorts[Int(id) - 1]),
+      cluster: "bench", member: MemberID(rawValue: id),
+      listen: HostPort(host: "127.0.0.1", port: peerPorts[Int(id) - 1]),
       security: .plaintextForTestsOnLoopback)
     let transport = try await NetworkTransport.listen(configuration, logger: logger)
     let others = zip(ids, peerPorts).filter { $0.0.rawValue != id }

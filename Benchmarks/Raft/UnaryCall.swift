@@ -2,15 +2,17 @@ import NIOCore
 import NIOHPACK
 import NIOHTTP2
 
-/// One call of gRPC with one message each way (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md), straight on HTTP/2's frames: what a
-/// general library does besides would be measured, too, and on our side only.
+/// One call of gRPC with one message each way (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md),
+/// straight on HTTP/2's frames: what a general library does besides would be measured, too, and on our side only.
 enum UnaryCall {
   typealias Context = ChannelHandlerContext
 
   /// So many bytes may come before the other side has to be told that more may.
   static let window = 1 << 30
 
-  static func handlers(_ mode: NIOHTTP2Handler.ParserMode, _ handler: some ChannelInboundHandler) -> [any ChannelHandler] {
+  static func handlers(_ mode: NIOHTTP2Handler.ParserMode, _ handler: some ChannelInboundHandler)
+    -> [any ChannelHandler]
+  {
     [NIOHTTP2Handler(mode: mode), handler]
   }
 

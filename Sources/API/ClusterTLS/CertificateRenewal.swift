@@ -5,8 +5,8 @@ package import Logging
 import NIOConcurrencyHelpers
 import ServiceLifecycle
 
-/// Keeps a node's certificate fresh while it runs: asks for the next at half of its life, and when the cluster's authority is being
-/// replaced, and has been. What is renewed is on disk before it is shown to anybody.
+/// Keeps a node's certificate fresh while it runs: asks for the next at half of its life, and when the cluster's
+/// authority is being replaced, and has been. What is renewed is on disk before it is shown to anybody.
 package struct CertificateRenewal: Service {
   /// Gets a certificate for this request (`CertificateRequest`), which is signed with the key.
   package typealias Ask = @Sendable (_ request: [UInt8], _ key: P256.Signing.PrivateKey) async throws -> NodeCredentials
@@ -40,12 +40,15 @@ package struct CertificateRenewal: Service {
   ///   - keep: writes to disk.
   ///   - authority: nil when it is not known.
   ///   - look: how often the above is asked.
-  ///   - isNeverLost: whether `ask` knows what to do also for a certificate that ran out too long ago to be renewed with.
+  ///   - isNeverLost: whether `ask` knows what to do also for a certificate that ran out too long ago to be renewed
+  ///     with.
   ///   - random: from 0 to 1.
   package init(
-    _ credentials: CurrentCredentials, look: Duration, isNeverLost: Bool = false, now: @escaping @Sendable () -> Timestamp,
+    _ credentials: CurrentCredentials, look: Duration, isNeverLost: Bool = false,
+    now: @escaping @Sendable () -> Timestamp,
     clock: any Clock<Duration> = .continuous,
-    random: @escaping @Sendable () -> Double = { .random(in: 0...1) }, logger: Logger, keep: @escaping @Sendable (NodeCredentials) throws -> Void,
+    random: @escaping @Sendable () -> Double = { .random(in: 0...1) }, logger: Logger,
+    keep: @escaping @Sendable (NodeCredentials) throws -> Void,
     authority: @escaping @Sendable () async -> Authority?, ask: @escaping Ask
   ) {
     self.credentials = credentials
@@ -75,7 +78,8 @@ package struct CertificateRenewal: Service {
         switch await state(of: own, shown, spread) {
         case .fresh(let until): pause = min(look, max(until - now(), .seconds(1)))
         case .lost where !isNeverLost:
-          logger.error("certificate.lost", metadata: ["node": "\(own.identity.node)", "remedy": "join again with a token"])
+          logger.error(
+            "certificate.lost", metadata: ["node": "\(own.identity.node)", "remedy": "join again with a token"])
           pause = look
         case .due, .expired, .lost:
           do {
@@ -110,8 +114,11 @@ package struct CertificateRenewal: Service {
     return isOutdated ? .due : state
   }
 
-  /// The authority before this one counts until each node has shown that it has a certificate of the new one, by asking for the next with it.
-  private func mustShow(_ own: NodeCredentials, _ shown: AuthorityPin?) -> Bool { own.trust.isRotating && shown != own.trust.pins.first }
+  /// The authority before this one counts until each node has shown that it has a certificate of the new one, by asking
+  /// for the next with it.
+  private func mustShow(_ own: NodeCredentials, _ shown: AuthorityPin?) -> Bool {
+    own.trust.isRotating && shown != own.trust.pins.first
+  }
 
   /// Asks for the next certificate, whatever the age of this one.
   /// - Returns: false when somebody else is about to.
@@ -127,12 +134,16 @@ package struct CertificateRenewal: Service {
     let key = P256.Signing.PrivateKey()
     let renewed = try await ask(try CertificateRequest.make(for: own.identity.node, key: key), key)
     guard renewed.identity.node == own.identity.node, renewed.identity.cluster == own.identity.cluster else {
-      throw WarrenError(.dataLoss, "a certificate for \(renewed.identity) was issued to \(own.identity); the manager may be damaged")
+      throw WarrenError(
+        .dataLoss, "a certificate for \(renewed.identity) was issued to \(own.identity); the manager may be damaged")
     }
     try keep(renewed)
     credentials.replace(renewed)
     logger.info(
       "certificate.renewed",
-      metadata: ["node": "\(renewed.identity.node)", "role": "\(renewed.identity.role.rawValue)", "serial": "\(renewed.certificate.serialText)"])
+      metadata: [
+        "node": "\(renewed.identity.node)", "role": "\(renewed.identity.role.rawValue)",
+        "serial": "\(renewed.certificate.serialText)",
+      ])
   }
 }

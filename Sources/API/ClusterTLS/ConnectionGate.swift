@@ -8,15 +8,16 @@ import NIOSSL
 
 /// Stands at a listener: TLS for each connection, who is at its other end, and how many strangers there may be.
 ///
-/// A connection is taken also when its certificate is refused, or none is shown: the call that follows is then answered with the reason,
-/// which a broken handshake could not tell.
+/// A connection is taken also when its certificate is refused, or none is shown: the call that follows is then answered
+/// with the reason, which a broken handshake could not tell.
 package final class ConnectionGate: Sendable {
   package struct Limits: Sendable {
     /// From the connection to the end of the handshake.
     package var handshake = Duration.seconds(10)
     /// How long somebody without an identity may stay: the exchange in which one joins takes milliseconds.
     package var strangersStay = Duration.seconds(60)
-    /// What such a one may send, after the handshake: a request to join has at most 64 KiB, and goes over a connection of its own.
+    /// What such a one may send, after the handshake: a request to join has at most 64 KiB, and goes over a connection
+    /// of its own.
     package var strangersBytes = 128 << 10
     /// Connections whose other end is not known, those in their handshake included.
     package var mostStrangers = 256
@@ -57,10 +58,12 @@ package final class ConnectionGate: Sendable {
   private let state = NIOLockedValueBox(State())
 
   /// - Parameters:
-  ///   - standing: what the store says now. Whom it does not let call has the limits of a stranger; their calls are for others to refuse.
+  ///   - standing: what the store says now. Whom it does not let call has the limits of a stranger; their calls are for
+  ///     others to refuse.
   ///   - verifier: with the roots that count now; nil while there are none. Asked for each connection and each call.
   package init(
-    credentials: CurrentCredentials, limits: Limits = Limits(), now: @escaping @Sendable () -> Timestamp, logger: Logger,
+    credentials: CurrentCredentials, limits: Limits = Limits(), now: @escaping @Sendable () -> Timestamp,
+    logger: Logger,
     standing: @escaping @Sendable () -> Standing, verifier: @escaping @Sendable () -> CertificateVerifier?
   ) {
     self.credentials = credentials
@@ -71,7 +74,8 @@ package final class ConnectionGate: Sendable {
     self.verifier = verifier
   }
 
-  /// Puts TLS in front of what the connection's pipeline has already. Before any byte of it was read; on its event loop.
+  /// Puts TLS in front of what the connection's pipeline has already. Before any byte of it was read; on its event
+  /// loop.
   package func secure(_ channel: any Channel) throws {
     let connection = PeerConnection(channel)
     let tls = NIOSSLServerHandler(context: try credentials.serverContext()) { [self] presented, promise in
@@ -94,8 +98,12 @@ package final class ConnectionGate: Sendable {
   ///   - remote, local: the addresses as gRPC names them.
   ///   - shown: the certificate that the handshake proved the key of.
   /// - Throws: why what was shown counts for nothing.
-  package func peer(remote: String, local: String, shown: @autoclosure () -> [UInt8]?) async throws(CertificateRefusal) -> VerifiedCertificate? {
-    guard let connection = state.withLockedValue({ $0.byAddresses[PeerConnection.key(remote, local)] }) else { return nil }
+  package func peer(remote: String, local: String, shown: @autoclosure () -> [UInt8]?) async throws(CertificateRefusal)
+    -> VerifiedCertificate?
+  {
+    guard let connection = state.withLockedValue({ $0.byAddresses[PeerConnection.key(remote, local)] }) else {
+      return nil
+    }
     let judgement = connection.judgement
     // The addresses might be of the next connection by now; the certificate is of this one.
     guard let leaf = judgement.presented.first, leaf == shown() else { return nil }
@@ -104,7 +112,9 @@ package final class ConnectionGate: Sendable {
   }
 
   @discardableResult
-  private func judge(_ presented: [[UInt8]], of connection: PeerConnection) async -> Result<VerifiedCertificate, CertificateRefusal> {
+  private func judge(_ presented: [[UInt8]], of connection: PeerConnection) async -> Result<
+    VerifiedCertificate, CertificateRefusal
+  > {
     let verifier = verifier()
     let verdict: Result<VerifiedCertificate, CertificateRefusal>
     if let verifier {
@@ -114,7 +124,8 @@ package final class ConnectionGate: Sendable {
     } else {
       verdict = .failure(.missing)
     }
-    connection.judgement = PeerConnection.Judgement(presented: presented, verdict: verdict, roots: verifier?.roots ?? [])
+    connection.judgement = PeerConnection.Judgement(
+      presented: presented, verdict: verdict, roots: verifier?.roots ?? [])
     return verdict
   }
 
@@ -127,14 +138,17 @@ package final class ConnectionGate: Sendable {
     }
   }
 
-  /// Closes the connections whose certificate was good when they began, and is not by the roots of now. A node's comes back with its newest.
+  /// Closes the connections whose certificate was good when they began, and is not by the roots of now. A node's comes
+  /// back with its newest.
   package func cutUntrusted() async {
     for entry in state.withLockedValue({ Array($0.entries.values) }) {
       let judgement = entry.connection.judgement
       guard case .success(let peer) = judgement.verdict, !judgement.isCurrent(for: verifier()?.roots ?? [], now: now()),
         case .failure(let refusal) = await judge(judgement.presented, of: entry.connection)
       else { continue }
-      logger.info("connection.cut", metadata: ["peer": "\(peer.identity)", "address": "\(entry.address)", "reason": "\(refusal.error)"])
+      logger.info(
+        "connection.cut",
+        metadata: ["peer": "\(peer.identity)", "address": "\(entry.address)", "reason": "\(refusal.error)"])
       entry.connection.channel.close(promise: nil)
     }
   }
@@ -145,8 +159,9 @@ package final class ConnectionGate: Sendable {
 
 /// Counting.
 extension ConnectionGate {
-  /// Takes it in. When there are too many strangers, of its source or in all, the one that came first goes: who has an identity shows it within
-  /// milliseconds, and must find room whoever holds the places. A node's containers come from its address, too.
+  /// Takes it in. When there are too many strangers, of its source or in all, the one that came first goes: who has an
+  /// identity shows it within milliseconds, and must find room whoever holds the places. A node's containers come from
+  /// its address, too.
   func entered(_ connection: PeerConnection) {
     let entry = Entry(connection)
     let oldest: Entry? = state.withLockedValue { state in
@@ -160,7 +175,9 @@ extension ConnectionGate {
       return crowd.first
     }
     guard let oldest else { return }
-    logger.warning("connection.cut", metadata: ["address": "\(oldest.address)", "reason": "too many connections without an identity"])
+    logger.warning(
+      "connection.cut",
+      metadata: ["address": "\(oldest.address)", "reason": "too many connections without an identity"])
     oldest.connection.channel.close(promise: nil)
   }
 
@@ -168,7 +185,9 @@ extension ConnectionGate {
   /// - Returns: whether the other end is known, and was not removed or revoked since.
   func introduced(_ connection: PeerConnection) -> Bool {
     // A node whose role has changed renews its certificate.
-    guard case .success(let peer) = connection.judgement.verdict, (try? standing().check(peer, mayChangeRole: true)) != nil else { return false }
+    guard case .success(let peer) = connection.judgement.verdict,
+      (try? standing().check(peer, mayChangeRole: true)) != nil
+    else { return false }
     state.withLockedValue { $0.isNoStranger(connection) }
     // A node renews its certificate, and keeps its session meanwhile.
     if !peer.identity.role.isNode, peer.expiredAt == nil { cut(connection, whenExpired: peer) }
@@ -196,5 +215,7 @@ extension ConnectionGate {
 }
 
 extension ConnectionGate.State {
-  fileprivate mutating func isNoStranger(_ connection: PeerConnection) { strangers.removeAll { $0.connection === connection } }
+  fileprivate mutating func isNoStranger(_ connection: PeerConnection) {
+    strangers.removeAll { $0.connection === connection }
+  }
 }

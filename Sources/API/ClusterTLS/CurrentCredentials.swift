@@ -5,8 +5,8 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOSSL
 
-/// What this process proves who it is with. Exchangeable at any time: each new connection, of a listener or to a manager, takes what is
-/// current; connections that are open go on.
+/// What this process proves who it is with. Exchangeable at any time: each new connection, of a listener or to a
+/// manager, takes what is current; connections that are open go on.
 package final class CurrentCredentials: Sendable {
   private struct State {
     var credentials: NodeCredentials?
@@ -67,7 +67,9 @@ package final class CurrentCredentials: Sendable {
   }
 
   private static let missing = WarrenError(
-    .failedPrecondition, "this node has no certificate to connect with; its log says why; restore a copy of its data directory, or join again")
+    .failedPrecondition,
+    "this node has no certificate to connect with; its log says why; restore a copy of its data directory, or join again"
+  )
 }
 
 extension TLSConfiguration {
@@ -84,7 +86,9 @@ extension TLSConfiguration {
 extension NodeCredentials {
   fileprivate var encoded: ([NIOSSLCertificateSource], NIOSSLPrivateKeySource) {
     get throws {
-      let chain = try chain.map { NIOSSLCertificateSource.certificate(try NIOSSLCertificate(bytes: $0.der, format: .der)) }
+      let chain = try chain.map {
+        NIOSSLCertificateSource.certificate(try NIOSSLCertificate(bytes: $0.der, format: .der))
+      }
       return (chain, .privateKey(try NIOSSLPrivateKey(bytes: Array(key.derRepresentation), format: .der)))
     }
   }

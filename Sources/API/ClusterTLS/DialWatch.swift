@@ -28,7 +28,9 @@ final class DialWatch: ChannelDuplexHandler {
   func connect(context: ChannelHandlerContext, to address: SocketAddress, promise: EventLoopPromise<Void>?) {
     self.address = address.dialText
     let outcome = promise ?? context.eventLoop.makePromise()
-    outcome.futureResult.assumeIsolated().whenFailure { [failures, address] error in failures?[address.dialText] = DialFailure.error(error) }
+    outcome.futureResult.assumeIsolated().whenFailure { [failures, address] error in
+      failures?[address.dialText] = DialFailure.error(error)
+    }
     let channel = context.channel
     let limit = context.eventLoop.assumeIsolated().scheduleTask(in: patience) { [self] in
       if isDone { return }
@@ -58,7 +60,9 @@ final class DialWatch: ChannelDuplexHandler {
 
   func channelInactive(context: ChannelHandlerContext) {
     // An attempt that this side gave up says less than the one before it.
-    if !isDone, failure == nil, failures?[address] == nil { failures?[address] = refusal.withLockedValue { $0 } ?? DialFailure.notWarren }
+    if !isDone, failure == nil, failures?[address] == nil {
+      failures?[address] = refusal.withLockedValue { $0 } ?? DialFailure.notWarren
+    }
     context.fireChannelInactive()
   }
 }

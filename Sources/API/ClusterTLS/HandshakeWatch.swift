@@ -3,7 +3,8 @@ import Logging
 import NIOCore
 import NIOTLS
 
-/// Follows a connection that was taken from its beginning to its end, and closes it when it has no identity and stays too long or sends too much.
+/// Follows a connection that was taken from its beginning to its end, and closes it when it has no identity and stays
+/// too long or sends too much.
 ///
 /// Behind the TLS handler, which tells it when the handshake is over.
 final class HandshakeWatch: ChannelInboundHandler {
@@ -24,7 +25,9 @@ final class HandshakeWatch: ChannelInboundHandler {
   func channelActive(context: ChannelHandlerContext) {
     gate.entered(connection)
     let channel = context.channel
-    limit = channel.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(gate.limits.handshake)) { channel.close(promise: nil) }
+    limit = channel.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(gate.limits.handshake)) {
+      channel.close(promise: nil)
+    }
     context.fireChannelActive()
   }
 
@@ -48,15 +51,17 @@ final class HandshakeWatch: ChannelInboundHandler {
       allowance = rest
       if rest < 0, !isKnown() {
         let reason = "it has no identity and sent more than \(gate.limits.strangersBytes) bytes"
-        if before >= 0 { gate.logger.warning("connection.cut", metadata: ["address": "\(connection.address)", "reason": "\(reason)"]) }
+        if before >= 0 {
+          gate.logger.warning("connection.cut", metadata: ["address": "\(connection.address)", "reason": "\(reason)"])
+        }
         return context.close(promise: nil)
       }
     }
     context.fireChannelRead(data)
   }
 
-  /// Asked again before it is closed: a manager may hear later of who joined through another. Not before the end of the handshake, which proves the
-  /// key of what is shown.
+  /// Asked again before it is closed: a manager may hear later of who joined through another. Not before the end of the
+  /// handshake, which proves the key of what is shown.
   private func isKnown() -> Bool {
     guard gate.introduced(connection) else { return false }
     allowance = nil

@@ -8,7 +8,8 @@ extension HostPort {
   package init(manager text: String) throws(WarrenError) {
     guard let address = HostPort(text) else {
       throw WarrenError(
-        .invalidArgument, "\(text.quoted) is not the address of a manager; use HOST:PORT, for example 10.0.0.1:8080 or [fd00::1]:8080")
+        .invalidArgument,
+        "\(text.quoted) is not the address of a manager; use HOST:PORT, for example 10.0.0.1:8080 or [fd00::1]:8080")
     }
     self = address
   }
@@ -18,7 +19,9 @@ extension HostPort {
   package func resolve() async throws(WarrenError) -> [SocketAddress] {
     // An address has nothing to wait for, least of all for the look-up of a name whose server is silent.
     if let address = try? SocketAddress(ipAddress: host, port: port) { return [address] }
-    do { return try await NIOThreadPool.singleton.runIfActive { try lookUp() } } catch let error as WarrenError { throw error } catch {
+    do { return try await NIOThreadPool.singleton.runIfActive { try lookUp() } } catch let error as WarrenError {
+      throw error
+    } catch {
       throw WarrenError(.unavailable, "the host name \(host) cannot be looked up", cause: error)
     }
   }
@@ -32,15 +35,23 @@ extension HostPort {
     defer { if let found { freeaddrinfo(found) } }
     guard code == 0 else {
       throw WarrenError(
-        .unavailable, "the host name \(host) cannot be resolved; \(String(cString: gai_strerror(code))); check its spelling, and this machine's DNS")
+        .unavailable,
+        "the host name \(host) cannot be resolved; \(String(cString: gai_strerror(code))); check its spelling, and this machine's DNS"
+      )
     }
     var addresses: [SocketAddress] = []
     var entry = found
     while let info = entry?.pointee {
       if let address = info.ai_addr {
         switch info.ai_family {
-        case AF_INET: address.withMemoryRebound(to: sockaddr_in.self, capacity: 1) { addresses.append(SocketAddress($0.pointee, host: host)) }
-        case AF_INET6: address.withMemoryRebound(to: sockaddr_in6.self, capacity: 1) { addresses.append(SocketAddress($0.pointee, host: host)) }
+        case AF_INET:
+          address.withMemoryRebound(to: sockaddr_in.self, capacity: 1) {
+            addresses.append(SocketAddress($0.pointee, host: host))
+          }
+        case AF_INET6:
+          address.withMemoryRebound(to: sockaddr_in6.self, capacity: 1) {
+            addresses.append(SocketAddress($0.pointee, host: host))
+          }
         default: break
         }
       }

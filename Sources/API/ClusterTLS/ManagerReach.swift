@@ -21,7 +21,9 @@ package final class ManagerReach: Sendable {
 
   /// - Throws: `invalidArgument` when one of them is not `HOST:PORT`, or there is none.
   package init(_ addresses: [String], defaultPorts: OwnPort = .api) throws(WarrenError) {
-    if addresses.isEmpty { throw WarrenError(.invalidArgument, "no manager is named; give the address of at least one") }
+    if addresses.isEmpty {
+      throw WarrenError(.invalidArgument, "no manager is named; give the address of at least one")
+    }
     self.addresses = try addresses.map(HostPort.init(manager:))
     fallback = PortFallback(defaultPorts)
   }
@@ -31,10 +33,14 @@ package final class ManagerReach: Sendable {
     fallback = PortFallback(.api)
   }
 
-  /// A transport to the first of them that can be reached, and when that one is lost, to the next. Names are looked up at each attempt.
+  /// A transport to the first of them that can be reached, and when that one is lost, to the next. Names are looked up
+  /// at each attempt.
   /// - Parameter serviceConfig: by default a call does not wait for a manager that cannot be reached.
   package func transport(
-    _ tls: ManagerTLS, serviceConfig: ServiceConfig = ServiceConfig(methodConfig: [MethodConfig(names: [.init(service: "")], waitForReady: false)])
+    _ tls: ManagerTLS,
+    serviceConfig: ServiceConfig = ServiceConfig(methodConfig: [
+      MethodConfig(names: [.init(service: "")], waitForReady: false)
+    ])
   ) throws -> HTTP2ClientTransport.Posix {
     var registry = NameResolverRegistry()
     registry.registerFactory(ReachResolver())
@@ -98,7 +104,8 @@ package final class ManagerReach: Sendable {
   /// Whether somebody answered who is not believed: to try again is of no use then.
   package var isRefused: Bool { failures.all.values.contains { $0.code == .unauthenticated } }
 
-  /// What the addresses mean now, the one that takes a connection soonest first. Of each that means nothing, `report` tells why.
+  /// What the addresses mean now, the one that takes a connection soonest first. Of each that means nothing, `report`
+  /// tells why.
   /// - Throws: when none means anything.
   package func resolve() async throws -> [NIOCore.SocketAddress] {
     var targets: [NIOCore.SocketAddress] = []
@@ -128,7 +135,8 @@ package final class ManagerReach: Sendable {
   }
 }
 
-/// Addresses that are looked up already, for NIO to find the one that answers: each gets 250 ms before the next is tried beside it (RFC 8305).
+/// Addresses that are looked up already, for NIO to find the one that answers: each gets 250 ms before the next is
+/// tried beside it (RFC 8305).
 private struct Known: Resolver {
   let targets: [NIOCore.SocketAddress]
   let loop: any EventLoop
@@ -148,7 +156,8 @@ private struct ReachTarget: ResolvableTarget {
 
 private struct ReachResolver: NameResolverFactory {
   func resolver(for target: ReachTarget) -> NameResolver {
-    NameResolver(names: RPCAsyncSequence(wrapping: Lookups(reach: target.reach)), updateMode: .pull, authority: "manager.warren")
+    NameResolver(
+      names: RPCAsyncSequence(wrapping: Lookups(reach: target.reach)), updateMode: .pull, authority: "manager.warren")
   }
 
   struct Lookups: AsyncSequence, AsyncIteratorProtocol, Sendable {

@@ -18,8 +18,11 @@ package struct ManagerTLS: Sendable {
 
   package static let usualPatience = Duration.seconds(5)
 
-  /// For who has a certificate: managers of the same cluster, verified with the roots that are current at each connection.
-  package init(_ credentials: CurrentCredentials, patience: Duration = usualPatience, now: @escaping @Sendable () -> Timestamp) {
+  /// For who has a certificate: managers of the same cluster, verified with the roots that are current at each
+  /// connection.
+  package init(
+    _ credentials: CurrentCredentials, patience: Duration = usualPatience, now: @escaping @Sendable () -> Timestamp
+  ) {
     trust = .cluster(credentials)
     self.patience = patience
     self.now = now
@@ -40,13 +43,16 @@ package struct ManagerTLS: Sendable {
   /// - Parameter failures: is told why connections fail.
   package func secure(_ channel: any Channel, failures: DialFailures? = nil) throws {
     let refusal = NIOLockedValueBox<WarrenError?>(nil)
-    let tls = try NIOSSLClientHandler(context: context(), serverHostname: NodeIdentity.serverName(of: .manager)) { presented, promise in
+    let tls = try NIOSSLClientHandler(context: context(), serverHostname: NodeIdentity.serverName(of: .manager)) {
+      presented, promise in
       promise.completeWithTask {
         do {
           try await check(try presented.map { try $0.toDERBytes() })
           return .certificateVerified(VerificationMetadata(nil))
         } catch {
-          refusal.withLockedValue { $0 = (error as? WarrenError) ?? WarrenError(.unauthenticated, "the peer's certificate cannot be read") }
+          refusal.withLockedValue {
+            $0 = (error as? WarrenError) ?? WarrenError(.unauthenticated, "the peer's certificate cannot be read")
+          }
           return .failed
         }
       }

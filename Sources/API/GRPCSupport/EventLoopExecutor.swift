@@ -1,6 +1,7 @@
 package import NIOCore
 
-/// Runs tasks on an event loop: what waits for an answer goes on where it comes in, and no other thread has to be woken for it.
+/// Runs tasks on an event loop: what waits for an answer goes on where it comes in, and no other thread has to be woken
+/// for it.
 package final class EventLoopExecutor: TaskExecutor {
   /// Where the tasks run. They may not block it.
   package let loop: any EventLoop

@@ -2,10 +2,10 @@ package import NIOCore
 
 /// Answers HTTP/2 PING frames before the HTTP/2 handler sees them.
 ///
-/// swift-nio-http2 closes a connection with ENHANCE_YOUR_CALM after 200 control frames in 30 s (apple/swift-nio-http2#561), and
-/// grpc-swift's transport does not expose that limit, while grpc-go (containerd, and clients of ours written in Go) sends a PING with
-/// nearly every message. It stands in front of the HTTP/2 handler of a connection; PINGs of a peer that floods beyond `limit` are left
-/// to that handler's own defence.
+/// swift-nio-http2 closes a connection with ENHANCE_YOUR_CALM after 200 control frames in 30 s
+/// (apple/swift-nio-http2#561), and grpc-swift's transport does not expose that limit, while grpc-go (containerd, and
+/// clients of ours written in Go) sends a PING with nearly every message. It stands in front of the HTTP/2 handler of a
+/// connection; PINGs of a peer that floods beyond `limit` are left to that handler's own defence.
 package final class PingShield: ChannelInboundHandler {
   package typealias InboundIn = ByteBuffer
   package typealias InboundOut = ByteBuffer
@@ -53,7 +53,8 @@ package final class PingShield: ChannelInboundHandler {
       guard let frame = FrameHeader(input) else { break }
       if frame.isPing, mayAnswer() {
         guard input.readableBytes >= Self.pingLength, let ping = input.readSlice(length: Self.pingLength) else { break }
-        context.write(wrapOutboundOut(Self.acknowledgement(of: ping, allocator: context.channel.allocator)), promise: nil)
+        context.write(
+          wrapOutboundOut(Self.acknowledgement(of: ping, allocator: context.channel.allocator)), promise: nil)
         pings += 1
         answered = true
       } else {

@@ -27,7 +27,11 @@ package enum SafeText {
   private static func replacingUnsafe(in text: String, with replacement: (Unicode.Scalar) -> String) -> String {
     var result = ""
     for scalar in text.unicodeScalars {
-      if scalar != "\n", isUnsafe(scalar) { result += replacement(scalar) } else { result.unicodeScalars.append(scalar) }
+      if scalar != "\n", isUnsafe(scalar) {
+        result += replacement(scalar)
+      } else {
+        result.unicodeScalars.append(scalar)
+      }
     }
     return result
   }

@@ -1,4 +1,5 @@
-/// Lets an `AsyncStream(unfolding:)` pull from another sequence one element at a time, so that a slow reader slows its source down.
+/// Lets an `AsyncStream(unfolding:)` pull from another sequence one element at a time, so that a slow reader slows its
+/// source down.
 ///
 /// Unchecked: a stream with one reader calls `next()` again only after it has returned.
 package final class SerialIterator<Source: AsyncSequence>: @unchecked Sendable where Source.Element: Sendable {

@@ -24,9 +24,11 @@ package enum SpecFields {
     var found: [String: String] = [:]
     func walk(_ value: Any, _ path: String) {
       switch value {
-      case let object as [String: Any]: for (key, value) in object { walk(value, path.isEmpty ? key : "\(path).\(key)") }
+      case let object as [String: Any]:
+        for (key, value) in object { walk(value, path.isEmpty ? key : "\(path).\(key)") }
       // As a whole: an element more would move all that follow.
-      case let list as [Any] where !list.contains(where: { $0 is [String: Any] }): found[path] = list.map { "\($0)" }.joined(separator: " ")
+      case let list as [Any] where !list.contains(where: { $0 is [String: Any] }):
+        found[path] = list.map { "\($0)" }.joined(separator: " ")
       case let list as [Any]: for (index, value) in list.enumerated() { walk(value, "\(path)[\(index)]") }
       default: found[path] = "\(value)"
       }

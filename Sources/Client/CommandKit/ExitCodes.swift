@@ -48,7 +48,9 @@ package enum ExitCodes {
     let lines = root.fullMessage(for: error).split(separator: "\n").map(String.init)
     var message = root.message(for: error)
     if message.hasSuffix(".") { message.removeLast() }
-    let help = lines.last { $0.hasPrefix("  See '") }.map { $0.trimmingPrefix("  See ").description } ?? "'\(root._commandName) --help' for more"
+    let help =
+      lines.last { $0.hasPrefix("  See '") }.map { $0.trimmingPrefix("  See ").description }
+      ?? "'\(root._commandName) --help' for more"
     // The URL of an alert is a credential.
     if help.hasPrefix("'warren alert") { message.replace(/:\/\/[^\s']+/, with: "://***") }
     // What was typed may be one half of a token that was copied with a blank in it.
@@ -61,7 +63,8 @@ package enum ExitCodes {
 
   /// A join token that was given in the wrong place, or copied badly, is not shown. It looks like a digest
   /// but for what stands around that.
-  /// - Parameter length: of the shortest hexadecimal number that is taken for one. Serial numbers have up to 40 characters.
+  /// - Parameter length: of the shortest hexadecimal number that is taken for one. Serial numbers have up to 40
+  ///   characters.
   private static func withoutTokens(_ text: String, from length: Int) -> String {
     func isDigest(_ number: Substring) -> Bool {
       // Image archives name their files after digests.

@@ -44,7 +44,9 @@ package struct DashboardCluster: DashboardBackend {
       }
       _ = try await client.call { try await $0.updateService(request, options: call) }
     case .drain, .activate:
-      let request = Warren_V1_UpdateNodeRequest.with { ($0.id, $0.availability) = (target, action == .drain ? .drain : .active) }
+      let request = Warren_V1_UpdateNodeRequest.with {
+        ($0.id, $0.availability) = (target, action == .drain ? .drain : .active)
+      }
       _ = try await client.call { try await $0.updateNode(request, options: call) }
     }
   }

@@ -4,7 +4,8 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Sends one browser the API's messages as JSON. A part is sent whole whenever it has changed; `failure` says that one could not be read.
+/// Sends one browser the API's messages as JSON. A part is sent whole whenever it has changed; `failure` says that one
+/// could not be read.
 struct DashboardFeeds: Sendable {
   let cluster: DashboardCluster
   let send: DashboardBackend.Send
@@ -115,9 +116,11 @@ struct DashboardFeeds: Sendable {
     } catch { await fail("logs", error) }
   }
 
-  /// Reads a part until it is cancelled: after each event of these kinds (empty means all), and at intervals for what has no event.
+  /// Reads a part until it is cancelled: after each event of these kinds (empty means all), and at intervals for what
+  /// has no event.
   private func part(
-    _ name: String, watching kinds: [Warren_V1_ObjectKind]? = nil, every interval: Duration, _ read: (WarrenClient) async throws -> String
+    _ name: String, watching kinds: [Warren_V1_ObjectKind]? = nil, every interval: Duration,
+    _ read: (WarrenClient) async throws -> String
   ) async {
     let (wakeUps, wake) = AsyncStream.makeWakeUps()
     await withDiscardingTaskGroup { group in

@@ -5,10 +5,12 @@ package import HTTPTypes
 package import HummingbirdCore
 import NIOCore
 
-/// Answers the browser. Every path begins with the token: unlike a cookie, that is not sent to other ports of the same host.
+/// Answers the browser. Every path begins with the token: unlike a cookie, that is not sent to other ports of the same
+/// host.
 package struct DashboardRoutes: Sendable {
   private static let policy = [
-    "default-src 'none'", "script-src 'self'", "style-src 'self'", "img-src 'self'", "connect-src 'self'", "base-uri 'none'",
+    "default-src 'none'", "script-src 'self'", "style-src 'self'", "img-src 'self'", "connect-src 'self'",
+    "base-uri 'none'",
     "form-action 'none'", "frame-ancestors 'none'", "require-trusted-types-for 'script'",
   ].joined(separator: "; ")
 
@@ -17,7 +19,9 @@ package struct DashboardRoutes: Sendable {
   private let backend: any DashboardBackend
   private let isReadOnly: Bool
 
-  package init(backend: any DashboardBackend, isReadOnly: Bool) { (self.backend, self.isReadOnly) = (backend, isReadOnly) }
+  package init(backend: any DashboardBackend, isReadOnly: Bool) {
+    (self.backend, self.isReadOnly) = (backend, isReadOnly)
+  }
 
   package func respond(to request: HTTPRequest) async -> Response {
     var response = await route(request)
@@ -30,14 +34,18 @@ package struct DashboardRoutes: Sendable {
 
   private func route(_ request: HTTPRequest) async -> Response {
     // Another name means DNS rebinding. Any port will do: it differs behind `ssh -L`.
-    guard let host = request.authority, Self.isLoopback(host) else { return Self.text(.forbidden, "Open the dashboard at 127.0.0.1 or localhost.") }
+    guard let host = request.authority, Self.isLoopback(host) else {
+      return Self.text(.forbidden, "Open the dashboard at 127.0.0.1 or localhost.")
+    }
     let origin = request.headerFields[.origin]
     guard origin == "http://\(host)" || (origin == nil && request.method == .get) else {
       return Self.text(.forbidden, "Only the dashboard's own page may make this request.")
     }
     let uri = URI(request.path ?? "")
     let path = uri.path.fields(separator: "/").dropFirst()
-    guard let given = path.first, isToken(given) else { return Self.text(.forbidden, "Open the URL that 'warren dashboard' printed.") }
+    guard let given = path.first, isToken(given) else {
+      return Self.text(.forbidden, "Open the URL that 'warren dashboard' printed.")
+    }
     let rest = Array(path.dropFirst())
     let target = uri.queryParameters["name"].flatMap { $0.isEmpty ? nil : String($0) }
     if rest.count == 2, rest[0] == "actions" {
@@ -47,13 +55,18 @@ package struct DashboardRoutes: Sendable {
     guard request.method == .get else { return Self.text(.methodNotAllowed, "This path needs GET.") }
     if rest.isEmpty { return Response(status: .found, headers: [.location: "/\(token)/"]) }
     if rest.count == 2, rest[0] == "feeds", let feed = DashboardFeed(rest[1], of: target) { return stream(feed) }
-    guard rest.count == 1, let asset = DashboardAsset(named: String(rest[0])) else { return Self.text(.notFound, "There is no such page.") }
-    return Response(status: .ok, headers: [.contentType: asset.type], body: ResponseBody(byteBuffer: ByteBuffer(bytes: asset.bytes)))
+    guard rest.count == 1, let asset = DashboardAsset(named: String(rest[0])) else {
+      return Self.text(.notFound, "There is no such page.")
+    }
+    return Response(
+      status: .ok, headers: [.contentType: asset.type], body: ResponseBody(byteBuffer: ByteBuffer(bytes: asset.bytes)))
   }
 
   private func perform(_ action: DashboardAction?, on target: String?) async -> Response {
     if isReadOnly { return Self.text(.forbidden, "The dashboard is read-only; start it without --read-only.") }
-    guard let action, let target else { return Self.text(.badRequest, "Unknown action, or its name or number is missing.") }
+    guard let action, let target else {
+      return Self.text(.badRequest, "Unknown action, or its name or number is missing.")
+    }
     do { try await backend.perform(action, on: target) } catch {
       return Self.text(.conflict, WarrenError.message(of: error))
     }

@@ -31,7 +31,8 @@ enum NativeService {
 
   /// The entries by their full key, with nested mappings such as `update` flattened.
   private static func entries(of mapping: DocumentValue, below prefix: String) throws -> [String: DocumentValue.Entry] {
-    let known = Set(allKeys.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count).prefix { $0 != "." }) })
+    let known = Set(
+      allKeys.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count).prefix { $0 != "." }) })
     var found: [String: DocumentValue.Entry] = [:]
     for entry in try mapping.entries() {
       guard known.contains(entry.key) else { throw DocumentError.unknown(entry, known) }

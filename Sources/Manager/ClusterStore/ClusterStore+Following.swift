@@ -1,6 +1,6 @@
 extension ClusterStore {
-  /// Shows `body` the state as it is, and again after each change that is of interest; several at once are shown as one. For who looks at the
-  /// whole state each time. Returns when the store closes or the task is cancelled.
+  /// Shows `body` the state as it is, and again after each change that is of interest; several at once are shown as
+  /// one. For who looks at the whole state each time. Returns when the store closes or the task is cancelled.
   package func follow(_ filter: StoreFilter, _ body: (StoreView) async -> Void) async {
     _ = await until(filter) { view in
       await body(view)

@@ -6,9 +6,11 @@ package import Raft
 extension ClusterStore: ReplicatedStateMachine {
   package func apply(_ entries: [CommittedEntry]) throws -> [ApplyOutcome] {
     try entries.map { entry in
-      let command = try state.withLockedValue { $0.proposed[entry.command] } ?? StoreCommand(serialized: entry.command, index: entry.index)
-      // In place: of a view that no reader has, nothing is copied. And under one lock with its event, so that a watch starting meanwhile has the
-      // event either in its view or in its stream.
+      let command =
+        try state.withLockedValue { $0.proposed[entry.command] }
+        ?? StoreCommand(serialized: entry.command, index: entry.index)
+      // In place: of a view that no reader has, nothing is copied. And under one lock with its event, so that a watch
+      // starting meanwhile has the event either in its view or in its stream.
       return state.withLockedValue { state in
         do throws(StoreRejection) {
           let changes = try state.view.apply(command, index: entry.index)

@@ -12,7 +12,8 @@ package final class ClusterStore: Sendable {
     var log: (any ReplicatedLog)?
     /// Nil while the log is being replayed: what it tells of the past is not counted again.
     var census: StoreCensus?
-    /// What was read from the commands that are on their way through the log, so that it need not be read again when they come back.
+    /// What was read from the commands that are on their way through the log, so that it need not be read again when
+    /// they come back.
     var proposed: [[UInt8]: StoreCommand] = [:]
   }
 
@@ -66,12 +67,15 @@ package final class ClusterStore: Sendable {
 
   package var view: StoreView { state.withLockedValue { $0.view } }
 
-  /// Decides on changes and stores them: all, durably, or none. When what the decision was based on has moved meanwhile, `body` runs again
-  /// on the newer view, so it must have no other effects. The view has the changes when this returns. No changes: nothing is written.
+  /// Decides on changes and stores them: all, durably, or none. When what the decision was based on has moved
+  /// meanwhile, `body` runs again on the newer view, so it must have no other effects. The view has the changes when
+  /// this returns. No changes: nothing is written.
   /// - Parameter term: see `ReplicatedLog.propose`.
-  /// - Throws: what `body` throws; `WarrenError` `.conflict` after losing too often; what `ReplicatedLog.propose` throws.
+  /// - Throws: what `body` throws; `WarrenError` `.conflict` after losing too often; what `ReplicatedLog.propose`
+  ///   throws.
   package func update<Result>(
-    in term: UInt64? = nil, isolation: isolated (any Actor)? = #isolation, _ body: (inout StoreTransaction) throws -> Result
+    in term: UInt64? = nil, isolation: isolated (any Actor)? = #isolation,
+    _ body: (inout StoreTransaction) throws -> Result
   ) async throws -> Result {
     if let result = try await attempt(in: term, body) { return result }
     // Those that lost take turns, so that they do not lose to one another again and again.
@@ -81,7 +85,9 @@ package final class ClusterStore: Sendable {
       if let result = try await attempt(in: term, body) { return result }
     }
     throw WarrenError(
-      .conflict, "The objects of this change were changed by others \(Self.retryLimit) times in a row. Nothing was stored; try again.")
+      .conflict,
+      "The objects of this change were changed by others \(Self.retryLimit) times in a row. Nothing was stored; try again."
+    )
   }
 
   /// Who has a turn can still lose to those that try for the first time, once to each.
@@ -112,7 +118,8 @@ package final class ClusterStore: Sendable {
     }
   }
 
-  /// On the view as it is now, which is let go again: what is applied while somebody keeps a view has to copy what it changes.
+  /// On the view as it is now, which is let go again: what is applied while somebody keeps a view has to copy what it
+  /// changes.
   private func decide<Result>(
     _ body: (inout StoreTransaction) throws -> Result
   ) -> (outcome: Swift.Result<Result, any Error>, command: StoreCommand, index: UInt64) {
@@ -127,10 +134,13 @@ package final class ClusterStore: Sendable {
     return (outcome, transaction.command(at: now()), transaction.base.index)
   }
 
-  /// A change finds out in the log whether it was decided on what is true. A refusal, or that there is nothing to change, does not: others may
-  /// have acknowledged what this manager has not heard of yet, also one that still takes itself for the leader. What a leader does of its own
-  /// accord in its term it looks at again: that there is nothing to do is left to its own word.
-  private func mayBeBehind(_ outcome: Swift.Result<some Any, any Error>, _ command: StoreCommand, in term: UInt64?) -> Bool {
+  /// A change finds out in the log whether it was decided on what is true. A refusal, or that there is nothing to
+  /// change, does not: others may have acknowledged what this manager has not heard of yet, also one that still takes
+  /// itself for the leader. What a leader does of its own accord in its term it looks at again: that there is nothing
+  /// to do is left to its own word.
+  private func mayBeBehind(_ outcome: Swift.Result<some Any, any Error>, _ command: StoreCommand, in term: UInt64?)
+    -> Bool
+  {
     switch outcome {
     case .failure: true
     case .success: command.changes.isEmpty && term == nil
@@ -139,8 +149,8 @@ package final class ClusterStore: Sendable {
 
   /// A view and every change after it, with none missing between and none told twice.
   ///
-  /// A reader has to `consume` the view before it waits for changes: it would keep all objects as they were, also those that are deleted, for as
-  /// long as it waits.
+  /// A reader has to `consume` the view before it waits for changes: it would keep all objects as they were, also those
+  /// that are deleted, for as long as it waits.
   /// - Parameter filter: an event is delivered, whole, if one of its changes matches.
   package func watch(_ filter: StoreFilter = .matching { _ in true }) -> (view: StoreView, changes: StoreWatch) {
     let watch = StoreWatch(limit: watchLimit, filter: filter)

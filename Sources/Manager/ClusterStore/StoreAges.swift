@@ -12,8 +12,8 @@ struct StoreAges<ID: Hashable & Sendable>: Sendable {
   /// Oldest first.
   var ordered: some Sequence<ID> { (first..<next).lazy.compactMap { byNumber[$0] } }
 
-  /// Takes an object in when it is new, drops it when it is gone, leaves its place when it only changed. To drop one takes the longer the more
-  /// are older.
+  /// Takes an object in when it is new, drops it when it is gone, leaves its place when it only changed. To drop one
+  /// takes the longer the more are older.
   mutating func move(_ old: ID?, to new: ID?) {
     if old == nil, let new {
       byNumber[next] = new

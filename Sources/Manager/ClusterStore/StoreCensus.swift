@@ -28,7 +28,9 @@ struct StoreCensus: Sendable, Equatable {
     }
   }
 
-  private static func unready(_ task: ClusterTask?) -> Int { task.map { $0.status.state == .running && !$0.status.isUp ? 1 : 0 } ?? 0 }
+  private static func unready(_ task: ClusterTask?) -> Int {
+    task.map { $0.status.state == .running && !$0.status.isUp ? 1 : 0 } ?? 0
+  }
 
   /// A state that no object has any more has no entry.
   private static func move<State>(_ counts: inout [State: Int], from old: State?, to new: State?) {

@@ -31,24 +31,32 @@ extension StoreCommand {
     return try message.serializedBytes()
   }
 
-  /// As `serialized`, with what is read from that; only if it can be read: from the log it would end every manager, at each start.
+  /// As `serialized`, with what is read from that; only if it can be read: from the log it would end every manager, at
+  /// each start.
   func proven() throws -> (bytes: [UInt8], read: StoreCommand) {
     let bytes = try serialized()
     do { return (bytes, try StoreCommand(serialized: bytes, index: 0)) } catch {
-      throw WarrenError(.invalidArgument, "This change has something in it that could not be read again. Nothing was stored.", cause: error)
+      throw WarrenError(
+        .invalidArgument, "This change has something in it that could not be read again. Nothing was stored.",
+        cause: error)
     }
   }
 
-  /// - Throws: `.dataLoss` when the command cannot be understood. To skip it would make this manager differ from the others.
+  /// - Throws: `.dataLoss` when the command cannot be understood. To skip it would make this manager differ from the
+  ///   others.
   init(serialized bytes: [UInt8], index: LogIndex) throws {
     let message: Warren_V1_StoreCommand
     do { message = try Warren_V1_StoreCommand(serializedBytes: bytes) } catch {
-      throw WarrenError(.dataLoss, "Entry \(index) of the cluster's log is not a command. Restore a copy of the log, or report this.", cause: error)
+      throw WarrenError(
+        .dataLoss, "Entry \(index) of the cluster's log is not a command. Restore a copy of the log, or report this.",
+        cause: error)
     }
     guard message.format == Self.format else { throw Self.tooNew(index, "has format \(message.format)") }
     proposedAt = Timestamp(wire: message.proposedAt)
     changes = try message.changes.map { wire in
-      guard let change = wire.change, wire.unknownFields.data.isEmpty else { throw Self.tooNew(index, "makes a change unknown here") }
+      guard let change = wire.change, wire.unknownFields.data.isEmpty else {
+        throw Self.tooNew(index, "makes a change unknown here")
+      }
       switch change {
       case .remove(let reference): return .remove(try StoreObjectKey(reference, index), expected: wire.expectedVersion)
       case .check(let reference): return .check(try StoreObjectKey(reference, index), expected: wire.expectedVersion)

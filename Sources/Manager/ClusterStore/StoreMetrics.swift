@@ -46,7 +46,9 @@ package struct StoreMetrics: Sendable {
     guard case .task(let old, let new?) = change else { return }
     if new.isPlaced, old?.isPlaced != true { placements.increment() }
     if !new.isPlaced, !new.status.message.isEmpty, old?.status.message != new.status.message { failures.increment() }
-    if let old, new.status.attempt > old.status.attempt { restarts.increment(by: new.status.attempt - old.status.attempt) }
+    if let old, new.status.attempt > old.status.attempt {
+      restarts.increment(by: new.status.attempt - old.status.attempt)
+    }
     if old?.status.state != new.status.state { ended[new.status.state]?.increment() }
   }
 }

@@ -62,8 +62,8 @@ package protocol StoreObject: Hashable, Sendable, Identifiable where ID == Ident
   /// Keeps the kind's further indexes true after one object was added (`old` nil), changed or removed (`new` nil).
   static func reindex(_ view: inout StoreView, old: Self?, new: Self?)
 
-  // What the store does with an object whose kind it learns from a command. All kinds share the code, but as requirements it is compiled for each
-  // of them: code for any kind would look up at run time how to copy an object.
+  // What the store does with an object whose kind it learns from a command. All kinds share the code, but as
+  // requirements it is compiled for each of them: code for any kind would look up at run time how to copy an object.
 
   /// Zero when there is none.
   static func version(of id: String, in view: StoreView) -> UInt64
@@ -107,7 +107,8 @@ extension ClusterService: StoreObject {
   package static let storeCases = StoreCases(kind: .service, change: StoreChange.service) { .service($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.services }
   package var uniqueKeys: [String] {
-    [spec.name.lowercased()] + (virtualIP.map { [Self.key(of: $0)] } ?? []) + spec.task.ports.filter(\.isMesh).map(Self.key)
+    [spec.name.lowercased()] + (virtualIP.map { [Self.key(of: $0)] } ?? [])
+      + spec.task.ports.filter(\.isMesh).map(Self.key)
   }
   static func key(of virtualIP: IPv4Address) -> String { "address/\(virtualIP)" }
   static func key(of meshPort: PublishedPort) -> String { "port/\(meshPort.hostPort)/\(meshPort.transport.rawValue)" }

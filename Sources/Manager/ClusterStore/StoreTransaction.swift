@@ -1,6 +1,7 @@
 package import ClusterModel
 
-/// Changes being decided on: reads see the base view and the transaction's own changes; nothing is stored before `ClusterStore.update` returns.
+/// Changes being decided on: reads see the base view and the transaction's own changes; nothing is stored before
+/// `ClusterStore.update` returns.
 package struct StoreTransaction {
   /// The base view with this transaction's changes.
   package private(set) var view: StoreView
@@ -16,7 +17,8 @@ package struct StoreTransaction {
     view = base
   }
 
-  /// Adds an object (its `meta.version` is 0) or replaces it (its `meta.version` is the one in the view). Putting what is already there changes nothing.
+  /// Adds an object (its `meta.version` is 0) or replaces it (its `meta.version` is the one in the view). Putting what
+  /// is already there changes nothing.
   ///
   /// Version and times are set by the store.
   /// - Throws: `WarrenError` `.conflict` when the caller's copy is older than the view's or the object is gone;
@@ -54,7 +56,8 @@ package struct StoreTransaction {
     view.remove(current)
   }
 
-  /// Makes the transaction fail (and run again) if the object changes before it commits, though it does not change the object itself.
+  /// Makes the transaction fail (and run again) if the object changes before it commits, though it does not change the
+  /// object itself.
   package mutating func check<Object: StoreObject>(_ object: Object) throws {
     guard let current = base[keyPath: Object.table][object.id] else { throw Self.gone(object) }
     try checkVersion(of: object, current: current)
@@ -82,6 +85,8 @@ package struct StoreTransaction {
   }
 
   private static func gone(_ object: some StoreObject) -> WarrenError {
-    WarrenError(object.meta.version == 0 ? .notFound : .conflict, "\(object.key) does not exist (any more). List again to see what does.")
+    WarrenError(
+      object.meta.version == 0 ? .notFound : .conflict,
+      "\(object.key) does not exist (any more). List again to see what does.")
   }
 }

@@ -6,11 +6,13 @@ extension StoreView {
   package static let requestLimit = 4096
   /// For how long a record is kept beyond that: twice as long as clients go on asking the managers.
   package static let requestAge: Duration = .seconds(10)
-  /// The most records that are kept for their age, so that calls cannot fill the memory: 1,600 a second for `requestAge`.
+  /// The most records that are kept for their age, so that calls cannot fill the memory: 1,600 a second for
+  /// `requestAge`.
   package static let youngRequestLimit = 16_384
 
   /// Applies one command. Depends on nothing but the view and the command, so every manager comes to the same state.
-  /// - Throws: when the state the command was decided on has moved; nothing is changed then, except that `index` moves on.
+  /// - Throws: when the state the command was decided on has moved; nothing is changed then, except that `index` moves
+  ///   on.
   mutating func apply(_ command: StoreCommand, index newIndex: LogIndex) throws(StoreRejection) -> [StoreChange] {
     index = newIndex
     // All that can be refused comes first, so that no copy is needed to go back to.
@@ -21,7 +23,9 @@ extension StoreView {
       if let change = key.kind.objectType.drop(key.id, from: &self) { changes.append(change) }
     }
     for case .put(let object, _) in command.changes { changes.append(object.store(in: &self, at: command.proposedAt)) }
-    while let oldest = surplusRequest(at: command.proposedAt), let change = RequestRecord.drop(oldest.rawValue, from: &self) {
+    while let oldest = surplusRequest(at: command.proposedAt),
+      let change = RequestRecord.drop(oldest.rawValue, from: &self)
+    {
       changes.append(change)
     }
     while let oldest = surplusAuditRecord, let change = AuditRecord.drop(oldest.rawValue, from: &self) {
@@ -38,7 +42,9 @@ extension StoreView {
 
   /// The oldest request record, when there are too many.
   private func surplusRequest(at now: Timestamp) -> Identifier<RequestRecord>? {
-    guard requestTable.count > Self.requestLimit, let oldest = requestAges.oldest, let record = request(oldest) else { return nil }
+    guard requestTable.count > Self.requestLimit, let oldest = requestAges.oldest, let record = request(oldest) else {
+      return nil
+    }
     let isYoung = now - record.meta.createdAt <= Self.requestAge
     return isYoung && requestTable.count <= Self.youngRequestLimit ? nil : oldest
   }
@@ -53,14 +59,18 @@ extension StoreView {
     if actual != expected { throw .version(key, expected: expected, actual: actual) }
   }
 
-  /// Old names count as given up: one command may remove a service and create another of its name, or have two change theirs.
+  /// Old names count as given up: one command may remove a service and create another of its name, or have two change
+  /// theirs.
   private func verifyNames(_ command: StoreCommand) throws(StoreRejection) {
     var taken: [StoreObjectKind: [String: String]] = [:]
     for case .put(let object, _) in command.changes {
       let key = object.key
       for name in object.uniqueKeys {
-        if let other = taken[key.kind, default: [:]].updateValue(key.id, forKey: name), other != key.id { throw .nameTaken(key, by: other) }
-        if let owner = object.owner(of: name, in: self), !command.changes.contains(where: { $0.frees(name, of: owner) }) {
+        if let other = taken[key.kind, default: [:]].updateValue(key.id, forKey: name), other != key.id {
+          throw .nameTaken(key, by: other)
+        }
+        if let owner = object.owner(of: name, in: self), !command.changes.contains(where: { $0.frees(name, of: owner) })
+        {
           throw .nameTaken(key, by: owner.id)
         }
       }
@@ -79,7 +89,9 @@ extension StoreCommand.Change {
 }
 
 extension StoreObject {
-  package static func version(of id: String, in view: StoreView) -> UInt64 { view[keyPath: table][ID(id)]?.meta.version ?? 0 }
+  package static func version(of id: String, in view: StoreView) -> UInt64 {
+    view[keyPath: table][ID(id)]?.meta.version ?? 0
+  }
 
   package func owner(of key: String, in view: StoreView) -> StoreObjectKey? {
     view[keyPath: Self.table].owner(of: key, other: self).map { StoreObjectKey(kind: Self.objectKind, id: $0.rawValue) }

@@ -48,12 +48,18 @@ extension StoreView {
     self.init()
     let message: Warren_V1_StoreSnapshot
     do { message = try Warren_V1_StoreSnapshot(serializedBytes: bytes) } catch {
-      throw WarrenError(.dataLoss, "The snapshot at entry \(index) is not a snapshot. Restore a copy of the log, or report this.", cause: error)
+      throw WarrenError(
+        .dataLoss, "The snapshot at entry \(index) is not a snapshot. Restore a copy of the log, or report this.",
+        cause: error)
     }
-    guard (1...Self.format(at: .current)).contains(message.format) else { throw Self.tooNew(index, "has format \(message.format)") }
+    guard (1...Self.format(at: .current)).contains(message.format) else {
+      throw Self.tooNew(index, "has format \(message.format)")
+    }
     // Not every entry is a command: the log may be further than the last of them.
     guard message.index <= index else {
-      throw WarrenError(.dataLoss, "The snapshot at entry \(index) is of entry \(message.index). Restore a copy of the log, or report this.")
+      throw WarrenError(
+        .dataLoss,
+        "The snapshot at entry \(index) is of entry \(message.index). Restore a copy of the log, or report this.")
     }
     do {
       if message.hasCluster { set(try Cluster(wire: message.cluster)) }

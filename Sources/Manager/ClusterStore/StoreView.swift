@@ -1,7 +1,8 @@
 package import ClusterModel
 package import Raft
 
-/// All of the cluster's state as it was after one log entry: a value that is cheap to copy and never changes under its reader.
+/// All of the cluster's state as it was after one log entry: a value that is cheap to copy and never changes under its
+/// reader.
 package struct StoreView: Sendable, Equatable {
   /// The last log entry that is in here.
   package var index: LogIndex = 0

@@ -1,9 +1,11 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// The changes after the view it was handed out with, in order, each once: all, or those that are of interest. For one reader.
+/// The changes after the view it was handed out with, in order, each once: all, or those that are of interest. For one
+/// reader.
 ///
-/// A reader that leaves more than `limit` changes unread loses its place: it gets an error and has to start over from a new view.
+/// A reader that leaves more than `limit` changes unread loses its place: it gets an error and has to start over from a
+/// new view.
 package final class StoreWatch: AsyncSequence, Sendable {
   package typealias Element = StoreEvent
 
@@ -31,7 +33,8 @@ package final class StoreWatch: AsyncSequence, Sendable {
     self.filter = filter
   }
 
-  /// Everything that happened since the last call, at least one event; empty at the end (store closed, or the reader's task cancelled).
+  /// Everything that happened since the last call, at least one event; empty at the end (store closed, or the reader's
+  /// task cancelled).
   /// - Throws: `WarrenError` `.resourceExhausted` when the reader has fallen behind.
   package func nextBatch() async throws -> [StoreEvent] {
     try await withTaskCancellationHandler {
@@ -52,21 +55,24 @@ package final class StoreWatch: AsyncSequence, Sendable {
   /// False when the watch has ended and need not be told of anything more.
   func deliver(_ event: StoreEvent) -> Bool {
     let isWanted = event.changes.contains(where: filter.matches)
-    let (reader, batch, open): (CheckedContinuation<[StoreEvent], any Error>?, [StoreEvent], Bool) = state.withLockedValue { state in
-      if state.end != nil { return (nil, [], false) }
-      if !isWanted { return (nil, [], true) }
-      state.events.append(event)
-      state.unread += event.changes.count
-      guard let reader = state.reader else {
-        if state.unread <= limit { return (nil, [], true) }
-        state.events = []
-        state.end = .failure(
-          WarrenError(.resourceExhausted, "This watch fell behind by more than \(limit) changes. List again and watch from there."))
-        return (nil, [], false)
+    let (reader, batch, open): (CheckedContinuation<[StoreEvent], any Error>?, [StoreEvent], Bool) =
+      state.withLockedValue { state in
+        if state.end != nil { return (nil, [], false) }
+        if !isWanted { return (nil, [], true) }
+        state.events.append(event)
+        state.unread += event.changes.count
+        guard let reader = state.reader else {
+          if state.unread <= limit { return (nil, [], true) }
+          state.events = []
+          state.end = .failure(
+            WarrenError(
+              .resourceExhausted,
+              "This watch fell behind by more than \(limit) changes. List again and watch from there."))
+          return (nil, [], false)
+        }
+        state.reader = nil
+        return (reader, state.take(), true)
       }
-      state.reader = nil
-      return (reader, state.take(), true)
-    }
     reader?.resume(returning: batch)
     return open
   }

@@ -14,8 +14,8 @@ package import Protection
 import ServiceLifecycle
 import Stacks
 
-/// What only the leader does: it tells workers what to run, decides what runs where, and sees to the managers. Begun anew with each
-/// leadership, so that nothing of an earlier one is left.
+/// What only the leader does: it tells workers what to run, decides what runs where, and sees to the managers. Begun
+/// anew with each leadership, so that nothing of an earlier one is left.
 package final class LeaderDuties: Service {
   private let store: ClusterStore
   private let log: RaftMember

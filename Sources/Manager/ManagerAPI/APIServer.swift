@@ -12,8 +12,9 @@ import NIOPosix
 import ServiceLifecycle
 import WarrenAPI
 
-/// Serves the API: to this machine's administrators on a unix socket, where who may open it (root and the group `warren`) may do everything;
-/// and to nodes, and people elsewhere, on a TCP port, where the certificate says who calls.
+/// Serves the API: to this machine's administrators on a unix socket, where who may open it (root and the group
+/// `warren`) may do everything; and to nodes, and people elsewhere, on a TCP port, where the certificate says who
+/// calls.
 package struct APIServer: Service {
   /// Those may use the socket beside root, if there is such a group.
   package static let socketGroup = "warren"
@@ -35,8 +36,9 @@ package struct APIServer: Service {
   /// More than a connection needs from the kernel to the server, on a busy machine, too.
   private static let timeToBeTaken = Duration.milliseconds(300)
 
-  /// Where connections are looked after: what is read goes on in the same thread, where another would have to be woken for each part of a call.
-  /// Calls that may take long run elsewhere (`CallObserver`), so that none holds up the others.
+  /// Where connections are looked after: what is read goes on in the same thread, where another would have to be woken
+  /// for each part of a call. Calls that may take long run elsewhere (`CallObserver`), so that none holds up the
+  /// others.
   private static let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
   /// For a call that was cancelled to end.
@@ -67,7 +69,8 @@ package struct APIServer: Service {
   package init(
     api: ManagerAPI, services: [any RegistrableRPCService] = [], interceptors: [any ServerInterceptor] = [],
     socketPath: String, network: Network? = nil, shutdownGrace: Duration = .seconds(5),
-    now: @escaping @Sendable () -> Timestamp = { .epoch }, uptime: @escaping @Sendable () -> ContinuousClock.Instant = { .now }, logger: Logger
+    now: @escaping @Sendable () -> Timestamp = { .epoch },
+    uptime: @escaping @Sendable () -> ContinuousClock.Instant = { .now }, logger: Logger
   ) throws(WarrenError) {
     self.services = [api] + services
     self.interceptors = interceptors
@@ -99,8 +102,9 @@ package struct APIServer: Service {
     let address = network?.firstPort?.name ?? network?.listener.name ?? "none"
     logger.info("api.serving", metadata: ["socket": "\(listener.path)", "address": "\(address)"])
     let (stops, stop) = AsyncStream.makeStream(of: Void.self)
-    // In tasks of their own: a server that stops drops the connection that it is just taking, and NIO ends the process over that (swift-nio
-    // 3481). So first no more are taken, then the servers stop, and only what does not mind that is cancelled.
+    // In tasks of their own: a server that stops drops the connection that it is just taking, and NIO ends the process
+    // over that (swift-nio 3481). So first no more are taken, then the servers stop, and only what does not mind that
+    // is cancelled.
     let executor = EventLoopExecutor(Self.loop.next())
     let serving = servers.map { server in Task(executorPreference: executor) { try await server.serve() } }
     // Nil when the calls that are left are given up.
@@ -143,7 +147,9 @@ package struct APIServer: Service {
     logger.info("api.stopped", metadata: ["socket": "\(listener.path)"])
   }
 
-  private func transports(isStopping: @escaping @Sendable () -> Bool) -> [(HTTP2ServerTransport.Posix, AccessInterceptor.Origin)] {
+  private func transports(isStopping: @escaping @Sendable () -> Bool) -> [(
+    HTTP2ServerTransport.Posix, AccessInterceptor.Origin
+  )] {
     let local = Self.transport(listener.descriptor, of: nil, isStopping: isStopping)
     guard let network else { return [(local, .local)] }
     let secured = Self.transport(network.listener.descriptor, of: network, isStopping: isStopping)

@@ -5,7 +5,8 @@ import Metrics
 import NIOConcurrencyHelpers
 import WarrenAPI
 
-/// Stands around every call: takes it off the event loop of its connection unless it is brief, turns errors into statuses, in this one place, and counts.
+/// Stands around every call: takes it off the event loop of its connection unless it is brief, turns errors into
+/// statuses, in this one place, and counts.
 struct CallObserver: ServerInterceptor {
   let logger: Logger
   /// Whether calls are being ended because the server stops.
@@ -65,15 +66,20 @@ struct CallObserver: ServerInterceptor {
       case let error as WarrenError: return RPCError(error)
       case let error as RPCError: return error
       case is CancellationError where observer.isStopping(): return RPCError(ManagerAPI.stopping)
-      case is CancellationError: return RPCError(WarrenError(.cancelled, "\(method) was cancelled; the client left or its time was up; try again"))
+      case is CancellationError:
+        return RPCError(
+          WarrenError(.cancelled, "\(method) was cancelled; the client left or its time was up; try again"))
       default:
         return RPCError(
           WarrenError(
-            .internalError, "\(method) failed unexpectedly; the manager's log says why; look for call \(logged(error)) there, then try again"))
+            .internalError,
+            "\(method) failed unexpectedly; the manager's log says why; look for call \(logged(error)) there, then try again"
+          ))
       }
     }
 
-    /// What such an error says, or what caused it, may not be meant for the caller: the log gets it all, the caller what finds it there.
+    /// What such an error says, or what caused it, may not be meant for the caller: the log gets it all, the caller
+    /// what finds it there.
     private func logged(_ error: any Error) -> String {
       let reference = Identifier<Call>.random().rawValue
       observer.logger.error(

@@ -16,7 +16,8 @@ enum JoinerCheck {
       throw WarrenError(
         .failedPrecondition,
         "node \(node.id) is of warren \(node.description.warrenVersion), which speaks version \(newest) of the API, and manager \(manager.node) of warren "
-          + "\(manager.version), which speaks version \(spoken.upperBound); install the same version here and there, then join again")
+          + "\(manager.version), which speaks version \(spoken.upperBound); install the same version here and there, then join again"
+      )
     }
     guard request.hasSentAt else { return }
     let difference = ClockDifference(there: Timestamp(wire: request.sentAt), here: now)

@@ -12,8 +12,8 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Passes on to the leader what only it can answer: calls that need the sessions of workers, and what it alone knows of the other managers.
-/// Other changes and reads are not among them: Raft carries those to the leader.
+/// Passes on to the leader what only it can answer: calls that need the sessions of workers, and what it alone knows of
+/// the other managers. Other changes and reads are not among them: Raft carries those to the leader.
 package struct LeaderForwarding: ServerInterceptor {
   private let store: ClusterStore
   private let log: RaftMember
@@ -59,19 +59,23 @@ package struct LeaderForwarding: ServerInterceptor {
     return StreamingServerResponse(of: Output.self) { writer in
       try await context.whileConnected {
         try await whileLeading(in: term) {
-          try await Self.pass(StreamingServerRequest(metadata: metadata, messages: request.messages), context.descriptor, writer, dial)
+          try await Self.pass(
+            StreamingServerRequest(metadata: metadata, messages: request.messages), context.descriptor, writer, dial)
         }
       }
     }
   }
 
   /// A leader that was cut off says nothing, and its caller would wait until the connection is given up.
-  private func whileLeading(in term: UInt64, _ body: @Sendable @escaping () async throws -> Metadata) async throws -> Metadata {
+  private func whileLeading(in term: UInt64, _ body: @Sendable @escaping () async throws -> Metadata) async throws
+    -> Metadata
+  {
     try await withCancellation(
       when: {
         for await leadership in log.leadershipChanges() where leadership.term != term { break }
         try Task.checkCancellation()
-        return WarrenError(.unavailable, "the leader changed while it was asked; it may have done it; try again", reason: .leaderChanged)
+        return WarrenError(
+          .unavailable, "the leader changed while it was asked; it may have done it; try again", reason: .leaderChanged)
       }, { try await withCancellation(when: { try await log.leaderless() }, body) })
   }
 
@@ -94,7 +98,8 @@ package struct LeaderForwarding: ServerInterceptor {
   static let moved = WarrenError(.unavailable, "the leader has just changed; nothing was done; try again")
 
   private static func pass<Input: Sendable, Output: Sendable>(
-    _ request: StreamingServerRequest<Input>, _ method: MethodDescriptor, _ writer: RPCWriter<Output>, _ dial: ManagerDial
+    _ request: StreamingServerRequest<Input>, _ method: MethodDescriptor, _ writer: RPCWriter<Output>,
+    _ dial: ManagerDial
   ) async throws -> Metadata {
     // A result, whatever it is: what was read from the caller is gone, so nothing is tried twice.
     let outcome: Swift.Result<Metadata, any Error>
@@ -119,7 +124,8 @@ package struct LeaderForwarding: ServerInterceptor {
     }
     do { return try outcome.get() } catch let error as RPCError {
       if error.detail == nil, error.code == .unavailable {
-        throw WarrenError(.unavailable, "the connection to the leader was lost in the middle; it may have ended; try again")
+        throw WarrenError(
+          .unavailable, "the connection to the leader was lost in the middle; it may have ended; try again")
       }
       // Only its words: the headers that came with it are of that connection, and would break the caller's.
       throw RPCError(WarrenError(error))
@@ -161,5 +167,7 @@ private struct AnyMessage<Value: Sendable>: MessageSerializer, MessageDeserializ
     return value
   }
 
-  private static var foreign: WarrenError { WarrenError(.internalError, "\(Value.self) is not a message; this is a bug; report it") }
+  private static var foreign: WarrenError {
+    WarrenError(.internalError, "\(Value.self) is not a message; this is a bug; report it")
+  }
 }

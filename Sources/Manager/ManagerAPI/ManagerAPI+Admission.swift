@@ -18,7 +18,8 @@ extension ManagerAPI {
     request: Warren_V1_GenerateJoinTokenRequest, context: ServerContext
   ) async throws -> Warren_V1_GenerateJoinTokenResponse {
     guard let role = UInt8(exactly: request.role.rawValue).flatMap(ClusterNode.Role.init(rawValue:)) else {
-      throw WarrenError(.invalidArgument, "the token request is not valid; its role is neither worker nor manager; give one of the two")
+      throw WarrenError(
+        .invalidArgument, "the token request is not valid; its role is neither worker nor manager; give one of the two")
     }
     let life = request.hasTtl ? Duration(wire: request.ttl) : JoinTokens.defaultLife
     let issue = try await admission().token(for: role, life: life, rotate: request.rotate)
@@ -29,16 +30,21 @@ extension ManagerAPI {
     }
   }
 
-  package func joinCluster(request: Warren_V1_JoinClusterRequest, context: ServerContext) async throws -> Warren_V1_JoinClusterResponse {
+  package func joinCluster(request: Warren_V1_JoinClusterRequest, context: ServerContext) async throws
+    -> Warren_V1_JoinClusterResponse
+  {
     let size = try (request.serializedBytes() as [UInt8]).count
     if size > Self.largestJoinRequest {
-      throw WarrenError(.invalidArgument, "the request to join has \(size) bytes, more than \(Self.largestJoinRequest); give the node fewer labels")
+      throw WarrenError(
+        .invalidArgument,
+        "the request to join has \(size) bytes, more than \(Self.largestJoinRequest); give the node fewer labels")
     }
     let node = try ClusterNode(wire: request.node)
     try JoinerCheck.check(request, of: node, by: identity, now: store.now())
     try LabelRules.validate(node.labels, of: "node")
     let view = try await currentView()
-    let issued = try await admission().join(token: request.token, request: Array(request.certificateRequest), node: node)
+    let issued = try await admission().join(
+      token: request.token, request: Array(request.certificateRequest), node: node)
     return try .with {
       $0.issued = try issued.wire
       $0.sealingKeys = issued.sealingKeys?.text ?? ""
@@ -56,7 +62,9 @@ extension ManagerAPI {
     request: Warren_V1_RequestCertificateRequest, context: ServerContext
   ) async throws -> Warren_V1_RequestCertificateResponse {
     guard let certificate = AuthorizedCall.current?.certificate else {
-      throw WarrenError(.unauthenticated, "renewal requires the current certificate; none was sent; connect with the node's certificate")
+      throw WarrenError(
+        .unauthenticated, "renewal requires the current certificate; none was sent; connect with the node's certificate"
+      )
     }
     _ = try await currentView()
     let issued = try await admission().renew(

@@ -9,7 +9,8 @@ package import WarrenProto
 extension ManagerAPI {
   /// All that was acknowledged before the call is in it, unless the caller does not ask for that.
   package func backupCluster(
-    request: Warren_V1_BackupClusterRequest, response: RPCWriter<Warren_V1_BackupClusterResponse>, context: ServerContext
+    request: Warren_V1_BackupClusterRequest, response: RPCWriter<Warren_V1_BackupClusterResponse>,
+    context: ServerContext
   ) async throws {
     let backup = try await currentState()
     try await context.whileConnected {
@@ -19,7 +20,9 @@ extension ManagerAPI {
 
   package func currentState() async throws -> Backup {
     guard let nodes else {
-      throw WarrenError(.failedPrecondition, "this manager has no keys that a backup would need; it was started without; ask another manager")
+      throw WarrenError(
+        .failedPrecondition,
+        "this manager has no keys that a backup would need; it was started without; ask another manager")
     }
     return try Backup(
       try await currentView(), term: overview().term, madeBy: identity.node, version: identity.version, at: store.now(),

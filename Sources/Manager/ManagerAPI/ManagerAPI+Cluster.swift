@@ -9,7 +9,9 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  package func getClusterInfo(request: Warren_V1_GetClusterInfoRequest, context: ServerContext) async throws -> Warren_V1_GetClusterInfoResponse {
+  package func getClusterInfo(request: Warren_V1_GetClusterInfoRequest, context: ServerContext) async throws
+    -> Warren_V1_GetClusterInfoResponse
+  {
     let applied = ReadConsistency.mayBeStale ? nil : try await log.readBarrier()
     let view = store.view
     let overview = overview()

@@ -24,7 +24,8 @@ extension ManagerAPI {
     let node = text.isEmpty ? asked : try view.findNode(text).id
     if view.node(node)?.isWorker == false || node == identity.node && localNode == nil {
       throw WarrenError(
-        .failedPrecondition, "\(node) runs no containers, so it has no images; it is a manager only; name a worker with --node")
+        .failedPrecondition,
+        "\(node) runs no containers, so it has no images; it is a manager only; name a worker with --node")
     }
     guard let operations = try? operations(on: node, for: "") else {
       throw WarrenError(.unavailable, "node \(node) cannot be reached from \(identity.node); try again when it is back")
@@ -45,7 +46,9 @@ extension ManagerAPI {
       }
       while let message = try await next() {
         if message.chunk.count > Self.largestChunk {
-          throw WarrenError(.invalidArgument, "a chunk has \(message.chunk.count) bytes; at most \(Self.largestChunk) are allowed; send smaller ones")
+          throw WarrenError(
+            .invalidArgument,
+            "a chunk has \(message.chunk.count) bytes; at most \(Self.largestChunk) are allowed; send smaller ones")
         }
         if !message.chunk.isEmpty { return Array(message.chunk) }
       }
@@ -100,7 +103,9 @@ extension ManagerAPI {
     try ServiceSpec.checkImage(request.reference)
     let node = try await imageNode(request.nodeID)
     let view = store.view
-    let login = try view.registryLogin(for: request.reference).flatMap { try sealer.open($0.currentValue, in: view).login }
+    let login = try view.registryLogin(for: request.reference).flatMap {
+      try sealer.open($0.currentValue, in: view).login
+    }
     try await context.whileConnected {
       for try await progress in try await node.operations.pullImage(request.reference, login: login) {
         if let image = progress.image, store.view.images[Identifier(image.reference)] != nil {
@@ -118,7 +123,9 @@ extension ManagerAPI {
     }
   }
 
-  package func shareImage(request: Warren_V1_ShareImageRequest, response: RPCWriter<Warren_V1_ShareImageResponse>, context: ServerContext)
+  package func shareImage(
+    request: Warren_V1_ShareImageRequest, response: RPCWriter<Warren_V1_ShareImageResponse>, context: ServerContext
+  )
     async throws
   {
     let (view, id) = (store.view, NodeID(request.nodeID))
@@ -152,7 +159,9 @@ extension ManagerAPI {
     return ImageCopy(name: name, record: record, sources: sources)
   }
 
-  package func listImages(request: Warren_V1_ListImagesRequest, context: ServerContext) async throws -> Warren_V1_ListImagesResponse {
+  package func listImages(request: Warren_V1_ListImagesRequest, context: ServerContext) async throws
+    -> Warren_V1_ListImagesResponse
+  {
     let node = try await imageNode(request.nodeID)
     let images = try await context.whileConnected { try await node.operations.listImages() }.sorted {
       ($0.reference, $0.digest) < ($1.reference, $1.digest)

@@ -7,16 +7,20 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  /// One task's lines as its node has them; or those of all tasks of a service: what is there in the order of time, then, with `follow`,
-  /// what comes, also from tasks that start later. Who follows gets a note for each node that is away, and an error when one is back.
+  /// One task's lines as its node has them; or those of all tasks of a service: what is there in the order of time,
+  /// then, with `follow`, what comes, also from tasks that start later. Who follows gets a note for each node that is
+  /// away, and an error when one is back.
   package func serviceLogs(
     request: Warren_V1_ServiceLogsRequest, response: RPCWriter<Warren_V1_LogEntry>, context: ServerContext
   ) async throws {
     if request.task.isEmpty == request.service.isEmpty {
-      throw WarrenError(.invalidArgument, "the log request is not valid; exactly one of task and service is needed; give one of the two")
+      throw WarrenError(
+        .invalidArgument, "the log request is not valid; exactly one of task and service is needed; give one of the two"
+      )
     }
     let query = LogQuery(
-      follow: request.follow, tail: request.hasTail ? Int(request.tail) : nil, since: request.hasSince ? Timestamp(wire: request.since) : nil)
+      follow: request.follow, tail: request.hasTail ? Int(request.tail) : nil,
+      since: request.hasSince ? Timestamp(wire: request.since) : nil)
     _ = try await currentView()
     try await context.whileConnected {
       let (view, changes) = store.watch([.task, .service])
@@ -34,14 +38,16 @@ extension ManagerAPI {
         try await response.write(LogLine(at: .epoch, stream: .stderr, bytes: Array(absence.description.utf8)).wire)
       }
       if !query.follow { return }
-      let rest: @Sendable () async throws -> Void = { try await follow(service, tasks, after: history, query, changes, to: response) }
+      let rest: @Sendable () async throws -> Void = {
+        try await follow(service, tasks, after: history, query, changes, to: response)
+      }
       if history.absences.isEmpty { return try await rest() }
       try await withCancellation(when: { try await comeback(of: Set(history.absences.keys)) }, rest)
     }
   }
 
-  /// A node does no more than `ConnectedWorkers.mostOperations` things at once, and all logs are read side by side: those of tasks that ended there
-  /// long ago are left out when there are too many.
+  /// A node does no more than `ConnectedWorkers.mostOperations` things at once, and all logs are read side by side:
+  /// those of tasks that ended there long ago are left out when there are too many.
   private static func readable(_ tasks: [ClusterTask]) -> [ClusterTask] {
     var places: [NodeID: Int] = [:]
     return tasks.filter(\.mayHaveLogs).sorted { left, right in
@@ -58,12 +64,15 @@ extension ManagerAPI {
     guard let node = task.nodeID else {
       throw WarrenError(
         .failedPrecondition,
-        "task \(task.displayName) has no logs; it was not placed on a node yet, or that was removed; see: warren task inspect \(task.id)")
+        "task \(task.displayName) has no logs; it was not placed on a node yet, or that was removed; see: warren task inspect \(task.id)"
+      )
     }
     return try await operations(on: node, for: "the log of \(task.displayName)").logs(of: task.id, query)
   }
 
-  private func send(_ task: ClusterTask, _ query: LogQuery, after last: LogMark? = nil, to response: RPCWriter<Warren_V1_LogEntry>) async throws {
+  private func send(
+    _ task: ClusterTask, _ query: LogQuery, after last: LogMark? = nil, to response: RPCWriter<Warren_V1_LogEntry>
+  ) async throws {
     var repeated = last
     for try await line in try await lines(of: task, query) {
       if repeated?.covers(line.at) == true { continue }
@@ -81,7 +90,9 @@ extension ManagerAPI {
     var absences: [NodeID: WarrenError] = [:]
   }
 
-  private func sendHistory(of tasks: [ClusterTask], _ query: LogQuery, to response: RPCWriter<Warren_V1_LogEntry>) async throws -> History {
+  private func sendHistory(of tasks: [ClusterTask], _ query: LogQuery, to response: RPCWriter<Warren_V1_LogEntry>)
+    async throws -> History
+  {
     var merge = LogMerge()
     var history = History()
     var past = query
@@ -98,18 +109,23 @@ extension ManagerAPI {
     }
     while let (task, line) = try await merge.next() {
       try await response.write(line.wire(of: task))
-      if history.last[task.id]?.advance(to: line.at) == nil { history.last[task.id] = LogMark(at: line.at, isTail: query.tail != nil) }
+      if history.last[task.id]?.advance(to: line.at) == nil {
+        history.last[task.id] = LogMark(at: line.at, isTail: query.tail != nil)
+      }
     }
     return history
   }
 
-  /// Waits until one of these nodes can be asked again, by looking into the own memory: a short absence changes nothing in the store.
+  /// Waits until one of these nodes can be asked again, by looking into the own memory: a short absence changes nothing
+  /// in the store.
   /// - Returns: what has the caller ask once more.
   private func comeback(of nodes: Set<NodeID>) async throws -> any Error {
     while true {
       try await Task.sleep(for: .milliseconds(500))
       for node in nodes where canReach(node) {
-        return WarrenError(.unavailable, "node \(node) can be reached again; its lines were missing until now; ask for the logs once more")
+        return WarrenError(
+          .unavailable,
+          "node \(node) can be reached again; its lines were missing until now; ask for the logs once more")
       }
     }
   }
@@ -133,11 +149,14 @@ extension ManagerAPI {
       }
       var started = Set(tasks.map(\.id))
       // Without a last line to go on from, all of the log would come.
-      for task in tasks where !task.status.state.isTerminal && !history.unread.contains(task.id) { start(task, tail: query.tail == 0 ? 0 : nil) }
+      for task in tasks where !task.status.state.isTerminal && !history.unread.contains(task.id) {
+        start(task, tail: query.tail == 0 ? 0 : nil)
+      }
       for try await event in changes {
         for change in event.changes {
           switch change {
-          case .task(_, let task?) where task.serviceID == service.id && task.mayHaveLogs && started.insert(task.id).inserted: start(task)
+          case .task(_, let task?)
+          where task.serviceID == service.id && task.mayHaveLogs && started.insert(task.id).inserted: start(task)
           case .service(let old?, nil) where old.id == service.id: return try await group.waitForAll()
           default: continue
           }

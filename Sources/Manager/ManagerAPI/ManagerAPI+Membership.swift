@@ -13,10 +13,13 @@ package import WarrenProto
 extension ManagerAPI {
   private static let removeMethod = "RemoveNode"
 
-  package func removeNode(request: Warren_V1_RemoveNodeRequest, context: ServerContext) async throws -> Warren_V1_RemoveNodeResponse {
+  package func removeNode(request: Warren_V1_RemoveNodeRequest, context: ServerContext) async throws
+    -> Warren_V1_RemoveNodeResponse
+  {
     let own = try AuthorizedCall.ownNode()
     if let own, own.rawValue != request.id {
-      throw WarrenError(.permissionDenied, "node \(own) may remove itself only, not \(request.id.quoted); ask as an administrator")
+      throw WarrenError(
+        .permissionDenied, "node \(own) may remove itself only, not \(request.id.quoted); ask as an administrator")
     }
     let overview = try await attendance(for: request.id)
     return try await store.update { transaction in
@@ -47,10 +50,13 @@ extension ManagerAPI {
   /// Of two managers that go at the same time each would count on the other to stay.
   private static func countOnOthers(than node: ClusterNode, _ transaction: inout StoreTransaction) throws {
     guard node.memberID != 0 else { return }
-    for other in transaction.view.nodes where other.memberID != 0 && other.id != node.id { try transaction.check(other) }
+    for other in transaction.view.nodes where other.memberID != 0 && other.id != node.id {
+      try transaction.check(other)
+    }
   }
 
-  /// How the managers stand with one another. Only a manager costs votes, and so the time that it takes to know who has one.
+  /// How the managers stand with one another. Only a manager costs votes, and so the time that it takes to know who has
+  /// one.
   private func attendance(for node: String) async throws(WarrenError) -> RaftOverview {
     if (try? store.view.findNode(node))?.memberID == 0 { return overview() }
     let overview = await rollCall()
@@ -64,7 +70,9 @@ extension ManagerAPI {
     request: Warren_V1_ChangeNodeRoleRequest, context: ServerContext
   ) async throws -> Warren_V1_ChangeNodeRoleResponse {
     guard [.manager, .worker].contains(request.role) else {
-      throw WarrenError(.invalidArgument, "the update of node \(request.id.quoted) is not valid; its role is neither manager nor worker")
+      throw WarrenError(
+        .invalidArgument, "the update of node \(request.id.quoted) is not valid; its role is neither manager nor worker"
+      )
     }
     // A promoted node that cannot start as a manager demotes itself.
     if let own = try AuthorizedCall.ownNode(), own.rawValue != request.id || request.role != .worker || request.force {

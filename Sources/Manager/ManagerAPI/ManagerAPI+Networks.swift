@@ -21,7 +21,9 @@ extension ManagerAPI {
     return try .with { $0.network = Self.answer(try view.findNetwork(id), [:], in: view) }
   }
 
-  package func getNetwork(request: Warren_V1_GetNetworkRequest, context: ServerContext) async throws -> Warren_V1_GetNetworkResponse {
+  package func getNetwork(request: Warren_V1_GetNetworkRequest, context: ServerContext) async throws
+    -> Warren_V1_GetNetworkResponse
+  {
     let view = try await currentView()
     return try .with { $0.network = Self.answer(try view.findNetwork(request.name), view.networkUsers(), in: view) }
   }
@@ -48,11 +50,15 @@ extension ManagerAPI {
     return .with { ($0.networks, $0.nextPageToken) = (page, next) }
   }
 
-  package func listPeers(request: Warren_V1_ListPeersRequest, context: ServerContext) async throws -> Warren_V1_ListPeersResponse {
+  package func listPeers(request: Warren_V1_ListPeersRequest, context: ServerContext) async throws
+    -> Warren_V1_ListPeersResponse
+  {
     let view = try await currentView()
     let nodes = request.nodeID.isEmpty ? view.nodes.filter(\.isWorker) : [try view.findNode(request.nodeID)]
     // Every pair is a row.
-    guard nodes.count <= 100 else { throw WarrenError(.invalidArgument, "the cluster has more than 100 workers; name one with --node") }
+    guard nodes.count <= 100 else {
+      throw WarrenError(.invalidArgument, "the cluster has more than 100 workers; name one with --node")
+    }
     return await withTaskGroup(of: Warren_V1_ListPeersResponse.self) { group in
       for node in nodes { group.addTask { await peers(of: node, in: view) } }
       var all = Warren_V1_ListPeersResponse()
@@ -77,11 +83,15 @@ extension ManagerAPI {
       let peers = try await withDeadline(.seconds(5)) { try await operations.listPeers() }
       return .with { $0.peers = peers.map { $0.wire(on: node.id) } }
     } catch {
-      return .with { $0.notes = ["node \(node.id): \((error as? WarrenError)?.message ?? "it did not answer in time")"] }
+      return .with {
+        $0.notes = ["node \(node.id): \((error as? WarrenError)?.message ?? "it did not answer in time")"]
+      }
     }
   }
 
-  private static func answer(_ network: ClusterNetwork, _ users: [String: [String]], in view: StoreView) -> Warren_V1_Network {
+  private static func answer(_ network: ClusterNetwork, _ users: [String: [String]], in view: StoreView)
+    -> Warren_V1_Network
+  {
     var answer = network.wire
     if network == .default, let cluster = view.cluster { answer.meta.createdAt = cluster.meta.createdAt.wire }
     answer.services = users[network.name.lowercased()] ?? []

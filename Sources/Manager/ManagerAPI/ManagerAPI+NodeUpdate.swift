@@ -19,17 +19,22 @@ extension ManagerAPI {
   }
 
   /// Needs no request id: done twice, it is the same.
-  package func updateNode(request: Warren_V1_UpdateNodeRequest, context: ServerContext) async throws -> Warren_V1_UpdateNodeResponse {
+  package func updateNode(request: Warren_V1_UpdateNodeRequest, context: ServerContext) async throws
+    -> Warren_V1_UpdateNodeResponse
+  {
     let availability = try ClusterNode.Availability(requested: request.availability)
     let grace = try Self.drainGrace(request.hasDrainGrace ? Duration(wire: request.drainGrace) : nil)
     guard availability == .drain || !request.hasDrainGrace else {
-      throw WarrenError(.invalidArgument, "a grace was given for node \(request.id.quoted), which is not to drain; leave it out, or drain the node")
+      throw WarrenError(
+        .invalidArgument,
+        "a grace was given for node \(request.id.quoted), which is not to drain; leave it out, or drain the node")
     }
     let own = try AuthorizedCall.ownNode()
     if let own {
       guard own.rawValue == request.id, request.labels.isEmpty, request.removedLabels.isEmpty, !request.hasUpgrading
       else {
-        throw WarrenError(.permissionDenied, "node \(own) may drain itself only, and nothing else; ask as an administrator")
+        throw WarrenError(
+          .permissionDenied, "node \(own) may drain itself only, and nothing else; ask as an administrator")
       }
     }
     let now = store.now()
@@ -60,7 +65,9 @@ extension ClusterNode {
   fileprivate mutating func change(to wanted: Availability, deadline: Timestamp, byItself: Bool) throws(WarrenError) {
     if byItself, availability == .drain, drainedByAdministrator {
       if wanted == .drain { return }
-      throw WarrenError(.permissionDenied, "an administrator drained node \(id); it takes tasks again after 'warren node activate \(id)'")
+      throw WarrenError(
+        .permissionDenied,
+        "an administrator drained node \(id); it takes tasks again after 'warren node activate \(id)'")
     }
     availability = wanted
     drainDeadline = wanted == .drain ? deadline : nil
@@ -76,7 +83,9 @@ extension ClusterNode.Availability {
     case .active: self = .active
     case .drain: self = .drain
     case .UNRECOGNIZED(let value):
-      throw WarrenError(.invalidArgument, "availability \(value) is not known to this manager; its version is older; use active or drain")
+      throw WarrenError(
+        .invalidArgument,
+        "availability \(value) is not known to this manager; its version is older; use active or drain")
     }
   }
 }

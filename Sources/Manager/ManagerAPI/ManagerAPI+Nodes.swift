@@ -8,7 +8,9 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  package func listNodes(request: Warren_V1_ListNodesRequest, context: ServerContext) async throws -> Warren_V1_ListNodesResponse {
+  package func listNodes(request: Warren_V1_ListNodesRequest, context: ServerContext) async throws
+    -> Warren_V1_ListNodesResponse
+  {
     let view = try await currentView()
     let (page, next) = try Pager(request.page).page(view.nodes, by: \.id.rawValue, wire: answer)
     return .with {
@@ -17,10 +19,13 @@ extension ManagerAPI {
     }
   }
 
-  package func getNode(request: Warren_V1_GetNodeRequest, context: ServerContext) async throws -> Warren_V1_GetNodeResponse {
+  package func getNode(request: Warren_V1_GetNodeRequest, context: ServerContext) async throws
+    -> Warren_V1_GetNodeResponse
+  {
     let own = try AuthorizedCall.ownNode()
     if let own, request.id != own.rawValue {
-      throw WarrenError(.permissionDenied, "node \(own) may see itself only, not \(request.id.quoted); ask as an administrator")
+      throw WarrenError(
+        .permissionDenied, "node \(own) may see itself only, not \(request.id.quoted); ask as an administrator")
     }
     let node = try await currentView().findNode(request.id)
     return .with { $0.node = answer(node) }

@@ -55,7 +55,9 @@ extension ManagerAPI {
     }
     let view = store.view
     let secret = Self.answer(try view.findSecret(kind, id.rawValue), SecretUsage.secretUsers(in: view))
-    let rolling = secret.services.compactMap(view.service(named:)).filter { done.contains($0.id) ? $0.rollout != nil : $0.isRolling }
+    let rolling = secret.services.compactMap(view.service(named:)).filter {
+      done.contains($0.id) ? $0.rollout != nil : $0.isRolling
+    }
     return .with {
       $0.secret = secret
       if request.hasData { $0.services = rolling.map { Self.answer($0, in: view, isListed: true) } }
@@ -70,7 +72,9 @@ extension ManagerAPI {
     secret.labels.merge(request.labels) { $1 }
     if request.hasNoOffline { secret.isMemoryOnly = request.noOffline }
     if request.hasUsername {
-      guard request.hasData else { throw WarrenError(.invalidArgument, "a user name is given without a password; give both") }
+      guard request.hasData else {
+        throw WarrenError(.invalidArgument, "a user name is given without a password; give both")
+      }
       secret.username = request.username
     }
     try secret.validate(size: request.data.count)

@@ -10,7 +10,9 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  package func createService(request: Warren_V1_CreateServiceRequest, context: ServerContext) async throws -> Warren_V1_CreateServiceResponse {
+  package func createService(request: Warren_V1_CreateServiceRequest, context: ServerContext) async throws
+    -> Warren_V1_CreateServiceResponse
+  {
     let spec = try ServiceSpec(wire: request.spec)
     try spec.validate()
     try spec.refuseOwnContainerLabels()
@@ -35,7 +37,9 @@ extension ManagerAPI {
     }
   }
 
-  package func updateService(request: Warren_V1_UpdateServiceRequest, context: ServerContext) async throws -> Warren_V1_UpdateServiceResponse {
+  package func updateService(request: Warren_V1_UpdateServiceRequest, context: ServerContext) async throws
+    -> Warren_V1_UpdateServiceResponse
+  {
     let change = try ServiceUpdate(request)
     let yields = try await checkYields(to: request.hasSpec ? [ServiceSpec(wire: request.spec)] : [])
     let known = try? store.view.findService(request.id)
@@ -51,7 +55,8 @@ extension ManagerAPI {
       try StartGate.refuseStartCycle(of: new, in: transaction.view)
       try FixedAddressRules.check(of: new, in: transaction.view)
       let previousReplicas = old.spec.mode.replicas
-      try transaction.remember("UpdateService", requestID: request.requestID, object: old.id.rawValue, previousReplicas: previousReplicas)
+      try transaction.remember(
+        "UpdateService", requestID: request.requestID, object: old.id.rawValue, previousReplicas: previousReplicas)
       let plan = dataPlan(survey, localNode: request.localNodeID)
       let data = try plan.apply(to: old.id, releasingPins: request.releasePins, in: &transaction)
       return (new, previousReplicas, data + (try IngressRules.claimHosts(of: [old.id], in: &transaction)))
@@ -64,9 +69,12 @@ extension ManagerAPI {
     }
   }
 
-  package func changeRollout(request: Warren_V1_ChangeRolloutRequest, context: ServerContext) async throws -> Warren_V1_ChangeRolloutResponse {
+  package func changeRollout(request: Warren_V1_ChangeRolloutRequest, context: ServerContext) async throws
+    -> Warren_V1_ChangeRolloutResponse
+  {
     guard let action = request.action else {
-      throw WarrenError(.invalidArgument, "no action is given; it has no default; give one of pause, resume, promote and roll_back_to")
+      throw WarrenError(
+        .invalidArgument, "no action is given; it has no default; give one of pause, resume, promote and roll_back_to")
     }
     let isRollback = if case .rollBackTo = action { true } else { false }
     let known = isRollback ? try? store.view.findService(request.id) : nil
@@ -102,7 +110,9 @@ extension ManagerAPI {
   }
 
   /// Marks the service; the orchestrator removes its tasks, then the service itself.
-  package func deleteService(request: Warren_V1_DeleteServiceRequest, context: ServerContext) async throws -> Warren_V1_DeleteServiceResponse {
+  package func deleteService(request: Warren_V1_DeleteServiceRequest, context: ServerContext) async throws
+    -> Warren_V1_DeleteServiceResponse
+  {
     let id = try await once("DeleteService", request.requestID) { transaction in
       var service = try transaction.view.findService(request.id)
       service.deleting = true
@@ -113,7 +123,9 @@ extension ManagerAPI {
     return .with { $0.id = id }
   }
 
-  package func getService(request: Warren_V1_GetServiceRequest, context: ServerContext) async throws -> Warren_V1_GetServiceResponse {
+  package func getService(request: Warren_V1_GetServiceRequest, context: ServerContext) async throws
+    -> Warren_V1_GetServiceResponse
+  {
     let view = try await currentView()
     let service = try view.findService(request.id)
     return .with {
@@ -122,10 +134,13 @@ extension ManagerAPI {
     }
   }
 
-  package func listServices(request: Warren_V1_ListServicesRequest, context: ServerContext) async throws -> Warren_V1_ListServicesResponse {
+  package func listServices(request: Warren_V1_ListServicesRequest, context: ServerContext) async throws
+    -> Warren_V1_ListServicesResponse
+  {
     let view = try await currentView()
     // By id: a name may change hands during the listing.
-    let (page, next) = try Pager(request.page).page(view.services, by: \.id.rawValue, wire: { Self.answer($0, in: view, isListed: true) })
+    let (page, next) = try Pager(request.page).page(
+      view.services, by: \.id.rawValue, wire: { Self.answer($0, in: view, isListed: true) })
     return .with {
       $0.services = page
       for service in page { $0.tallies[service.id] = service.tally }

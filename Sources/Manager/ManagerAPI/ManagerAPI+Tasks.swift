@@ -6,9 +6,13 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  package func listTasks(request: Warren_V1_ListTasksRequest, context: ServerContext) async throws -> Warren_V1_ListTasksResponse {
+  package func listTasks(request: Warren_V1_ListTasksRequest, context: ServerContext) async throws
+    -> Warren_V1_ListTasksResponse
+  {
     let own = try AuthorizedCall.ownNode()
-    if let own, !request.nodeID.isEmpty, request.nodeID != own.rawValue { throw Self.notOwn("tasks of node \(request.nodeID)", own) }
+    if let own, !request.nodeID.isEmpty, request.nodeID != own.rawValue {
+      throw Self.notOwn("tasks of node \(request.nodeID)", own)
+    }
     if let own, !request.service.isEmpty { throw Self.notOwn("tasks of a service", own) }
     let view = try await currentView()
     let service = request.service.isEmpty ? nil : try view.findService(request.service).id
@@ -32,7 +36,9 @@ extension ManagerAPI {
     }
   }
 
-  package func getTask(request: Warren_V1_GetTaskRequest, context: ServerContext) async throws -> Warren_V1_GetTaskResponse {
+  package func getTask(request: Warren_V1_GetTaskRequest, context: ServerContext) async throws
+    -> Warren_V1_GetTaskResponse
+  {
     let own = try AuthorizedCall.ownNode()
     let view = try await currentView()
     guard let own else {
@@ -40,7 +46,9 @@ extension ManagerAPI {
       return .with { $0.task = task.answer(in: view) }
     }
     // The same answer for one that is another's and for one that is not.
-    guard let task = view.task(TaskID(request.id)), task.nodeID == own else { throw Self.notOwn("task \(request.id.quoted)", own) }
+    guard let task = view.task(TaskID(request.id)), task.nodeID == own else {
+      throw Self.notOwn("task \(request.id.quoted)", own)
+    }
     return .with { $0.task = task.answer(in: view) }
   }
 
@@ -84,7 +92,9 @@ extension ManagerAPI {
   }
 
   private static func notOwn(_ what: String, _ own: NodeID) -> WarrenError {
-    WarrenError(.permissionDenied, "\(what.prefix(200)) is not of node \(own); a node may see its own tasks only; ask as an administrator")
+    WarrenError(
+      .permissionDenied,
+      "\(what.prefix(200)) is not of node \(own); a node may see its own tasks only; ask as an administrator")
   }
 
   static let stopping = WarrenError(.unavailable, "the manager is stopping; the stream has ended; connect again")

@@ -6,7 +6,9 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  package func listUsage(request: Warren_V1_ListUsageRequest, context: ServerContext) async throws -> Warren_V1_ListUsageResponse {
+  package func listUsage(request: Warren_V1_ListUsageRequest, context: ServerContext) async throws
+    -> Warren_V1_ListUsageResponse
+  {
     let view = try await currentView()
     return await withTaskGroup(of: Warren_V1_ListUsageResponse.self) { group in
       for node in view.nodes where node.isWorker { group.addTask { await usage(of: node.id) } }
@@ -22,13 +24,17 @@ extension ManagerAPI {
 
   private func usage(of node: NodeID) async -> Warren_V1_ListUsageResponse {
     guard let operations = try? operations(on: node, for: "its usage") else {
-      return .with { $0.notes = ["node \(node) is left out: it has no session to a manager; run 'warren doctor' there"] }
+      return .with {
+        $0.notes = ["node \(node) is left out: it has no session to a manager; run 'warren doctor' there"]
+      }
     }
     do {
       let usage = try await withDeadline(.seconds(3)) { try await operations.usage() }
       return .with { $0.usage = usage.map { $0.wire(on: node) } }
     } catch {
-      return .with { $0.notes = ["node \(node) is left out: \((error as? WarrenError)?.message ?? "it did not answer in time")"] }
+      return .with {
+        $0.notes = ["node \(node) is left out: \((error as? WarrenError)?.message ?? "it did not answer in time")"]
+      }
     }
   }
 }

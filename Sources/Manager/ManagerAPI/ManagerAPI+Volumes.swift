@@ -10,8 +10,11 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  package func createVolume(request: Warren_V1_CreateVolumeRequest, context: ServerContext) async throws -> Warren_V1_CreateVolumeResponse {
-    var volume = ClusterVolume(id: .random(), name: request.name, driver: request.driver.isEmpty ? "local" : request.driver)
+  package func createVolume(request: Warren_V1_CreateVolumeRequest, context: ServerContext) async throws
+    -> Warren_V1_CreateVolumeResponse
+  {
+    var volume = ClusterVolume(
+      id: .random(), name: request.name, driver: request.driver.isEmpty ? "local" : request.driver)
     (volume.labels, volume.options) = (request.labels, VolumeOptions(request.options))
     if !request.nodeID.isEmpty { volume.nodeID = try await currentView().findNode(request.nodeID).idForVolumes() }
     if request.hasOrigin { volume.origin = ClusterVolume.Origin(wire: request.origin) }
@@ -28,7 +31,9 @@ extension ManagerAPI {
     return try .with { $0.volume = try answer(VolumeID(id)) }
   }
 
-  package func getVolumeByName(request: Warren_V1_GetVolumeByNameRequest, context: ServerContext) async throws -> Warren_V1_GetVolumeByNameResponse {
+  package func getVolumeByName(request: Warren_V1_GetVolumeByNameRequest, context: ServerContext) async throws
+    -> Warren_V1_GetVolumeByNameResponse
+  {
     let view = try await currentView()
     guard let volume = try view.volumeIfAny(request.name) else {
       let unknown = try await unknownVolume(request.name, withSizes: true)
@@ -40,7 +45,9 @@ extension ManagerAPI {
     return .with { $0.volume = answer.withStandby(among: standbys) }
   }
 
-  package func listVolumes(request: Warren_V1_ListVolumesRequest, context: ServerContext) async throws -> Warren_V1_ListVolumesResponse {
+  package func listVolumes(request: Warren_V1_ListVolumesRequest, context: ServerContext) async throws
+    -> Warren_V1_ListVolumesResponse
+  {
     let view = try await currentView()
     if request.deleted {
       let trash = await VolumeInventory.trash(in: view, withSizes: request.sizes, copier)
@@ -67,7 +74,9 @@ extension ManagerAPI {
     }
   }
 
-  package func releaseVolume(request: Warren_V1_ReleaseVolumeRequest, context: ServerContext) async throws -> Warren_V1_ReleaseVolumeResponse {
+  package func releaseVolume(request: Warren_V1_ReleaseVolumeRequest, context: ServerContext) async throws
+    -> Warren_V1_ReleaseVolumeResponse
+  {
     let record = try? await currentView().findVolume(request.id)
     let survey = await survey(record?.hostPath.map { [$0] })
     let (id, findings) = try await store.update { transaction -> (VolumeID, [Finding]) in
@@ -77,7 +86,9 @@ extension ManagerAPI {
       let volume = try transaction.view.findVolume(request.id)
       try volume.requireUnlocked()
       try StandbyGuards.requireNoStandby(toRelease: volume, in: transaction.view)
-      guard volume.nodeID != nil else { throw WarrenError(.failedPrecondition, "volume \(volume.name) is on no node; there is nothing to release") }
+      guard volume.nodeID != nil else {
+        throw WarrenError(.failedPrecondition, "volume \(volume.name) is on no node; there is nothing to release")
+      }
       try transaction.remember("ReleaseVolume", requestID: request.requestID, object: volume.id.rawValue)
       return (volume.id, try dataPlan(survey).release(volume, in: &transaction))
     }
@@ -87,7 +98,9 @@ extension ManagerAPI {
     }
   }
 
-  package func adoptVolume(request: Warren_V1_AdoptVolumeRequest, context: ServerContext) async throws -> Warren_V1_AdoptVolumeResponse {
+  package func adoptVolume(request: Warren_V1_AdoptVolumeRequest, context: ServerContext) async throws
+    -> Warren_V1_AdoptVolumeResponse
+  {
     if let record = try await currentView().request(Identifier(request.requestID)) {
       return try .with { $0.volume = try answer(VolumeID(record.objectID)) }
     }
@@ -150,7 +163,9 @@ extension ManagerAPI {
   ) -> Warren_V1_Volume {
     var answer = volume.wire
     answer.sealedOptions.removeAll()
-    (answer.options, answer.bindings, answer.services) = (volume.options.withoutPasswords.values, 0, users[volume.id] ?? [])
+    (answer.options, answer.bindings, answer.services) = (
+      volume.options.withoutPasswords.values, 0, users[volume.id] ?? []
+    )
     guard let copies = volume.nodeID.flatMap({ inventory.copies[$0] }), volume.options.isEmpty, !volume.isPath else {
       return answer
     }

@@ -102,13 +102,16 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   package func operations(on node: NodeID, for purpose: String) throws(WarrenError) -> any NodeOperations {
     if node == identity.node, let localNode { return localNode }
     if let remote = workers.operations(on: node) { return remote }
-    throw WarrenError(.unavailable, "node \(node) cannot be reached from \(identity.node); \(purpose) is there; ask on that node")
+    throw WarrenError(
+      .unavailable, "node \(node) cannot be reached from \(identity.node); \(purpose) is there; ask on that node")
   }
 
   func canReach(_ node: NodeID) -> Bool { (try? operations(on: node, for: "")) != nil }
 
   /// The manager that the caller is connected with.
-  var asked: NodeID { if case .forwarded(_, by: let manager) = AuthorizedCall.current?.caller { manager.node } else { identity.node } }
+  var asked: NodeID {
+    if case .forwarded(_, by: let manager) = AuthorizedCall.current?.caller { manager.node } else { identity.node }
+  }
 }
 
 extension SerialIterator {

@@ -6,8 +6,8 @@ import WarrenProto
 
 /// Cuts a list into pages.
 ///
-/// Objects are ordered by a key that never changes for one object, and a token names the last key that was given out: what is there during
-/// the whole listing is in it exactly once, whatever comes and goes meanwhile.
+/// Objects are ordered by a key that never changes for one object, and a token names the last key that was given out:
+/// what is there during the whole listing is in it exactly once, whatever comes and goes meanwhile.
 struct Pager {
   static let mostItems = 1000
   /// Keeps an answer below the 4 MiB that gRPC clients take by default.
@@ -23,7 +23,9 @@ struct Pager {
     } else if let bytes = Data(base64Encoded: page.token), let key = String(validating: bytes, as: UTF8.self) {
       after = key
     } else {
-      throw WarrenError(.invalidArgument, "page token \(page.token.quoted) is not valid; no list returned it; list again without a token")
+      throw WarrenError(
+        .invalidArgument,
+        "page token \(page.token.quoted) is not valid; no list returned it; list again without a token")
     }
   }
 

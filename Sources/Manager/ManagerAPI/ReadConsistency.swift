@@ -1,7 +1,8 @@
 package import GRPCCore
 import WarrenAPI
 
-/// Reads are linearizable on every manager, which takes a quorum. A caller that would rather have what this manager knows says so.
+/// Reads are linearizable on every manager, which takes a quorum. A caller that would rather have what this manager
+/// knows says so.
 package struct ReadConsistency: ServerInterceptor {
   @TaskLocal static var mayBeStale = false
 
@@ -11,7 +12,9 @@ package struct ReadConsistency: ServerInterceptor {
     request: StreamingServerRequest<Input>, context: ServerContext,
     next: @Sendable (StreamingServerRequest<Input>, ServerContext) async throws -> StreamingServerResponse<Output>
   ) async throws -> StreamingServerResponse<Output> {
-    guard request.metadata[stringValues: StaleReads.key].contains(where: { $0 == "true" }) else { return try await next(request, context) }
+    guard request.metadata[stringValues: StaleReads.key].contains(where: { $0 == "true" }) else {
+      return try await next(request, context)
+    }
     return try await Self.$mayBeStale.serve(with: true) { try await next(request, context) }
   }
 }

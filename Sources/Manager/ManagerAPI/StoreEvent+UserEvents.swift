@@ -49,9 +49,13 @@ extension StoreEvent {
     }
     if new.revision != old.revision {
       let isRollback = new.rollout?.kind == .rollback
-      return events + event(isRollback ? "rolling-back" : "updated", "revision \(new.revision)" + (new.rollout.map(\.reasonText) ?? ""))
+      return events
+        + event(
+          isRollback ? "rolling-back" : "updated", "revision \(new.revision)" + (new.rollout.map(\.reasonText) ?? ""))
     }
-    if let rollout = new.rollout, rollout.state != old.rollout?.state { events += event("rollout-\(rollout.state)", rollout.message) }
+    if let rollout = new.rollout, rollout.state != old.rollout?.state {
+      events += event("rollout-\(rollout.state)", rollout.message)
+    }
     return events.isEmpty && new.spec != old.spec ? event("updated") : events
   }
 
@@ -67,13 +71,21 @@ extension StoreEvent {
     guard let old else { return [.make(new, "created")] }
     let home = new.nodeID.map { "on node \($0)" } ?? ""
     if old.dataID != new.dataID {
-      return [.make(new, new.nodeID == nil ? "released" : old.nodeID == new.nodeID ? "replaced" : "moved", message: home)]
+      return [
+        .make(new, new.nodeID == nil ? "released" : old.nodeID == new.nodeID ? "replaced" : "moved", message: home)
+      ]
     }
     if let owner = new.owner, owner.isSuperseded, old.owner?.isSuperseded == false {
-      return [.make(new, "left-behind", message: "\(owner.serviceName).\(owner.slot) runs without it; it is kept \(home)")]
+      return [
+        .make(new, "left-behind", message: "\(owner.serviceName).\(owner.slot) runs without it; it is kept \(home)")
+      ]
     }
     guard old.transfer != new.transfer else { return [] }
-    return [.make(new, new.transfer == nil ? "unlocked" : "locked", message: new.transfer.map { "it is being \($0.action)" } ?? "")]
+    return [
+      .make(
+        new, new.transfer == nil ? "unlocked" : "locked", message: new.transfer.map { "it is being \($0.action)" } ?? ""
+      )
+    ]
   }
 
   private static func warnings(of old: ClusterTask?, _ new: ClusterTask?) -> [Warren_V1_Event] {
@@ -85,8 +97,12 @@ extension StoreEvent {
     guard let new else { return old.map { [.make($0, "removed")] } ?? [] }
     guard let old else { return [.make(new, "created", message: new.status.message)] }
     if (old.status.state, old.status.attempt) == (new.status.state, new.status.attempt) {
-      if old.status.isStandby != new.status.isStandby { return [.make(new, new.status.isStandby ? "standing-by" : "serving")] }
-      guard let health = new.status.health, let before = old.status.health, health.isReady != before.isReady else { return [] }
+      if old.status.isStandby != new.status.isStandby {
+        return [.make(new, new.status.isStandby ? "standing-by" : "serving")]
+      }
+      guard let health = new.status.health, let before = old.status.health, health.isReady != before.isReady else {
+        return []
+      }
       return [.make(new, health.isReady ? "ready" : "not-ready", message: health.output)]
     }
     return [.make(new, "\(new.status.state)", message: new.status.message)]
@@ -107,7 +123,9 @@ extension StoreEvent {
     }
     let isDiskLow = [old, new].map { $0.faults?.isDiskLow == true }
     if isDiskLow[0] != isDiskLow[1] { events.append(.make(new, isDiskLow[1] ? "disk-low" : "disk-recovered")) }
-    if old.availability != new.availability { events.append(.make(new, new.availability == .drain ? "draining" : "activated")) }
+    if old.availability != new.availability {
+      events.append(.make(new, new.availability == .drain ? "draining" : "activated"))
+    }
     if old.roles != new.roles {
       events.append(.make(new, "role-changed", message: new.roles.map { "\($0)" }.sorted().joined(separator: ", ")))
     }
@@ -124,18 +142,24 @@ extension StoreView {
       events.append((service.meta.createdAt, .make(.service, "created", id: id, name: name)))
       guard service.meta.updatedAt != service.meta.createdAt else { continue }
       events.append(
-        (service.meta.updatedAt, .make(.service, service.deleting ? "deleting" : "updated", id: id, name: name, index: service.meta.version)))
+        (
+          service.meta.updatedAt,
+          .make(.service, service.deleting ? "deleting" : "updated", id: id, name: name, index: service.meta.version)
+        ))
     }
     for task in tasks {
       events.append((task.meta.createdAt, .make(task, "created")))
       if task.status.state == .pending { continue }
       let since = task.status.since == .epoch ? task.meta.updatedAt : task.status.since
-      events.append((since, .make(task, "\(task.status.state)", message: task.status.message, index: task.meta.version)))
+      events.append(
+        (since, .make(task, "\(task.status.state)", message: task.status.message, index: task.meta.version)))
       for text in task.status.warnings { events.append((task.meta.updatedAt, .make(task, "warning", message: text))) }
     }
     for secret in secrets {
       events.append((secret.meta.createdAt, .make(secret, "created")))
-      if secret.version > 1 { events.append((secret.versionCreatedAt, .make(secret, "updated", message: "version \(secret.version)"))) }
+      if secret.version > 1 {
+        events.append((secret.versionCreatedAt, .make(secret, "updated", message: "version \(secret.version)")))
+      }
     }
     for network in networks {
       events.append((network.meta.createdAt, .make(.network, "created", id: network.id.rawValue, name: network.name)))
@@ -149,7 +173,8 @@ extension StoreView {
     for operation in operations { events.append((operation.meta.updatedAt, .make(operation))) }
     for node in nodes {
       events.append((node.meta.createdAt, .make(node, "joined")))
-      events.append((node.meta.updatedAt, .make(node, node.stateAction, message: node.message, index: node.meta.version)))
+      events.append(
+        (node.meta.updatedAt, .make(node, node.stateAction, message: node.message, index: node.meta.version)))
     }
     // A record has the time of the transaction that it was part of.
     let callers = Dictionary(auditRecords.map { ($0.meta.createdAt, $0.caller) }) { $1 }

@@ -8,12 +8,15 @@ extension StoreTransaction {
   func outcome(of method: String, requestID: String) throws(WarrenError) -> RequestRecord? {
     if requestID.utf8.count > Self.longestRequestID {
       throw WarrenError(
-        .invalidArgument, "the request id has \(requestID.utf8.count) characters; at most \(Self.longestRequestID) are allowed; use a shorter one")
+        .invalidArgument,
+        "the request id has \(requestID.utf8.count) characters; at most \(Self.longestRequestID) are allowed; use a shorter one"
+      )
     }
     guard !requestID.isEmpty, let record = view.request(Identifier(requestID)) else { return nil }
     if record.method != method {
       throw WarrenError(
-        .invalidArgument, "request id \(requestID.quoted) is taken; a \(record.method) call used it; use a new one for each call")
+        .invalidArgument,
+        "request id \(requestID.quoted) is taken; a \(record.method) call used it; use a new one for each call")
     }
     return record
   }

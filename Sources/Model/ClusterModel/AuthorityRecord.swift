@@ -1,6 +1,7 @@
 /// The cluster's certificate authority as the store keeps it.
 package struct AuthorityRecord: Hashable, Sendable {
-  /// Trusted root certificates, DER. The one that signs now is the first; there is a second while the authority is being replaced.
+  /// Trusted root certificates, DER. The one that signs now is the first; there is a second while the authority is
+  /// being replaced.
   package var roots: [[UInt8]]
   /// Certificates in which the old root vouches for the new one, DER.
   package var links: [[UInt8]]

@@ -1,6 +1,7 @@
 /// Amounts of memory as people write them.
 package enum ByteCount {
-  /// `512MiB`, `1.5GiB`, `100B`: in the largest unit that keeps the number at 1 or more, with at most one decimal (rounded down).
+  /// `512MiB`, `1.5GiB`, `100B`: in the largest unit that keeps the number at 1 or more, with at most one decimal
+  /// (rounded down).
   package static func text(_ bytes: Int64) -> String {
     let magnitude = bytes.magnitude
     let units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"]

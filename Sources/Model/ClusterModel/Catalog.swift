@@ -12,7 +12,9 @@ package struct Catalog: Sendable {
   /// - Returns: the ids of the records that changed.
   package mutating func apply(_ changes: Changes<CatalogRecord>, isComplete: Bool) -> Set<String> {
     let updated = Dictionary(changes.updated.map { ($0.id, $0) }) { $1 }
-    let changed = Set(isComplete ? Array(records.keys) : changes.removed).union(updated.keys).filter { records[$0] != updated[$0] }
+    let changed = Set(isComplete ? Array(records.keys) : changes.removed).union(updated.keys).filter {
+      records[$0] != updated[$0]
+    }
     for id in changed { set(id, to: updated[id]) }
     if !changed.isEmpty { version += 1 }
     return changed
@@ -23,9 +25,15 @@ package struct Catalog: Sendable {
   package var services: [ClusterService] { sorted { if case .service(let service) = $0 { service } else { nil } } }
   package var tasks: [ClusterTask] { sorted { if case .task(let task) = $0 { task } else { nil } } }
 
-  package func node(_ id: NodeID) -> ClusterNode? { if case .node(let node)? = records["node/\(id)"] { node } else { nil } }
-  package func service(_ id: ServiceID) -> ClusterService? { if case .service(let service)? = records["service/\(id)"] { service } else { nil } }
-  package func task(_ id: TaskID) -> ClusterTask? { if case .task(let task)? = records["task/\(id)"] { task } else { nil } }
+  package func node(_ id: NodeID) -> ClusterNode? {
+    if case .node(let node)? = records["node/\(id)"] { node } else { nil }
+  }
+  package func service(_ id: ServiceID) -> ClusterService? {
+    if case .service(let service)? = records["service/\(id)"] { service } else { nil }
+  }
+  package func task(_ id: TaskID) -> ClusterTask? {
+    if case .task(let task)? = records["task/\(id)"] { task } else { nil }
+  }
   package func tasks(withHostname name: String) -> [ClusterTask] { tasksByHostname[name]?.compactMap(task) ?? [] }
 
   private mutating func set(_ id: String, to record: CatalogRecord?) {
@@ -40,14 +48,16 @@ package struct Catalog: Sendable {
     }
   }
 
-  private func sorted<Object: Identifiable>(_ object: (CatalogRecord) -> Object?) -> [Object] where Object.ID: Comparable {
+  private func sorted<Object: Identifiable>(_ object: (CatalogRecord) -> Object?) -> [Object]
+  where Object.ID: Comparable {
     records.values.compactMap(object).sorted(on: \.id)
   }
 }
 
 /// A copy of a stored object with its names, labels, image, ports, addresses and state.
 ///
-/// Each initializer starts from an empty object and copies what is allowed, so a field that is added later is not shown.
+/// Each initializer starts from an empty object and copies what is allowed, so a field that is added later is not
+/// shown.
 package enum CatalogRecord: Hashable, Sendable, Identifiable {
   case node(ClusterNode)
   case network(ClusterNetwork)
@@ -64,10 +74,15 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
   }
 
   package init(_ node: ClusterNode) {
-    var copy = ClusterNode(id: node.id, roles: node.roles, description: NodeDescription(hostname: node.description.hostname))
-    (copy.meta.createdAt, copy.labels, copy.state, copy.availability) = (node.meta.createdAt, node.labels, node.state, node.availability)
+    var copy = ClusterNode(
+      id: node.id, roles: node.roles, description: NodeDescription(hostname: node.description.hostname))
+    (copy.meta.createdAt, copy.labels, copy.state, copy.availability) = (
+      node.meta.createdAt, node.labels, node.state, node.availability
+    )
     (copy.description.os, copy.description.architecture) = (node.description.os, node.description.architecture)
-    (copy.description.resources, copy.description.warrenVersion) = (node.description.resources, node.description.warrenVersion)
+    (copy.description.resources, copy.description.warrenVersion) = (
+      node.description.resources, node.description.warrenVersion
+    )
     // A worker has no API, so this is where both roles keep their address.
     copy.apiAddress = node.description.underlay?.addresses.first ?? HostPort(node.apiAddress)?.host ?? ""
     self = .node(copy)
@@ -92,7 +107,8 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
   /// Only a task that takes connections is `running`.
   package static func shown(_ task: ClusterTask) -> ClusterTask {
     var copy = ClusterTask(
-      id: task.id, serviceID: task.serviceID, serviceName: task.serviceName, slot: task.slot, revision: task.revision, spec: Self.copy(task.spec))
+      id: task.id, serviceID: task.serviceID, serviceName: task.serviceName, slot: task.slot, revision: task.revision,
+      spec: Self.copy(task.spec))
     (copy.meta.createdAt, copy.nodeID, copy.desiredState) = (task.meta.createdAt, task.nodeID, task.desiredState)
     copy.address = IPv4Address(task.status.address) ?? task.address
     copy.spec.container.hostname = task.nodeID.map(task.hostname) ?? ""
@@ -107,7 +123,9 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
     var copy = TaskSpec(container: ContainerSpec(image: spec.container.image))
     (copy.ports, copy.network, copy.isRoundRobin) = (spec.ports, spec.network, spec.isRoundRobin)
     copy.networks = spec.networks.map { NetworkAttachment(name: $0.name) }
-    (copy.container.labels, copy.container.options.exposedPorts) = (spec.container.labels, spec.container.options.exposedPorts)
+    (copy.container.labels, copy.container.options.exposedPorts) = (
+      spec.container.labels, spec.container.options.exposedPorts
+    )
     return copy
   }
 }
@@ -119,11 +137,14 @@ package struct ExposedPort: Hashable, CustomStringConvertible {
   package let number: UInt16
   package let transport: String
 
-  package init(number: UInt16, transport: PublishedPort.TransportProtocol) { (self.number, self.transport) = (number, "\(transport)") }
+  package init(number: UInt16, transport: PublishedPort.TransportProtocol) {
+    (self.number, self.transport) = (number, "\(transport)")
+  }
 
   package init?(_ text: String) {
     let parts = text.fields(separator: "/")
-    guard text.utf8.count <= 9, let number = UInt16(parts[0]), parts.count == 1 || parts.dropFirst() == ["tcp"] || parts.dropFirst() == ["udp"]
+    guard text.utf8.count <= 9, let number = UInt16(parts[0]),
+      parts.count == 1 || parts.dropFirst() == ["tcp"] || parts.dropFirst() == ["udp"]
     else { return nil }
     self.init(number: number, transport: parts.last == "udp" ? .udp : .tcp)
   }

@@ -5,12 +5,14 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   /// Nil in a store of a version that had none, until the first start of a manager that makes one.
   package var authority: AuthorityRecord?
   package var revoked: [RevokedCertificate] = []
-  /// The highest number that a manager ever had among the members of Raft; 0 in a store of a version that had one manager only.
+  /// The highest number that a manager ever had among the members of Raft; 0 in a store of a version that had one
+  /// manager only.
   package var lastMemberID: UInt64 = 0
-  /// Fingerprints of the keys of the nodes that were removed last, the newest at the end: how those that were elsewhere are told so.
+  /// Fingerprints of the keys of the nodes that were removed last, the newest at the end: how those that were elsewhere
+  /// are told so.
   package var removedKeys: [String] = []
-  /// The number of the member that the present group of managers began with, when the cluster was recovered or restored: of members with lower
-  /// numbers none counts any more. 0: the first group.
+  /// The number of the member that the present group of managers began with, when the cluster was recovered or
+  /// restored: of members with lower numbers none counts any more. 0: the first group.
   package var founder: UInt64 = 0
   package var formerManagers: [FormerManager] = []
   /// Nil when it never was.

@@ -23,16 +23,18 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   /// `host:port` of this node's listeners as others dial them; empty when it has none.
   package var apiAddress = ""
   package var raftAddress = ""
-  /// Why the worker's container runtime cannot be used now; empty when it can. Nothing is placed here then; what runs goes on.
+  /// Why the worker's container runtime cannot be used now; empty when it can. Nothing is placed here then; what runs
+  /// goes on.
   package var runtimeProblem = ""
   /// Set while the disk that holds its images is nearly full.
   package var diskPressure = ""
   /// Nil in the store when there are none, and in a worker's report before its first check.
   package var faults: NodeFaults?
-  /// Fingerprints of the public keys whose certificates are this node's: of its newest, and of the one it renewed that with.
+  /// Fingerprints of the public keys whose certificates are this node's: of its newest, and of the one it renewed that
+  /// with.
   package var keys: [String] = []
-  /// When the cluster had last been restored from a backup as `keys` was written: of certificates from before that, only those of these keys are
-  /// the node's. Nil when it had not been.
+  /// When the cluster had last been restored from a backup as `keys` was written: of certificates from before that,
+  /// only those of these keys are the node's. Nil when it had not been.
   package var keysSince: Timestamp?
   /// A manager's number among the members of Raft, never used again; 0 for others.
   package var memberID: UInt64 = 0
@@ -80,7 +82,8 @@ package struct NodeDescription: Hashable, Sendable {
   package var unknown = UnknownFields()
 
   package init(
-    hostname: String, os: String = "linux", architecture: String = "amd64", resources: Resources = Resources(), runtimeVersion: String = "",
+    hostname: String, os: String = "linux", architecture: String = "amd64", resources: Resources = Resources(),
+    runtimeVersion: String = "",
     warrenVersion: String = "", kernel: String = ""
   ) {
     self.hostname = hostname

@@ -61,18 +61,24 @@ extension ClusterService {
 
   /// - Parameter number: nil for the revision before this one.
   /// - Throws: `failedPrecondition` when there is none, `notFound` when it is not known any more.
-  package mutating func rollBack(to number: UInt64?, because reason: String = "", at time: Timestamp) throws(WarrenError) {
+  package mutating func rollBack(to number: UInt64?, because reason: String = "", at time: Timestamp)
+    throws(WarrenError)
+  {
     let name = spec.name
     guard let target = number ?? rollout?.from else {
       throw WarrenError(
-        .failedPrecondition, "service \(name) cannot be rolled back; it never had another revision; change it with 'warren service update'")
+        .failedPrecondition,
+        "service \(name) cannot be rolled back; it never had another revision; change it with 'warren service update'")
     }
     if target == revision {
-      throw WarrenError(.failedPrecondition, "service \(name) is at revision \(target) already; see 'warren service history \(name)'")
+      throw WarrenError(
+        .failedPrecondition, "service \(name) is at revision \(target) already; see 'warren service history \(name)'")
     }
     guard let template = template(of: target) else {
       throw WarrenError(
-        .notFound, "service \(name) has no revision \(target); the last \(Self.mostRevisions) are kept; see 'warren service history \(name)'")
+        .notFound,
+        "service \(name) has no revision \(target); the last \(Self.mostRevisions) are kept; see 'warren service history \(name)'"
+      )
     }
     change(to: target, template, .rollback, at: time)
     rollout?.message = reason
@@ -81,7 +87,8 @@ extension ClusterService {
   /// - Throws: `failedPrecondition` when there is nothing to pause.
   package mutating func pauseRollout(because reason: String) throws(WarrenError) {
     guard rollout?.state == .running else {
-      throw WarrenError(.failedPrecondition, "no rollout of service \(spec.name) is under way; there is nothing to pause")
+      throw WarrenError(
+        .failedPrecondition, "no rollout of service \(spec.name) is under way; there is nothing to pause")
     }
     rollout?.state = .paused
     rollout?.message = reason
@@ -91,7 +98,8 @@ extension ClusterService {
   /// - Throws: `failedPrecondition` when it is not paused.
   package mutating func resumeRollout() throws(WarrenError) {
     guard rollout?.state == .paused else {
-      throw WarrenError(.failedPrecondition, "the rollout of service \(spec.name) is not paused; there is nothing to resume")
+      throw WarrenError(
+        .failedPrecondition, "the rollout of service \(spec.name) is not paused; there is nothing to resume")
     }
     rollout?.state = .running
     rollout?.message = ""
@@ -99,12 +107,15 @@ extension ClusterService {
     rollout?.isPausedByFailure = false
   }
 
-  /// Goes on with a rollout that is staged: to the next share of a canary, or, blue-green, from the old tasks to the new ones.
+  /// Goes on with a rollout that is staged: to the next share of a canary, or, blue-green, from the old tasks to the
+  /// new ones.
   /// - Throws: `failedPrecondition` when it is not staged.
   package mutating func promoteRollout(at time: Timestamp) throws(WarrenError) {
     guard let rollout, rollout.state == .staged else {
       throw WarrenError(
-        .failedPrecondition, "no rollout of service \(spec.name) waits to be promoted; see 'warren service history \(spec.name)' for how far it is")
+        .failedPrecondition,
+        "no rollout of service \(spec.name) waits to be promoted; see 'warren service history \(spec.name)' for how far it is"
+      )
     }
     self.rollout?.message = ""
     if rollout.isBlueGreen {
@@ -119,7 +130,8 @@ extension ClusterService {
   private var nextRevision: UInt64 { (revisions.map(\.number) + [revision]).max().map { $0 + 1 } ?? 1 }
 
   private mutating func change(to number: UInt64, _ template: TaskSpec, _ kind: Rollout.Kind, at time: Timestamp) {
-    // One that is not at its end was never all of the service: there is no use in going back to it. Where a rollback leads to was.
+    // One that is not at its end was never all of the service: there is no use in going back to it. Where a rollback
+    // leads to was.
     var from = revision
     if let rollout, rollout.from != number {
       let wasWhole = rollout.isOver || rollout.state == .promoted || rollout.kind == .rollback && !awaitsJobs

@@ -1,6 +1,7 @@
 /// What the user asks for: an image, how many, and the policies around it.
 ///
-/// Called `ClusterService` (as `ClusterTask`, `ClusterNode`) because `Service` and `Task` are taken by service-lifecycle and by Swift.
+/// Called `ClusterService` (as `ClusterTask`, `ClusterNode`) because `Service` and `Task` are taken by
+/// service-lifecycle and by Swift.
 package struct ClusterService: Hashable, Sendable, Identifiable {
   package var id: ServiceID
   package var meta = Meta()
@@ -193,7 +194,8 @@ package struct RestartPolicy: Hashable, Sendable {
   package var delay: Duration = .seconds(1)
   /// How many restarts are tried before the task is given up; 0 means no limit.
   package var maxAttempts = 0
-  /// Restarts older than this, not counting restart delays, no longer count towards `maxAttempts`; zero means they always do.
+  /// Restarts older than this, not counting restart delays, no longer count towards `maxAttempts`; zero means they
+  /// always do.
   package var window: Duration = .zero
   package var unknown = UnknownFields()
 

@@ -23,8 +23,8 @@ extension ClusterTask {
 }
 
 extension TaskStatus {
-  /// With texts as long as a person reads: a registry's whole error page would make the change, and all reports stored with it, larger than
-  /// the log takes.
+  /// With texts as long as a person reads: a registry's whole error page would make the change, and all reports stored
+  /// with it, larger than the log takes.
   package var bounded: TaskStatus {
     var status = self
     status.message = message.clipped(toBytes: Self.longestText)
@@ -36,9 +36,13 @@ extension TaskStatus {
     status.health?.lastLines = Self.bounded(health?.lastLines)
     // Workers tell of none that cannot be, and rollouts wait for as long as a check says.
     if let imageCheck, (try? imageCheck.validate("image")) == nil { status.imageCheck = nil }
-    let isDigest = imageDigest.utf8.count == 71 && imageDigest.hasPrefix("sha256:") && imageDigest.dropFirst(7).allSatisfy(\.isHexDigit)
+    let isDigest =
+      imageDigest.utf8.count == 71 && imageDigest.hasPrefix("sha256:")
+      && imageDigest.dropFirst(7).allSatisfy(\.isHexDigit)
     if !isDigest { status.imageDigest = "" }
-    status.anonymousVolumes = anonymousVolumes.prefix(ContainerSpec.mostAnonymousVolumes).filter { $0.utf8.count <= Self.longestText }
+    status.anonymousVolumes = anonymousVolumes.prefix(ContainerSpec.mostAnonymousVolumes).filter {
+      $0.utf8.count <= Self.longestText
+    }
     status.exposedPorts = exposedPorts.prefix(ExposedPort.mostOfImage).filter { ExposedPort($0) != nil }
     status.nextImage?.failure = nextImage?.failure.clipped(toBytes: Self.longestText) ?? ""
     if let request = nextImage?.request, (request.reference + request.digest).utf8.count > Self.longestText {

@@ -54,7 +54,8 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var dataFindings: [Finding] = []
   /// Set when it is placed, if the host name of its spec has placeholders.
   package var expandedHostname = ""
-  /// In assignments only: a proxy may have found it through the Docker API, so it serves on for a moment before it stops.
+  /// In assignments only: a proxy may have found it through the Docker API, so it serves on for a moment before it
+  /// stops.
   package var lingers = false
   /// The image of its successor. A rollout lets the task run until its node has that.
   package var nextImage: ImageRequest?
@@ -87,9 +88,12 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
 
   /// Its service's choice, or a name like the task's that fits `HOST_NAME_MAX`, 64 bytes.
   package func hostname(on node: NodeID) -> String {
-    guard spec.container.hostname.isEmpty else { return expandedHostname.isEmpty ? spec.container.hostname : expandedHostname }
+    guard spec.container.hostname.isEmpty else {
+      return expandedHostname.isEmpty ? spec.container.hostname : expandedHostname
+    }
     let end = run != nil ? "-run-\(id.rawValue.prefix(6))" : slot > 0 ? "-\(slot)" : ""
-    var name = String((slot > 0 ? serviceName : "\(serviceName)-\(node)").prefix(64 - end.count).map { $0 == "_" ? "-" : $0 })
+    var name = String(
+      (slot > 0 ? serviceName : "\(serviceName)-\(node)").prefix(64 - end.count).map { $0 == "_" ? "-" : $0 })
     while name.last == "-" || name.last == "." { name.removeLast() }
     return name + end
   }
@@ -101,7 +105,8 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   }
 }
 
-/// Where a task is in its life, as last reported. Within one attempt states only grow; a restart starts the next attempt.
+/// Where a task is in its life, as last reported. Within one attempt states only grow; a restart starts the next
+/// attempt.
 package enum TaskState: UInt8, Sendable, Comparable, CaseIterable, Codable {
   /// Not placed yet; the status message says why.
   case pending = 1
@@ -119,7 +124,8 @@ package enum TaskState: UInt8, Sendable, Comparable, CaseIterable, Codable {
   case complete
   /// Given up: the restart policy allows no further attempt.
   case failed
-  /// The image has no variant for the node's platform, however often it is tried; a node of another platform may run it.
+  /// The image has no variant for the node's platform, however often it is tried; a node of another platform may run
+  /// it.
   case rejected
   /// Stopped because that was desired.
   case shutdown
@@ -191,8 +197,8 @@ package struct TaskStatus: Hashable, Sendable {
   /// Whether it is in its published ports.
   package var isServing: Bool { isUp && !isStandby }
 
-  /// Observed state only moves forward: a report is taken when its attempt is later, or its state is later in the same attempt,
-  /// or only its details changed; nothing follows a terminal state.
+  /// Observed state only moves forward: a report is taken when its attempt is later, or its state is later in the same
+  /// attempt, or only its details changed; nothing follows a terminal state.
   package func mayBeFollowed(by next: TaskStatus) -> Bool {
     if state.isTerminal { return false }
     return next.state.isTerminal || (next.attempt, next.state) >= (attempt, state)

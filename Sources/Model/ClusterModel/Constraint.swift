@@ -17,7 +17,9 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
   package init(parsing text: String) throws(WarrenError) {
     let (left, op, right) = try Self.split(text)
     let key = try Self.key(left, in: text)
-    guard !right.isEmpty else { throw Self.invalid(text, "there is nothing after \(op.rawValue)", "name the value, as in node.labels.zone==a") }
+    guard !right.isEmpty else {
+      throw Self.invalid(text, "there is nothing after \(op.rawValue)", "name the value, as in node.labels.zone==a")
+    }
     if key == .role, !["manager", "worker"].contains(right.lowercased()) {
       throw Self.invalid(text, "\(right.quoted) is not a role", "use manager or worker")
     }
@@ -27,7 +29,8 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
     description = left + op.rawValue + right
   }
 
-  /// Whether the node may run the task. A label the node does not have is unequal to every value; a role is equal when it is one of the node's.
+  /// Whether the node may run the task. A label the node does not have is unequal to every value; a role is equal when
+  /// it is one of the node's.
   package func matches(_ node: ClusterNode) -> Bool {
     let isEqual =
       switch key {
@@ -43,7 +46,10 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
 
   private static func split(_ text: String) throws(WarrenError) -> (String, Operator, String) {
     let bytes = Array(text.utf8)
-    guard let position = bytes.indices.dropLast().first(where: { "=!<>~".utf8.contains(bytes[$0]) && bytes[$0 + 1] == UInt8(ascii: "=") }),
+    guard
+      let position = bytes.indices.dropLast().first(where: {
+        "=!<>~".utf8.contains(bytes[$0]) && bytes[$0 + 1] == UInt8(ascii: "=")
+      }),
       let op = Operator(rawValue: String(decoding: bytes[position...position + 1], as: UTF8.self))
     else {
       throw invalid(text, "it has no operator == or !=", "write it as node.labels.zone==a or node.role!=manager")
@@ -55,7 +61,9 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
 
   private static func key(_ text: String, in constraint: String) throws(WarrenError) -> Key {
     let labelPrefix = "node.labels."
-    if text.lowercased().hasPrefix(labelPrefix), text.utf8.count > labelPrefix.utf8.count { return .label(String(text.dropFirst(labelPrefix.count))) }
+    if text.lowercased().hasPrefix(labelPrefix), text.utf8.count > labelPrefix.utf8.count {
+      return .label(String(text.dropFirst(labelPrefix.count)))
+    }
     switch text.lowercased() {
     case "node.id": return .id
     case "node.hostname": return .hostname

@@ -64,7 +64,10 @@ package struct ContainerOptions: Hashable, Sendable {
   package init() {}
 
   var lists: [[String]] {
-    [sysctls, extraHosts, dns, dnsSearch, dnsOptions, groups, securityOptions, deviceCgroupRules, dockerAPIPaths, exposedPorts]
+    [
+      sysctls, extraHosts, dns, dnsSearch, dnsOptions, groups, securityOptions, deviceCgroupRules, dockerAPIPaths,
+      exposedPorts,
+    ]
       + [unsetEnv, [logTag]] + (postStart + preStop).map(\.texts)
       + livePaths.map { [$0.nodeID.rawValue, $0.source, $0.target] + $0.copyTargets }
   }
@@ -72,7 +75,9 @@ package struct ContainerOptions: Hashable, Sendable {
   /// containerd gives a container with a log driver no open input but through a terminal.
   package var needsTerminal: Bool { hasTTY || keepsStdinOpen }
 
-  package func isUnconfined(by mechanism: String) -> Bool { isPrivileged || securityOptions.contains("\(mechanism)=unconfined") }
+  package func isUnconfined(by mechanism: String) -> Bool {
+    isPrivileged || securityOptions.contains("\(mechanism)=unconfined")
+  }
 }
 
 /// `TYPE MAJOR:MINOR ACCESS`: https://docs.kernel.org/admin-guide/cgroup-v1/devices.html
@@ -91,5 +96,7 @@ package struct DeviceCgroupRule {
 
 extension String {
   /// The parts before and after the first `=`.
-  package var keyAndValue: (key: String, value: String) { (String(prefix { $0 != "=" }), String(drop { $0 != "=" }.dropFirst())) }
+  package var keyAndValue: (key: String, value: String) {
+    (String(prefix { $0 != "=" }), String(drop { $0 != "=" }.dropFirst()))
+  }
 }

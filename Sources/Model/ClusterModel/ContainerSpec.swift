@@ -90,5 +90,7 @@ package struct Ulimit: Hashable, Sendable {
 
 extension ContainerSpec {
   /// - Parameter digest: empty leaves the reference as it is.
-  package func image(pinnedTo digest: String) -> String { digest.isEmpty || image.contains("@") ? image : "\(image)@\(digest)" }
+  package func image(pinnedTo digest: String) -> String {
+    digest.isEmpty || image.contains("@") ? image : "\(image)@\(digest)"
+  }
 }

@@ -5,7 +5,9 @@ package enum DurationText {
     let seconds = max(0, duration.components.seconds)
     let parts = [(seconds / 86_400, "d"), (seconds / 3600 % 24, "h"), (seconds / 60 % 60, "m"), (seconds % 60, "s")]
     guard let first = parts.firstIndex(where: { $0.0 > 0 }) else { return "0s" }
-    let second = first + 1 < parts.count && parts[first + 1].0 > 0 && parts[first].0 < 10 ? "\(parts[first + 1].0)\(parts[first + 1].1)" : ""
+    let second =
+      first + 1 < parts.count && parts[first + 1].0 > 0 && parts[first].0 < 10
+      ? "\(parts[first + 1].0)\(parts[first + 1].1)" : ""
     return "\(parts[first].0)\(parts[first].1)\(second)"
   }
 }

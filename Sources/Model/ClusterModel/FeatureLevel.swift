@@ -77,7 +77,9 @@ extension TaskSpec {
     {
       return .stacks
     }
-    if pin || container.mounts.contains(where: { $0.kind == .volume || $0.createsSource || !$0.propagation.isEmpty }) { return .volumes }
+    if pin || container.mounts.contains(where: { $0.kind == .volume || $0.createsSource || !$0.propagation.isEmpty }) {
+      return .volumes
+    }
     return needsClusterNetwork || network == .none ? .networks : container.usesSecrets ? .secrets : .base
   }
 }

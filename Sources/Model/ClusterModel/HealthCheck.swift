@@ -21,7 +21,8 @@ package struct HealthCheck: Hashable, Sendable {
   package var retries = 3
   /// After the start, in which failures do not count before the first success.
   package var startPeriod: Duration = .zero
-  /// In place of `interval` until the first success. Failures before that count once in an `interval`, so it may be short.
+  /// In place of `interval` until the first success. Failures before that count once in an `interval`, so it may be
+  /// short.
   package var startInterval: Duration = .seconds(1)
   /// As a liveness check, it restarts only a container that has passed it: a first start may be importing data.
   package var waitsForFirstSuccess = false
@@ -33,8 +34,8 @@ package struct HealthCheck: Hashable, Sendable {
 /// What one probe found.
 package struct ProbeOutcome: Hashable, Sendable {
   package var isSuccess: Bool
-  /// What a person needs to understand a failure: the status and the beginning of the body, what the command wrote, why there was no
-  /// connection. One line, at most `longestOutput` bytes.
+  /// What a person needs to understand a failure: the status and the beginning of the body, what the command wrote, why
+  /// there was no connection. One line, at most `longestOutput` bytes.
   package var output: String
   /// Of the container's log, when it failed.
   package var lastLines: [String] = []
@@ -48,7 +49,9 @@ package struct ProbeOutcome: Hashable, Sendable {
 
   /// As one line of at most `longestOutput` bytes, whatever it was.
   package static func line(_ text: String) -> String {
-    let words = text.unicodeScalars.prefix(longestOutput).split { $0.properties.isWhitespace || $0.properties.generalCategory == .control }
+    let words = text.unicodeScalars.prefix(longestOutput).split {
+      $0.properties.isWhitespace || $0.properties.generalCategory == .control
+    }
     return words.map { String($0) }.joined(separator: " ").clipped(toBytes: longestOutput)
   }
 }

@@ -12,7 +12,9 @@ package struct HostPort: Sendable, Hashable, CustomStringConvertible {
   /// Nil for anything else.
   /// - Parameter allowsNoHost: whether `:PORT` will do.
   package init?(_ text: String, allowsNoHost: Bool = false) {
-    guard text.utf8.count <= 300, let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...]), port > 0 else {
+    guard text.utf8.count <= 300, let colon = text.lastIndex(of: ":"),
+      let port = UInt16(text[text.index(after: colon)...]), port > 0
+    else {
       return nil
     }
     var host = text[..<colon]

@@ -1,5 +1,5 @@
-/// Bytes of fields that a newer version of Warren wrote into an object and this one does not know: kept and written back as they are,
-/// so that managers of different versions can share one cluster.
+/// Bytes of fields that a newer version of Warren wrote into an object and this one does not know: kept and written
+/// back as they are, so that managers of different versions can share one cluster.
 package struct UnknownFields: Hashable, Sendable {
   package var bytes: [UInt8]
   package init(_ bytes: [UInt8] = []) { self.bytes = bytes }

@@ -2,11 +2,14 @@
 ///
 /// The worker implements it; on one node the manager calls it directly, across nodes it will go over the network.
 package protocol NodeOperations: VolumeOperations, ContainerOperations {
-  /// Log lines of one task, oldest first; with `follow` the stream stays open until the task is gone or the reader stops.
+  /// Log lines of one task, oldest first; with `follow` the stream stays open until the task is gone or the reader
+  /// stops.
   func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error>
   /// Runs a command in a running task. The stream ends after `.exit`.
   /// A command without arguments attaches to a run that waits for its client.
-  func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<ExecOutput, any Error>
+  func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<
+    ExecOutput, any Error
+  >
 
   func listImages() async throws -> [NodeImage]
   /// Reads an OCI layout or `docker save` archive (tar, optionally gzip or zstd).
@@ -17,7 +20,9 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations {
   /// - Throws: `notFound` when it has no such image.
   func exportImage(_ reference: String) async throws -> AsyncThrowingStream<[UInt8], any Error>
   /// - Parameter login: the cluster's, for the image's registry.
-  func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<PullProgress, any Error>
+  func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<
+    PullProgress, any Error
+  >
   /// Removes images that no task of this node uses. Returns the references removed and the bytes freed: of their
   /// content, and of what was unpacked from it.
   /// - Parameter references: empty for all.

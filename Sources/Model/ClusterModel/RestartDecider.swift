@@ -1,7 +1,8 @@
 /// Decides what happens to a task after one attempt at running it ended.
 ///
-/// A value the worker keeps in its journal beside the task, so that a restart of Warren neither forgets the back-off nor grants
-/// new attempts. The delay starts at the policy's, doubles with each restart up to a minute, and starts over once an attempt ran for a minute.
+/// A value the worker keeps in its journal beside the task, so that a restart of Warren neither forgets the back-off
+/// nor grants new attempts. The delay starts at the policy's, doubles with each restart up to a minute, and starts over
+/// once an attempt ran for a minute.
 package struct RestartDecider: Hashable, Sendable, Codable {
   package enum Outcome: Hashable, Sendable {
     /// The container's process ended; 0 is success.
@@ -23,7 +24,8 @@ package struct RestartDecider: Hashable, Sendable, Codable {
 
   /// Restarts in a row without a healthy attempt between them: the exponent of the back-off.
   private var step = 0
-  /// When restarts were granted, plus the delays since, oldest first, as nanoseconds since the epoch; kept only for a policy that counts them within a window.
+  /// When restarts were granted, plus the delays since, oldest first, as nanoseconds since the epoch; kept only for a
+  /// policy that counts them within a window.
   private var recent: [Int64] = []
   /// Restarts granted in all.
   private var granted = 0
@@ -33,7 +35,9 @@ package struct RestartDecider: Hashable, Sendable, Codable {
   /// - Parameters:
   ///   - ranFor: how long the process ran; zero when it never did. Measured by a monotonic clock where possible.
   ///   - now: when the attempt ended, for counting restarts within the policy's window.
-  package mutating func attemptEnded(_ outcome: Outcome, ranFor: Duration, policy: RestartPolicy, now: Timestamp) -> Decision {
+  package mutating func attemptEnded(_ outcome: Outcome, ranFor: Duration, policy: RestartPolicy, now: Timestamp)
+    -> Decision
+  {
     let succeeded = outcome == .exited(code: 0)
     let finalState = succeeded ? TaskState.complete : .failed
     switch policy.condition {
@@ -51,12 +55,15 @@ package struct RestartDecider: Hashable, Sendable, Codable {
     granted += 1
     if policy.maxAttempts > 0, policy.window > .zero {
       // The delay does not count towards the window: it doubles, and would outgrow any window.
-      recent = (recent + [now.nanosecondsSinceEpoch]).map { (Timestamp(nanosecondsSinceEpoch: $0) + delay).nanosecondsSinceEpoch }
+      recent = (recent + [now.nanosecondsSinceEpoch]).map {
+        (Timestamp(nanosecondsSinceEpoch: $0) + delay).nanosecondsSinceEpoch
+      }
     }
     return .restart(after: delay)
   }
 
-  /// How many granted restarts still count; forgets those older than the window. A clock that was set back makes none of them older.
+  /// How many granted restarts still count; forgets those older than the window. A clock that was set back makes none
+  /// of them older.
   private mutating func restartsCounted(_ window: Duration, now: Timestamp) -> Int {
     guard window > .zero else { return granted }
     recent.removeAll { now - Timestamp(nanosecondsSinceEpoch: $0) > window }

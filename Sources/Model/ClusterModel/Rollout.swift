@@ -1,5 +1,5 @@
-/// The last change of a service's template: how its slots come, or came, from one revision to another. Whichever manager leads advances it
-/// by what is in the store, so that it goes on after any other has ended.
+/// The last change of a service's template: how its slots come, or came, from one revision to another. Whichever
+/// manager leads advances it by what is in the store, so that it goes on after any other has ended.
 package struct Rollout: Hashable, Sendable {
   package enum Kind: UInt8, Sendable { case update = 1, rollback }
   package enum State: UInt8, Sendable {
@@ -14,7 +14,8 @@ package struct Rollout: Hashable, Sendable {
   package var state = State.running
   /// The policy's when it began; a rollback is always rolling.
   package var strategy = UpdatePolicy.Strategy.rolling
-  /// The last revision that was rolled out to its end, or was the service's first, or that a rollback was on its way to.
+  /// The last revision that was rolled out to its end, or was the service's first, or that a rollback was on its way
+  /// to.
   package var from: UInt64
   package var to: UInt64
   package var startedAt: Timestamp
@@ -46,7 +47,8 @@ package struct Rollout: Hashable, Sendable {
     startedAt = time
   }
 
-  /// Failed tasks that hold nothing up, because the policy allows for them. Those of before it was last resumed are none: their slots try again.
+  /// Failed tasks that hold nothing up, because the policy allows for them. Those of before it was last resumed are
+  /// none: their slots try again.
   package var toleratedTasks: [TaskID] { Array(failedTasks.suffix(failures)) }
 
   package var isOver: Bool { state == .completed }

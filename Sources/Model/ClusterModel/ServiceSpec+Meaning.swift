@@ -13,11 +13,13 @@ extension ServiceSpec {
   /// The stack that it belongs to.
   package var stack: String? { labels[Self.stackLabel].flatMap { $0.isEmpty ? nil : $0 } }
 
-  /// Fills in `{{index .Service.Labels "KEY"}}`. Tasks do not carry their service's labels, so this is done before it is stored.
+  /// Fills in `{{index .Service.Labels "KEY"}}`. Tasks do not carry their service's labels, so this is done before it
+  /// is stored.
   package mutating func expandLabelTemplates() {
     func expand(_ text: String) -> String {
       guard text.utf8.contains(UInt8(ascii: "{")) else { return text }
-      return text.replacing(/\{\{ *index +\.Service\.Labels +"([^"]*)" *\}\}/) { [labels] in labels[String($0.1)] ?? "" }
+      return text.replacing(/\{\{ *index +\.Service\.Labels +"([^"]*)" *\}\}/) { [labels] in labels[String($0.1)] ?? ""
+      }
     }
     var container = task.container
     (container.env, container.hostname) = (container.env.map(expand), expand(container.hostname))
@@ -37,21 +39,28 @@ extension TaskSpec {
     container.env = Dictionary(container.env.map { ($0.keyAndValue.key, $0) }) { $1 }.values.sorted()
     for index in container.mounts.indices {
       container.mounts[index].target = container.mounts[index].target.normalisedPath
-      if container.mounts[index].kind == .bind { container.mounts[index].source = container.mounts[index].source.normalisedPath }
+      if container.mounts[index].kind == .bind {
+        container.mounts[index].source = container.mounts[index].source.normalisedPath
+      }
       container.mounts[index].tmpfsOptions.sort()
     }
     container.mounts.sort { $0.target < $1.target }
     container.ulimits.sort { $0.name < $1.name }
-    for list in [\ContainerSpec.secrets, \.configs, \.secretEnv] { container[keyPath: list].sort { $0.target < $1.target } }
+    for list in [\ContainerSpec.secrets, \.configs, \.secretEnv] {
+      container[keyPath: list].sort { $0.target < $1.target }
+    }
     let sets: [WritableKeyPath<ContainerSpec, [String]>] = [
-      \.capAdd, \.capDrop, \.devices, \.options.sysctls, \.options.extraHosts, \.options.groups, \.options.securityOptions,
+      \.capAdd, \.capDrop, \.devices, \.options.sysctls, \.options.extraHosts, \.options.groups,
+      \.options.securityOptions,
       \.options.deviceCgroupRules, \.options.dnsOptions, \.options.dockerAPIPaths, \.options.exposedPorts,
       \.options.unsetEnv,
     ]
     for list in sets { container[keyPath: list] = Set(container[keyPath: list]).sorted() }
     task.container = container
     for index in ports.indices where ports[index].hostIP == "0.0.0.0" { task.ports[index].hostIP = "" }
-    task.ports.sort { ($0.hostPort, $0.transport.rawValue, $0.hostIP) < ($1.hostPort, $1.transport.rawValue, $1.hostIP) }
+    task.ports.sort {
+      ($0.hostPort, $0.transport.rawValue, $0.hostIP) < ($1.hostPort, $1.transport.rawValue, $1.hostIP)
+    }
     task.placement.constraints = Set(placement.constraints).sorted()
     task.networks = memberships.sorted(on: \.name).map {
       NetworkAttachment(name: $0.name, aliases: Set($0.aliases).sorted(), address: $0.address)

@@ -22,7 +22,8 @@ package enum StartOrder {
   package static func refuseCycle(from start: String, _ startsAfter: (String) -> [String]) throws(WarrenError) {
     guard let cycle = path(from: start, to: start, startsAfter) else { return }
     throw .invalid(
-      "service \(start) cannot start", "each would wait for the next: \(cycle.joined(separator: " after "))", "let one of them not wait")
+      "service \(start) cannot start", "each would wait for the next: \(cycle.joined(separator: " after "))",
+      "let one of them not wait")
   }
 
   static func validate(_ names: [String], of service: String) throws(WarrenError) {
@@ -31,7 +32,9 @@ package enum StartOrder {
     for name in names {
       let what = "starts-after \(name.quoted) is not valid"
       if let why = name.whyNotServiceName { throw .invalid(what, "it is not a service name: \(why)", "name a service") }
-      if name.lowercased() == service.lowercased() { throw .invalid(what, "a service cannot wait for itself", "leave it out") }
+      if name.lowercased() == service.lowercased() {
+        throw .invalid(what, "a service cannot wait for itself", "leave it out")
+      }
       if !seen.insert(name.lowercased()).inserted { throw .invalid(what, "it is given twice", "give it once") }
     }
   }

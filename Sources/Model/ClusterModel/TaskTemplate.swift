@@ -15,7 +15,8 @@ package struct TaskTemplate {
     // As in Swarm, a global service's slot is its node.
     let slot = task.slot > 0 ? "\(task.slot)" : node.id.rawValue
     let more = [
-      ".Task.Slot": slot, ".Task.ID": task.id.rawValue, ".Task.Name": "\(task.serviceName).\(slot).\(task.id)", ".Node.ID": node.id.rawValue,
+      ".Task.Slot": slot, ".Task.ID": task.id.rawValue, ".Task.Name": "\(task.serviceName).\(slot).\(task.id)",
+      ".Node.ID": node.id.rawValue,
       ".Node.Hostname": node.description.hostname, ".Node.Platform.OS": node.description.os,
       ".Node.Platform.Architecture": node.description.architecture,
     ]
@@ -24,7 +25,9 @@ package struct TaskTemplate {
 
   /// For checking what a text can become.
   static var sample: TaskTemplate {
-    let task = ClusterTask(id: "x", serviceID: "x", serviceName: "x", slot: 1, revision: 1, spec: TaskSpec(container: ContainerSpec(image: "")))
+    let task = ClusterTask(
+      id: "x", serviceID: "x", serviceName: "x", slot: 1, revision: 1,
+      spec: TaskSpec(container: ContainerSpec(image: "")))
     return TaskTemplate(task, on: ClusterNode(id: "x", roles: [], description: NodeDescription(hostname: "x")))
   }
 

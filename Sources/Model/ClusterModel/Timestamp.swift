@@ -1,11 +1,13 @@
-/// A moment in UTC with nanosecond resolution. Read from a clock at the edge and passed in; nothing in this target reads one.
+/// A moment in UTC with nanosecond resolution. Read from a clock at the edge and passed in; nothing in this target
+/// reads one.
 package struct Timestamp: Hashable, Comparable, Sendable {
   package var nanosecondsSinceEpoch: Int64
 
   package init(nanosecondsSinceEpoch: Int64) { self.nanosecondsSinceEpoch = nanosecondsSinceEpoch }
   package init(seconds: Int64, nanoseconds: Int32 = 0) {
     let (whole, overflow) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
-    nanosecondsSinceEpoch = overflow ? (seconds < 0 ? .min : .max) : whole.addingReportingOverflow(Int64(nanoseconds)).partialValue
+    nanosecondsSinceEpoch =
+      overflow ? (seconds < 0 ? .min : .max) : whole.addingReportingOverflow(Int64(nanoseconds)).partialValue
   }
 
   /// Whole seconds since the epoch.

@@ -1,4 +1,5 @@
-/// How the tasks of a service are replaced when their template changes. A slot is replaced when its new task has been up for `monitor`.
+/// How the tasks of a service are replaced when their template changes. A slot is replaced when its new task has been
+/// up for `monitor`.
 package struct UpdatePolicy: Hashable, Sendable {
   package enum Order: UInt8, Sendable {
     /// The old task goes when the new one has proved itself: for a while there are two.
@@ -20,7 +21,8 @@ package struct UpdatePolicy: Hashable, Sendable {
   package enum Strategy: Hashable, Sendable {
     /// Slot by slot.
     case rolling
-    /// All of them start beside the old ones and serve when they are promoted; the old ones are kept aside for so long then.
+    /// All of them start beside the old ones and serve when they are promoted; the old ones are kept aside for so long
+    /// then.
     case blueGreen(keep: Duration)
     /// Slot by slot up to a share of all slots in percent; each promotion leads to the next share, the last one to all.
     case canary(weights: [Int])
@@ -33,7 +35,8 @@ package struct UpdatePolicy: Hashable, Sendable {
   package var delay: Duration = .zero
   /// Nil means start-first where that is possible: see `ServiceSpec.order(of:)`.
   package var order: Order?
-  /// How long a new task has to stay up before it is taken for good. A task that ends, or cannot be started, before that has failed.
+  /// How long a new task has to stay up before it is taken for good. A task that ends, or cannot be started, before
+  /// that has failed.
   package var monitor: Duration = .seconds(5)
   package var failureAction = FailureAction.pause
   /// Which part of the slots may fail without consequences: 0 none, 1 all.
@@ -71,7 +74,9 @@ extension ServiceSpec {
     // Where all of them start beside the old ones, room for that was asked for.
     if case .blueGreen = policy.strategy { return (.startFirst, nil) }
     if let anonymousVolume { return (.stopFirst, "two tasks of a slot would write to \(anonymousVolume) at once") }
-    if mode == .global, task.reservations != Resources() { return (.stopFirst, "a node may have no room for two tasks") }
+    if mode == .global, task.reservations != Resources() {
+      return (.stopFirst, "a node may have no room for two tasks")
+    }
     return (.startFirst, nil)
   }
 }

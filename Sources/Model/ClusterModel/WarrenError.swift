@@ -2,7 +2,8 @@
 package struct WarrenError: Error, Sendable, CustomStringConvertible {
   /// What kind of failure this is; decides the gRPC status and the exit code.
   package enum Code: String, Sendable, CaseIterable {
-    case invalidArgument, notFound, alreadyExists, conflict, permissionDenied, unauthenticated, unavailable, deadlineExceeded
+    case invalidArgument, notFound, alreadyExists, conflict, permissionDenied, unauthenticated, unavailable,
+      deadlineExceeded
     case resourceExhausted, failedPrecondition, unimplemented, cancelled, dataLoss, internalError
   }
 

@@ -145,7 +145,8 @@ package enum Daemon {
       dial: ManagerConnections(credentials: role.credentials).dial)
     let keys = role.credentials.value.map { [$0.certificate.keyFingerprint] } ?? []
     let worker = try await WorkerNode(
-      role.configuration, of: role.cluster, bridge: role.bridge, keys: keys, member: role.member, managers: role.managerSeeds,
+      role.configuration, of: role.cluster, bridge: role.bridge, keys: keys, member: role.member,
+      managers: role.managerSeeds,
       listeners: role.yieldingListeners + [metrics].compactMap(\.self),
       journal: journal, session: role.session(over: network), remote: network, logger: logger)
     await network.serve(worker.operations)

@@ -1,8 +1,8 @@
 import CoreMetrics
 import Synchronization
 
-/// One time series: a metric's name with one set of labels. The same object is every kind of handler, since swift-metrics' kinds differ
-/// only in how they call it.
+/// One time series: a metric's name with one set of labels. The same object is every kind of handler, since
+/// swift-metrics' kinds differ only in how they call it.
 final class MetricSeries: CounterHandler, RecorderHandler, TimerHandler, MeterHandler, Sendable {
   enum Kind: String, Sendable { case counter, gauge, histogram }
 

@@ -28,7 +28,9 @@ package struct ObservabilityPages: Sendable {
   }
 
   func answer(method: HTTPRequest.Method, uri: String) async -> Answer {
-    guard method == .get || method == .head else { return Answer(status: .methodNotAllowed, body: "Only GET and HEAD are answered here.\n") }
+    guard method == .get || method == .head else {
+      return Answer(status: .methodNotAllowed, body: "Only GET and HEAD are answered here.\n")
+    }
     switch uri.prefix(while: { $0 != "?" }) {
     case "/metrics":
       let tasks = TaskMetrics.render(await usage())
@@ -47,14 +49,16 @@ package struct ObservabilityPages: Sendable {
   /// Whether work can be given to this node; the body has the reasons against it only.
   private func ready() async -> Answer {
     let reasons = await results().compactMap { result in result.reason.map { "\(result.name): \($0)\n" } }
-    return reasons.isEmpty ? Answer(status: .ok, body: "ok\n") : Answer(status: .serviceUnavailable, body: reasons.joined())
+    return reasons.isEmpty
+      ? Answer(status: .ok, body: "ok\n") : Answer(status: .serviceUnavailable, body: reasons.joined())
   }
 
   /// Every check with its result.
   private func health() async -> Answer {
     let results = await results()
     let healthy = results.allSatisfy { $0.reason == nil }
-    return Answer(status: healthy ? .ok : .serviceUnavailable, body: results.map { "\($0.name): \($0.reason ?? "ok")\n" }.joined())
+    return Answer(
+      status: healthy ? .ok : .serviceUnavailable, body: results.map { "\($0.name): \($0.reason ?? "ok")\n" }.joined())
   }
 
   /// All checks at once, in their order.

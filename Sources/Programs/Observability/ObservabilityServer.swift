@@ -57,12 +57,15 @@ package struct ObservabilityServer: Service {
 
   private func listen() throws -> TCPListener? {
     do {
-      let address = host.isEmpty || IPAddressText.isValid(host) ? host : try SocketAddress.makeAddressResolvingHost(host, port: port).ipAddress
+      let address =
+        host.isEmpty || IPAddressText.isValid(host)
+        ? host : try SocketAddress.makeAddressResolvingHost(host, port: port).ipAddress
       return try TCPListener(host: address == "::" ? "" : address ?? host, port: port, for: .metrics)
     } catch {
       let failure = WarrenError(
         .failedPrecondition,
-        "Cannot serve metrics and health on \(host):\(port); free that address, or choose another with --metrics-addr (off: none)", cause: error)
+        "Cannot serve metrics and health on \(host):\(port); free that address, or choose another with --metrics-addr (off: none)",
+        cause: error)
       guard !isRequired else { throw failure }
       logger.warning("observability.off", metadata: ["error": "\(failure)"])
       return nil

@@ -16,7 +16,8 @@ struct ProcessMetrics: Sendable, Equatable {
     guard let end = stat.lastIndex(of: ")") else { return nil }
     let fields = stat[stat.index(after: end)...].split(separator: " ").map { Double($0) ?? 0 }
     guard fields.count > 21 else { return nil }
-    let boot = systemStat.split(separator: "\n").first { $0.hasPrefix("btime ") }.flatMap { Double($0.dropFirst(6)) } ?? 0
+    let boot =
+      systemStat.split(separator: "\n").first { $0.hasPrefix("btime ") }.flatMap { Double($0.dropFirst(6)) } ?? 0
     cpuSeconds = (fields[11] + fields[12]) / ticksPerSecond
     threads = fields[17]
     startTime = boot + fields[19] / ticksPerSecond
@@ -28,7 +29,8 @@ struct ProcessMetrics: Sendable, Equatable {
     let read = { (path: String) in (try? String(contentsOfFile: path, encoding: .utf8)) ?? "" }
     var text = ""
     if let own = ProcessMetrics(
-      stat: read("/proc/self/stat"), systemStat: read("/proc/stat"), ticksPerSecond: Double(sysconf(Int32(_SC_CLK_TCK))),
+      stat: read("/proc/self/stat"), systemStat: read("/proc/stat"),
+      ticksPerSecond: Double(sysconf(Int32(_SC_CLK_TCK))),
       pageSize: Double(getpagesize()))
     {
       text += PrometheusText.single("process_cpu_seconds_total", .counter, own.cpuSeconds)

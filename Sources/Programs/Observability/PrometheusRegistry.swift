@@ -1,8 +1,8 @@
 package import CoreMetrics
 import Synchronization
 
-/// Collects what swift-metrics is told, for Prometheus to read. Naming follows https://prometheus.io/docs/practices/naming/:
-/// counters end in `_total`, timers are histograms in seconds.
+/// Collects what swift-metrics is told, for Prometheus to read. Naming follows
+/// https://prometheus.io/docs/practices/naming/: counters end in `_total`, timers are histograms in seconds.
 package final class PrometheusRegistry: MetricsFactory, Sendable {
   struct Family: Sendable {
     let kind: MetricSeries.Kind
@@ -28,10 +28,14 @@ package final class PrometheusRegistry: MetricsFactory, Sendable {
     series(label, dimensions) { MetricSeries(kind: .gauge) }
   }
   package func makeRecorder(label: String, dimensions: [(String, String)], aggregate: Bool) -> any RecorderHandler {
-    series(label, dimensions) { aggregate ? MetricSeries(kind: .histogram, bounds: Self.countBounds) : MetricSeries(kind: .gauge) }
+    series(label, dimensions) {
+      aggregate ? MetricSeries(kind: .histogram, bounds: Self.countBounds) : MetricSeries(kind: .gauge)
+    }
   }
   package func makeTimer(label: String, dimensions: [(String, String)]) -> any TimerHandler {
-    series(label, suffix: "_seconds", dimensions) { MetricSeries(kind: .histogram, bounds: Self.secondBounds, scale: 1e-9) }
+    series(label, suffix: "_seconds", dimensions) {
+      MetricSeries(kind: .histogram, bounds: Self.secondBounds, scale: 1e-9)
+    }
   }
 
   // Series live as long as the process: one that came and went would look like a reset.
@@ -40,7 +44,9 @@ package final class PrometheusRegistry: MetricsFactory, Sendable {
   package func destroyRecorder(_ handler: any RecorderHandler) {}
   package func destroyTimer(_ handler: any TimerHandler) {}
 
-  private func series(_ label: String, suffix: String = "", _ dimensions: [(String, String)], make: () -> MetricSeries) -> MetricSeries {
+  private func series(_ label: String, suffix: String = "", _ dimensions: [(String, String)], make: () -> MetricSeries)
+    -> MetricSeries
+  {
     let clean = PrometheusText.name(label)
     let name = clean.hasSuffix(suffix) ? clean : clean + suffix
     let labels = PrometheusText.labels(dimensions)

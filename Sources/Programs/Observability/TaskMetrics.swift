@@ -6,7 +6,9 @@ enum TaskMetrics {
     let tasks = usage.compactMap { usage in
       usage.owner.map { owner in
         // Two tasks share a slot during an update.
-        let labels = [("stack", owner.stack), ("service", owner.service), ("slot", "\(owner.slot)"), ("task", owner.task.rawValue)]
+        let labels = [
+          ("stack", owner.stack), ("service", owner.service), ("slot", "\(owner.slot)"), ("task", owner.task.rawValue),
+        ]
         return (labels: PrometheusText.labels(labels), usage: usage)
       }
     }.sorted(on: \.labels)

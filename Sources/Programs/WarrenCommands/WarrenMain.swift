@@ -8,8 +8,8 @@ import NodeCommands
 package enum WarrenMain {
   package static func run(_ commandLine: [String]) async -> Never {
     let arguments = DockerCommandLine.arguments(of: commandLine)
-    // It ends with `_exit`: `exit` has libraries wait for their threads (swift-subprocess does), which may last. Nothing is left to be flushed.
-    // A reader that went away ends no work: see `Terminal.write`.
+    // It ends with `_exit`: `exit` has libraries wait for their threads (swift-subprocess does), which may last.
+    // Nothing is left to be flushed. A reader that went away ends no work: see `Terminal.write`.
     signal(SIGPIPE, SIG_IGN)
     if arguments == ["--version"] {
       Terminal.line(WarrenCommand.version)

@@ -2,9 +2,10 @@ import Raft
 
 /// Messages of a leader that say nothing but how far the log is committed.
 ///
-/// They would be half of all messages, one and its answer for each entry and member. Whoever writes one entry after the other has the next one on
-/// its way within milliseconds, and every message with entries says the same: so a notice waits for one, at most until the next tick.
-/// It leaves at once when somebody at the member waits: who proposed an entry there, or whoever the state machine knows of.
+/// They would be half of all messages, one and its answer for each entry and member. Whoever writes one entry after the
+/// other has the next one on its way within milliseconds, and every message with entries says the same: so a notice
+/// waits for one, at most until the next tick. It leaves at once when somebody at the member waits: who proposed an
+/// entry there, or whoever the state machine knows of.
 struct CommitNotices {
   private var kept: [MemberID: Message] = [:]
   /// Up to where the log has what callers of these members proposed.

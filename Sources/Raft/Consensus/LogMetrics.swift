@@ -25,7 +25,8 @@ struct LogMetrics: Sendable {
     if state.leader != .none { leaderChanges.increment() }
   }
 
-  /// It makes no sense to this member; what it says is not in the log, as it may come from anybody who has a certificate.
+  /// It makes no sense to this member; what it says is not in the log, as it may come from anybody who has a
+  /// certificate.
   func refused(_ message: Message) { refusedMessages.increment() }
 
   func wrote(entries count: Int, in duration: Duration) {

@@ -2,8 +2,8 @@ import Raft
 
 /// What is around a command in the log: who proposed it, so that it can be recognised when it comes again.
 ///
-/// Two bytes that no protobuf message begins with, then three numbers of 8 bytes, then the command. Commands written before logs were
-/// replicated have no envelope.
+/// Two bytes that no protobuf message begins with, then three numbers of 8 bytes, then the command. Commands written
+/// before logs were replicated have no envelope.
 struct ProposalEnvelope: Sendable, Equatable {
   var session: UInt64
   var sequence: UInt64
@@ -14,7 +14,9 @@ struct ProposalEnvelope: Sendable, Equatable {
   private static let mark: [UInt8] = [0, 1]
   static let overhead = mark.count + 24
 
-  var bytes: [UInt8] { Self.mark + session.littleEndianBytes + sequence.littleEndianBytes + floor.littleEndianBytes + command }
+  var bytes: [UInt8] {
+    Self.mark + session.littleEndianBytes + sequence.littleEndianBytes + floor.littleEndianBytes + command
+  }
 }
 
 extension ProposalEnvelope {
@@ -30,6 +32,7 @@ extension ProposalEnvelope {
 extension Entry {
   /// Around the command, or in the change of members.
   var envelope: ProposalEnvelope? {
-    kind == .command ? ProposalEnvelope(data) : (try? ConfigurationChange(encoded: data)).flatMap { ProposalEnvelope($0.context) }
+    kind == .command
+      ? ProposalEnvelope(data) : (try? ConfigurationChange(encoded: data)).flatMap { ProposalEnvelope($0.context) }
   }
 }

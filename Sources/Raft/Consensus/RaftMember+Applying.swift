@@ -9,8 +9,8 @@ import RaftTransport
 // What happens on the apply thread, or where what is brief to apply was found to be committed.
 extension RaftMember {
   /// Applies what is committed, answers its proposers, and goes on if more came in meanwhile.
-  /// - Parameter ifBrief: else leaves it to the apply thread. Since it was found to be brief, another thread may have added a change of members,
-  ///   which waits for the write thread: that may be this one.
+  /// - Parameter ifBrief: else leaves it to the apply thread. Since it was found to be brief, another thread may have
+  ///   added a change of members, which waits for the write thread: that may be this one.
   func applyBatch(ifBrief: Bool = false) {
     let jobs: [ApplyJob]? = state.withLockedValue { state in
       if ifBrief, !state.isBriefToApply {
@@ -76,14 +76,17 @@ extension RaftMember {
     if !applied.changes.isEmpty, !startTicking() { change { $0.node.campaign() } }
   }
 
-  /// Before a change of members takes effect it must be known, also after a crash, that it does: this member might count by the old ones.
+  /// Before a change of members takes effect it must be known, also after a crash, that it does: this member might
+  /// count by the old ones.
   private func makeDurable(commit: LogIndex) throws {
     while true {
       do {
         return try onWriteThread { storage in
           let hardState = storage.hardState
           if hardState.commit < commit {
-            try storage.write([LogWrite(hardState: HardState(term: hardState.term, vote: hardState.vote, commit: commit))])
+            try storage.write([
+              LogWrite(hardState: HardState(term: hardState.term, vote: hardState.vote, commit: commit))
+            ])
           }
         }
       } catch let error as WarrenError where error.code == .resourceExhausted {
@@ -96,21 +99,28 @@ extension RaftMember {
 
   private func take(_ change: SessionStateMachine.MemberChange, _ state: inout State) {
     do throws(RaftError) {
-      // A later snapshot may have come meanwhile, and the node has its members. Those as of `applied` count again if there is no room for it.
+      // A later snapshot may have come meanwhile, and the node has its members. Those as of `applied` count again if
+      // there is no room for it.
       let isCovered = change.index < state.node.log.firstIndex
-      state.configuration = try isCovered ? state.configuration.followed(by: change.change) : state.node.apply(change.change)
+      state.configuration =
+        try isCovered ? state.configuration.followed(by: change.change) : state.node.apply(change.change)
       // A new member takes no snapshot from before it was one.
       state.snapshots.force()
       let list = { (members: MemberSet) in members.map { "\($0)" }.joined(separator: ",") }
       logger.notice(
         "raft.members.changed",
         metadata: [
-          "index": "\(change.index)", "members": "\(list(state.configuration.voters))", "learners": "\(list(state.configuration.learners))",
+          "index": "\(change.index)", "members": "\(list(state.configuration.voters))",
+          "learners": "\(list(state.configuration.learners))",
         ])
-      if let proposal = change.proposal, proposal.session == state.session { settle(proposal.sequence, .success(change.index), &state) }
+      if let proposal = change.proposal, proposal.session == state.session {
+        settle(proposal.sequence, .success(change.index), &state)
+      }
     } catch {
       guard let proposal = change.proposal, proposal.session == state.session else { return }
-      settle(proposal.sequence, .failure(WarrenError(.failedPrecondition, "The managers cannot be changed: \(error).")), &state)
+      settle(
+        proposal.sequence, .failure(WarrenError(.failedPrecondition, "The managers cannot be changed: \(error).")),
+        &state)
     }
   }
 
@@ -129,12 +139,16 @@ extension RaftMember {
 
   // MARK: Snapshots of the own state
 
-  /// Taken here, so that the picture is of exactly the applied entries. Encoding happens elsewhere; the parts are stored between batches.
+  /// Taken here, so that the picture is of exactly the applied entries. Encoding happens elsewhere; the parts are
+  /// stored between batches.
   private func startSnapshotIfDue() {
     let info: LogSnapshotInfo? = state.withLockedValue { state in
       // Its transfer broke off, and the log has caught up by entries: nobody will offer it again.
-      if let incoming = state.incoming, !incoming.isTaken, incoming.offer.metadata.index <= state.applied { state.incoming = nil }
-      guard state.end == nil, state.incoming == nil, state.applied > storage.snapshot.index, let term = state.node.log.term(state.applied),
+      if let incoming = state.incoming, !incoming.isTaken, incoming.offer.metadata.index <= state.applied {
+        state.incoming = nil
+      }
+      guard state.end == nil, state.incoming == nil, state.applied > storage.snapshot.index,
+        let term = state.node.log.term(state.applied),
         state.snapshots.begin()
       else { return nil }
       return LogSnapshotInfo(index: state.applied, term: term, configuration: state.configuration, size: 0)
@@ -180,7 +194,9 @@ extension RaftMember {
 
   /// What members that are a little behind still need stays in memory.
   private func compact(behind info: LogSnapshotInfo, _ state: inout State) {
-    let trailing = state.isAlone ? 0 : state.outgoing.isEmpty ? limits.trailing(snapshot: info.size) : limits.trailingBytesWhileSending
+    let trailing =
+      state.isAlone
+      ? 0 : state.outgoing.isEmpty ? limits.trailing(snapshot: info.size) : limits.trailingBytesWhileSending
     state.node.changeStableLog { log in
       log.snapshot = Snapshot(metadata: info.metadata)
       log.compact(through: log.index(ofLast: trailing, through: info.index))

@@ -6,7 +6,8 @@ import Raft
 import RaftStorage
 import RaftTransport
 
-// The node is changed in one place at a time; what it asks for is handed to the threads and the transport in the order it asked.
+// The node is changed in one place at a time; what it asks for is handed to the threads and the transport in the order
+// it asked.
 extension RaftMember {
   /// Changes the state and sees to what follows from it.
   func change<Result>(_ body: (inout State) throws -> Result) rethrows -> Result {
@@ -51,7 +52,9 @@ extension RaftMember {
 
   private func follow(_ soft: SoftState, _ state: inout State) {
     metrics.follows(soft, term: state.node.hardState.term)
-    logger.debug("raft.role", metadata: ["role": "\(soft.role)", "leader": "\(soft.leader)", "term": "\(state.node.hardState.term)"])
+    logger.debug(
+      "raft.role",
+      metadata: ["role": "\(soft.role)", "leader": "\(soft.leader)", "term": "\(state.node.hardState.term)"])
     // It may have led alone, and does not any more.
     if !state.isTicking { state.answers.append { self.startTicking() } }
     if soft.leader == .none { return }
@@ -81,7 +84,9 @@ extension RaftMember {
     if ready.snapshot != nil { state.incoming?.isTaken = true }
     let snapshot = ready.snapshot.flatMap { _ in state.incoming?.offer.info }
     state.writes.append(
-      WriteJob(snapshot: snapshot, write: LogWrite(hardState: hardState, entries: ready.entries), messages: ready.messagesAfterAppend))
+      WriteJob(
+        snapshot: snapshot, write: LogWrite(hardState: hardState, entries: ready.entries),
+        messages: ready.messagesAfterAppend))
     if !state.isWriting {
       state.isWriting = true
       state.writingSince = state.now
@@ -91,7 +96,9 @@ extension RaftMember {
 
   private func confirm(_ read: ReadState, _ state: inout State) {
     var numbers = NumberReader(read.context[...])
-    guard numbers.next() == state.session, let number = numbers.next(), let asked = state.reads.removeValue(forKey: number) else { return }
+    guard numbers.next() == state.session, let number = numbers.next(),
+      let asked = state.reads.removeValue(forKey: number)
+    else { return }
     state.confirmedReads.append((read.index, asked))
   }
 

@@ -27,7 +27,8 @@ package struct RaftOverview: Sendable {
   /// A cluster of one.
   package static var alone: RaftOverview {
     RaftOverview(
-      own: 1, leader: 1, isLeader: true, term: 1, configuration: ConfigurationState(voters: [1]), isChangingMembers: false, commit: 0, matches: [:],
+      own: 1, leader: 1, isLeader: true, term: 1, configuration: ConfigurationState(voters: [1]),
+      isChangingMembers: false, commit: 0, matches: [:],
       silence: [:])
   }
 
@@ -51,7 +52,8 @@ extension RaftMember {
       if node.isLeader { for (member, progress) in node.progress { matches[member] = progress.match } }
       var overview = RaftOverview(
         own: node.id, leader: node.softState.leader, isLeader: state.leadership.isLeader, term: node.hardState.term,
-        configuration: node.configuration.state, isChangingMembers: node.isChangingMembers, commit: node.log.committed, matches: matches,
+        configuration: node.configuration.state, isChangingMembers: node.isChangingMembers, commit: node.log.committed,
+        matches: matches,
         silence: state.heard.mapValues { tick * Int(state.now - $0.tick) })
       overview.lost = state.lost
       let moment = now()
@@ -63,12 +65,14 @@ extension RaftMember {
     }
   }
 
-  /// The same once each of the other voters has answered a heartbeat of after this call, or had the time to: who has not is lost. For what
-  /// must not cost the quorum; a machine without power is silent no longer than usual at first.
+  /// The same once each of the other voters has answered a heartbeat of after this call, or had the time to: who has
+  /// not is lost. For what must not cost the quorum; a machine without power is silent no longer than usual at first.
   package func rollCall() async -> RaftOverview {
     let absent: Set<MemberID> = await withCheckedContinuation { continuation in
       change { state in
-        guard state.end == nil, state.node.isLeader, !state.isAlone else { return state.answers.append { continuation.resume(returning: []) } }
+        guard state.end == nil, state.node.isLeader, !state.isAlone else {
+          return state.answers.append { continuation.resume(returning: []) }
+        }
         state.rollCalls.append(RollCall(continuation: continuation, begunAt: state.now))
       }
     }
@@ -77,14 +81,16 @@ extension RaftMember {
     return overview
   }
 
-  /// Waits until there is no leader, and no other one comes: without a majority no term begins that `leadershipChanges` would tell of.
+  /// Waits until there is no leader, and no other one comes: without a majority no term begins that `leadershipChanges`
+  /// would tell of.
   /// - Parameter interval: between two looks into the own memory.
   /// - Returns: never. It throws what a read throws then, which names who is missing.
   package func leaderless(lookingEach interval: Duration = .milliseconds(500)) async throws -> any Error {
     // With a full disk it hears of no leader, though the others may have one.
     var isLeaderless: Bool { state.withLockedValue { !$0.isDiskFull && $0.node.softState.leader == .none } }
     while true {
-      // Looked at instead of waited for: a leader that is lost within a term is no news to anybody else, and this only bounds how long a call hangs.
+      // Looked at instead of waited for: a leader that is lost within a term is no news to anybody else, and this only
+      // bounds how long a call hangs.
       try await Task.sleep(for: interval)
       if !isLeaderless { continue }
       do { _ = try await readBarrier() } catch {
@@ -116,7 +122,9 @@ extension RaftMember.State {
       let absent = node.configuration.voters.members.filter { id in
         id != node.id && (heard[id].map { $0.tick < call.begunAt + UInt64(timing.heartbeatTicks) } ?? true)
       }
-      guard absent.isEmpty || now >= call.begunAt + UInt64(timing.rollCallTicks) || !node.isLeader || isDiskFull else { return false }
+      guard absent.isEmpty || now >= call.begunAt + UInt64(timing.rollCallTicks) || !node.isLeader || isDiskFull else {
+        return false
+      }
       answers.append { call.continuation.resume(returning: Set(absent)) }
       return true
     }
@@ -125,11 +133,13 @@ extension RaftMember.State {
   /// Voters that were not heard of lately, for people.
   func missing(at moment: ContinuousClock.Instant) -> [MemberID] {
     node.configuration.voters.members.filter { id in
-      id != node.id && [heard[id]?.time, statuses[id]?.at].allSatisfy { $0.map { moment - $0 > RaftOverview.patience } ?? true }
+      id != node.id
+        && [heard[id]?.time, statuses[id]?.at].allSatisfy { $0.map { moment - $0 > RaftOverview.patience } ?? true }
     }
   }
 
   func reportedLeaders(at moment: ContinuousClock.Instant) -> [MemberID: MemberID] {
-    statuses.filter { moment - $0.value.at <= RaftOverview.patience && $0.value.status.leader != .none }.mapValues(\.status.leader)
+    statuses.filter { moment - $0.value.at <= RaftOverview.patience && $0.value.status.leader != .none }.mapValues(
+      \.status.leader)
   }
 }

@@ -19,14 +19,18 @@ extension RaftMember: RaftTransportUser {
       for message in messages where message.kind != .snapshot {
         do throws(RaftError) {
           try state.node.step(message)
-          if message.kind == .propose, state.node.isLeader { state.notices.expect(state.node.log.lastIndex, for: message.from) }
+          if message.kind == .propose, state.node.isLeader {
+            state.notices.expect(state.node.log.lastIndex, for: message.from)
+          }
         } catch {
           metrics.refused(message)
           switch error {
           case .logLost(let commit, let last):
-            return storage.location.damage("it ends at entry \(last), but the leader knows that entry \(commit) was here.")
+            return storage.location.damage(
+              "it ends at entry \(last), but the leader knows that entry \(commit) was here.")
           case .conflictsWithCommitted(let index):
-            return storage.location.damage("entry \(index) is committed here, and the leader has another one in its place.")
+            return storage.location.damage(
+              "entry \(index) is committed here, and the leader has another one in its place.")
           default: break
           }
         }
@@ -34,7 +38,8 @@ extension RaftMember: RaftTransportUser {
       return nil
     }
     guard let damage else { return }
-    // Nothing on this machine shows it: the next start would vote, and could help to elect a leader without what was acknowledged.
+    // Nothing on this machine shows it: the next start would vote, and could help to elect a leader without what was
+    // acknowledged.
     do { try storage.location.disown() } catch { logger.error("log.not-disowned", metadata: ["reason": "\(error)"]) }
     fail(damage)
   }
@@ -61,7 +66,8 @@ extension RaftMember: RaftTransportUser {
       return info
     }
     guard info.index > 0 else { throw WarrenError(.notFound, "There is no snapshot yet.") }
-    logger.info("raft.snapshot.sending", metadata: ["to": "\(member)", "index": "\(info.index)", "bytes": "\(info.size)"])
+    logger.info(
+      "raft.snapshot.sending", metadata: ["to": "\(member)", "index": "\(info.index)", "bytes": "\(info.size)"])
     return SnapshotOffer(metadata: info.metadata, size: info.size, chunkSize: LogSnapshotInfo.chunkSize)
   }
 
@@ -77,8 +83,11 @@ extension RaftMember: RaftTransportUser {
         state.refusals[member] = nil
         return state.node.reportSnapshot(member, succeeded: true)
       }
-      // The core would offer it again at the next heartbeat, however much of it was sent in vain: it hears of this when the pause is over.
-      let pause = state.refusals[member].map { min(2 * $0.pause, timing.snapshotRetryTicks.upperBound) } ?? timing.snapshotRetryTicks.lowerBound
+      // The core would offer it again at the next heartbeat, however much of it was sent in vain: it hears of this when
+      // the pause is over.
+      let pause =
+        state.refusals[member].map { min(2 * $0.pause, timing.snapshotRetryTicks.upperBound) }
+        ?? timing.snapshotRetryTicks.lowerBound
       state.refusals[member] = (pause, state.now + UInt64(pause))
     }
     snapshotThread.async { self.removeStaleChunks() }
@@ -90,7 +99,9 @@ extension RaftMember: RaftTransportUser {
     let incoming: IncomingSnapshot? = try state.withLockedValue { state in
       if let end = state.end { throw end }
       guard offer.chunkSize == LogSnapshotInfo.chunkSize, offer.size >= 0 else {
-        throw WarrenError(.invalidArgument, "Snapshots come in chunks of \(LogSnapshotInfo.chunkSize) bytes here, not of \(offer.chunkSize).")
+        throw WarrenError(
+          .invalidArgument,
+          "Snapshots come in chunks of \(LogSnapshotInfo.chunkSize) bytes here, not of \(offer.chunkSize).")
       }
       // The leader does not know how far this member is. Nothing is missing, and it is told so in the end.
       if offer.metadata.index <= state.node.log.committed { return nil }
@@ -117,7 +128,9 @@ extension RaftMember: RaftTransportUser {
 
   package func storeSnapshotChunk(_ number: Int, _ data: [UInt8], of offer: SnapshotOffer) async throws {
     try state.withLockedValue { state in
-      guard let incoming = state.incoming, incoming.offer == offer, number == incoming.stored, !incoming.isTaken else { throw Self.notAwaited }
+      guard let incoming = state.incoming, incoming.offer == offer, number == incoming.stored, !incoming.isTaken else {
+        throw Self.notAwaited
+      }
     }
     let size = number == offer.chunks - 1 ? offer.size - number * offer.chunkSize : offer.chunkSize
     guard data.count == size else { throw Self.notAwaited }
@@ -129,7 +142,9 @@ extension RaftMember: RaftTransportUser {
   }
 
   /// On the write thread, between batches of entries.
-  private func onDisk<Result: Sendable>(_ body: @escaping @Sendable (any MemberStorage) throws -> Result) async throws -> Result {
+  private func onDisk<Result: Sendable>(_ body: @escaping @Sendable (any MemberStorage) throws -> Result) async throws
+    -> Result
+  {
     try await snapshotThread.perform { try self.onWriteThread(body) }
   }
 
@@ -138,7 +153,9 @@ extension RaftMember: RaftTransportUser {
     message.snapshot = Snapshot(metadata: offer.metadata)
     try change { state in
       if offer.metadata.index > state.node.log.committed {
-        guard let incoming = state.incoming, incoming.offer == offer, incoming.stored == offer.chunks else { throw Self.notAwaited }
+        guard let incoming = state.incoming, incoming.offer == offer, incoming.stored == offer.chunks else {
+          throw Self.notAwaited
+        }
       }
       try? state.node.step(message)
       return

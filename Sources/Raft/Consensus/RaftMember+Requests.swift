@@ -9,7 +9,8 @@ extension RaftMember {
   package func propose(_ command: [UInt8], in term: UInt64?) async throws -> LogIndex {
     if command.count > maximumCommandSize {
       throw WarrenError(
-        .invalidArgument, "This change is too large: \(command.count) bytes, at most \(maximumCommandSize). Split it into smaller ones.")
+        .invalidArgument,
+        "This change is too large: \(command.count) bytes, at most \(maximumCommandSize). Split it into smaller ones.")
     }
     return try await propose(bytes: command.count, in: term) { .command($0.envelope(of: command, sequence: $1)) }
   }
@@ -45,7 +46,8 @@ extension RaftMember {
             state.nextSequence += 1
             state.waitingBytes += bytes
             state.proposals[sequence] = Proposal(
-              content: content, term: term, continuation: continuation, bytes: bytes, triedAt: state.now, expiresAt: now() + timing.requestTime)
+              content: content, term: term, continuation: continuation, bytes: bytes, triedAt: state.now,
+              expiresAt: now() + timing.requestTime)
             // Alone, it does not wait for a turn of another thread: nothing else could come along.
             if state.proposals.count == 1 {
               state.unplaced.append(sequence)
@@ -75,11 +77,13 @@ extension RaftMember {
     if state.proposals.count >= limits.waitingProposals || state.waitingBytes + bytes > limits.waitingBytes {
       throw WarrenError(
         .resourceExhausted,
-        "Too many changes are waiting to be written to disk (\(state.proposals.count)). Nothing was stored; try again later.")
+        "Too many changes are waiting to be written to disk (\(state.proposals.count)). Nothing was stored; try again later."
+      )
     }
   }
 
-  private static let isOutdated = WarrenError(.unavailable, "This manager is no longer the leader; the new leader handles its pending changes.")
+  private static let isOutdated = WarrenError(
+    .unavailable, "This manager is no longer the leader; the new leader handles its pending changes.")
 
   static let isLeaving = WarrenError(.unavailable, "This manager is shutting down. Try again, or ask another manager.")
 
@@ -129,7 +133,8 @@ extension RaftMember {
         if let end = state.end { return end }
         let number = state.nextSequence
         state.nextSequence += 1
-        state.reads[number] = Read(continuation: continuation, askedAt: state.now, expiresAt: now() + timing.requestTime)
+        state.reads[number] = Read(
+          continuation: continuation, askedAt: state.now, expiresAt: now() + timing.requestTime)
         ask(number, &state)
         return nil
       }
@@ -151,7 +156,9 @@ extension RaftMember {
     where state.now >= proposal.triedAt + retry && !(proposal.isPlaced && state.node.isLeader) {
       place(sequence, &state)
     }
-    for (number, read) in state.reads.sorted(by: { $0.key < $1.key }) where state.now >= read.askedAt + retry { ask(number, &state) }
+    for (number, read) in state.reads.sorted(by: { $0.key < $1.key }) where state.now >= read.askedAt + retry {
+      ask(number, &state)
+    }
   }
 
   /// What was not answered for too long is given up.
@@ -195,37 +202,48 @@ extension RaftMember {
     if voters.members.isEmpty {
       return WarrenError(
         .unavailable,
-        "This manager has not heard from the others yet. Try again in a moment, or ask another one; its log says where they look for it.")
+        "This manager has not heard from the others yet. Try again in a moment, or ask another one; its log says where they look for it."
+      )
     }
     let missing = state.missing(at: moment)
-    if let (witness, leader) = state.reportedLeaders(at: moment).filter({ missing.contains($0.value) }).min(by: { $0.key < $1.key }) {
+    if let (witness, leader) = state.reportedLeaders(at: moment).filter({ missing.contains($0.value) }).min(by: {
+      $0.key < $1.key
+    }) {
       let (other, leading) = (state.names[witness] ?? "member \(witness)", state.names[leader] ?? "member \(leader)")
       return WarrenError(
         .unavailable,
         "This manager is cut off from the leader, \(leading), but \(other) reaches it: the cluster has its quorum. "
-          + "Ask one of those two, and check the network between this manager and the leader. If this was a change, it may still happen.")
+          + "Ask one of those two, and check the network between this manager and the leader. If this was a change, it may still happen."
+      )
     }
-    // Without a majority it may still think that it leads, or is led, when it has missed the ticks in which it would have noticed.
+    // Without a majority it may still think that it leads, or is led, when it has missed the ticks in which it would
+    // have noticed.
     if state.node.softState.leader == .none || voters.result(vote: { !missing.contains($0) }) != .won {
       let names = missing.map { state.names[$0] ?? "member \($0)" }.joined(separator: ", ")
       return WarrenError(
         .unavailable,
         "The managers have no leader: too few of \(voters.members.count) reach one another; "
           + (missing.isEmpty ? "an election is under way" : "unreachable: \(names)")
-          + ". If this was a change, it may still happen. Bring them back; containers run on meanwhile. See: warren cluster info --stale")
+          + ". If this was a change, it may still happen. Bring them back; containers run on meanwhile. See: warren cluster info --stale"
+      )
     }
     return WarrenError(
-      .deadlineExceeded, "The managers did not answer in time. If this was a change, it may still happen: check before you retry.")
+      .deadlineExceeded,
+      "The managers did not answer in time. If this was a change, it may still happen: check before you retry.")
   }
 
   static let outcomeIsInSnapshot = WarrenError(
     .unavailable,
-    "This manager was behind and took the state over from another one. The change was made or refused meanwhile: check before you retry.")
+    "This manager was behind and took the state over from another one. The change was made or refused meanwhile: check before you retry."
+  )
 }
 
 extension RaftMember.State {
-  /// Names a read in this run: what is still on its way to an earlier run, which numbered its reads alike, answers none of this one's.
-  static func readContext(_ number: UInt64, session: UInt64) -> [UInt8] { session.littleEndianBytes + number.littleEndianBytes }
+  /// Names a read in this run: what is still on its way to an earlier run, which numbered its reads alike, answers none
+  /// of this one's.
+  static func readContext(_ number: UInt64, session: UInt64) -> [UInt8] {
+    session.littleEndianBytes + number.littleEndianBytes
+  }
 
   mutating func envelope(of command: [UInt8], sequence: UInt64) -> [UInt8] {
     while floor < sequence, proposals[floor] == nil { floor += 1 }

@@ -7,7 +7,8 @@ import RaftStorage
 import ServiceLifecycle
 
 extension RaftMember: Service {
-  /// Waits for shutdown, hands leadership over, then closes the log. Must outlive everything that proposes; the transport must outlive it.
+  /// Waits for shutdown, hands leadership over, then closes the log. Must outlive everything that proposes; the
+  /// transport must outlive it.
   /// - Throws: why the log failed; the process must end then.
   package func run() async throws {
     try await withTaskCancellationOrGracefulShutdownHandler {

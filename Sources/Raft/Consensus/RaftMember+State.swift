@@ -106,8 +106,8 @@ extension RaftMember {
     var isTicking = false
     /// Ticks since the start.
     var now: UInt64 = 0
-    /// When others were last heard of: in ticks, since nobody is taken for gone for time that this machine did not have, and by the clock,
-    /// for people who wait.
+    /// When others were last heard of: in ticks, since nobody is taken for gone for time that this machine did not
+    /// have, and by the clock, for people who wait.
     var heard: [MemberID: (tick: UInt64, time: ContinuousClock.Instant)] = [:]
     /// The last that each has sent, and when it came.
     var statuses: [MemberID: (status: PeerStatus, at: ContinuousClock.Instant)] = [:]
@@ -135,9 +135,9 @@ extension RaftMember {
     /// To be called once the state is free again.
     var answers: [@Sendable () -> Void] = []
 
-    /// It takes less time to apply what waits than to wake a thread for it, and a single caller waits at most, so that nothing would go on
-    /// meanwhile. Only commands: a change of members waits for the disk. At a leader the caller must be its own: the message that tells another
-    /// member of the commit would wait for the thread that applies.
+    /// It takes less time to apply what waits than to wake a thread for it, and a single caller waits at most, so that
+    /// nothing would go on meanwhile. Only commands: a change of members waits for the disk. At a leader the caller
+    /// must be its own: the message that tells another member of the commit would wait for the thread that applies.
     var isBriefToApply: Bool {
       (node.isLeader ? proposals.count == 1 : proposals.count <= 1)
         && applies.allSatisfy { job in
@@ -146,14 +146,17 @@ extension RaftMember {
         }
     }
 
-    /// A follower that learned of a commit together with new entries has these to write first, for which a caller waits, and more will come: it
-    /// applies all of that together at the next tick, which is less work. Not when somebody waits here. Ticks stand still while the disk is full.
+    /// A follower that learned of a commit together with new entries has these to write first, for which a caller
+    /// waits, and more will come: it applies all of that together at the next tick, which is less work. Not when
+    /// somebody waits here. Ticks stand still while the disk is full.
     var mayApplyLater: Bool {
-      now < applyAt && node.softState.role == .follower && !isDiskFull && proposals.isEmpty && reads.isEmpty && confirmedReads.isEmpty
+      now < applyAt && node.softState.role == .follower && !isDiskFull && proposals.isEmpty && reads.isEmpty
+        && confirmedReads.isEmpty
         && isBriefToApply
     }
 
-    /// Takes out what can be written in one transaction: all that waits, but a snapshot by itself. Its `Ready` has no entries.
+    /// Takes out what can be written in one transaction: all that waits, but a snapshot by itself. Its `Ready` has no
+    /// entries.
     mutating func takeWrites() -> [WriteJob] {
       let count = writes.firstIndex { $0.snapshot != nil }.map { max($0, 1) } ?? writes.count
       defer { writes.removeFirst(count) }

@@ -8,7 +8,8 @@ import RaftStorage
 
 // What happens because time passes, or because a connection says that waiting is in vain.
 extension RaftMember {
-  /// Moves the clock while it is needed. With a random phase, so that members do not tick together. False when the member is alone.
+  /// Moves the clock while it is needed. With a random phase, so that members do not tick together. False when the
+  /// member is alone.
   @discardableResult
   func startTicking() -> Bool {
     let (starts, isAlone) = state.withLockedValue { state in
@@ -44,7 +45,8 @@ extension RaftMember {
     change { state in
       if state.end != nil { return }
       if state.isAlone {
-        // It is elected once its vote is written, however long that takes, unless a word from a former member comes between.
+        // It is elected once its vote is written, however long that takes, unless a word from a former member comes
+        // between.
         if !state.node.isLeader, !state.isWriting, !state.isDiskFull { state.node.tick() }
         return
       }
@@ -60,12 +62,15 @@ extension RaftMember {
       }
       campaignIfDue(&state)
       if state.now.isMultiple(of: 5) { sendAgain(&state) }
-      // Whoever joins may need the snapshot that found no room, and a quiet cluster writes nothing after which it would be taken again.
+      // Whoever joins may need the snapshot that found no room, and a quiet cluster writes nothing after which it would
+      // be taken again.
       if state.snapshots.isPostponed, state.now.isMultiple(of: UInt64(timing.snapshotRetryTicks.upperBound)) {
         state.snapshots.force()
         state.applies.append(.entries([], then: []))
       }
-      if state.isWriting, state.node.isLeader, state.now - state.writingSince >= UInt64(timing.stalledDiskTicks) { leaveStalledDisk(&state) }
+      if state.isWriting, state.node.isLeader, state.now - state.writingSince >= UInt64(timing.stalledDiskTicks) {
+        leaveStalledDisk(&state)
+      }
       if state.isLeaving { handOver(&state) }
     }
   }
@@ -74,7 +79,10 @@ extension RaftMember {
     guard state.node.transferee == .none else { return }
     logger.error(
       "raft.disk.stalled",
-      metadata: ["directory": "\(storage.location.directory)", "ticks": "\(state.now - state.writingSince)", "action": "hand leadership over"])
+      metadata: [
+        "directory": "\(storage.location.directory)", "ticks": "\(state.now - state.writingSince)",
+        "action": "hand leadership over",
+      ])
     handOver(&state)
   }
 
@@ -83,12 +91,14 @@ extension RaftMember {
     let node = state.node
     guard node.isLeader, node.transferee == .none else { return }
     let heirs = node.progress.filter { $0.member != node.id && !$0.progress.isLearner }
-    let heir = heirs.max { ($0.progress.recentActive ? 1 : 0, $0.progress.match) < ($1.progress.recentActive ? 1 : 0, $1.progress.match) }
+    let heir = heirs.max {
+      ($0.progress.recentActive ? 1 : 0, $0.progress.match) < ($1.progress.recentActive ? 1 : 0, $1.progress.match)
+    }
     if let heir { state.node.transferLeadership(to: heir.member) }
   }
 
-  /// The leader's process is gone: there is no use in waiting until it has been silent for an election timeout. Safe, because safety never
-  /// rests on time, and an election still needs a majority that has lost the leader, too.
+  /// The leader's process is gone: there is no use in waiting until it has been silent for an election timeout. Safe,
+  /// because safety never rests on time, and an election still needs a majority that has lost the leader, too.
   package func lost(_ member: MemberID) {
     change { state in
       state.node.reportUnreachable(member)
@@ -103,8 +113,8 @@ extension RaftMember {
   private func campaignIfDue(_ state: inout State) {
     guard let campaign = state.campaign, state.now >= campaign.at else { return }
     state.campaign = nil
-    // Who got its vote meanwhile is about to lead. A higher term would unseat that one, whose log is the longer one by then: nobody would
-    // lead for an election timeout.
+    // Who got its vote meanwhile is about to lead. A higher term would unseat that one, whose log is the longer one by
+    // then: nobody would lead for an election timeout.
     let hasVoted = state.node.hardState.term > campaign.after && state.node.hardState.vote != .none
     if state.node.softState.leader == .none, !hasVoted { state.node.campaign() }
   }

@@ -56,14 +56,15 @@ extension RaftMember {
     deliver(job.messages, &state)
   }
 
-  /// No room on the disk, and nothing was written: goes back to what is on it, as after a restart, and stays away until there is room. Alone,
-  /// nobody else has the entries that were to be written, so those proposals are off; else another leader gets them. What came of the proposals
-  /// that are on the disk shows when they are applied.
+  /// No room on the disk, and nothing was written: goes back to what is on it, as after a restart, and stays away until
+  /// there is room. Alone, nobody else has the entries that were to be written, so those proposals are off; else
+  /// another leader gets them. What came of the proposals that are on the disk shows when they are applied.
   private func fallBack(_ error: WarrenError) {
     change { state in
       // Once for each time that the disk is full, not for each look whether it still is.
       if !state.isDiskFull {
-        logger.error("log.write.refused", metadata: ["reason": "\(error)", "action": "step aside until the disk has room"])
+        logger.error(
+          "log.write.refused", metadata: ["reason": "\(error)", "action": "step aside until the disk has room"])
       }
       state.held = []
       state.isDiskFull = true
@@ -76,18 +77,24 @@ extension RaftMember {
       state.isWriting = false
       let old = state.node.log
       let snapshot = storage.snapshot
-      // One that has just come counts, though the state is not yet that of the snapshot: by the members from before, this one could elect itself.
+      // One that has just come counts, though the state is not yet that of the snapshot: by the members from before,
+      // this one could elect itself.
       let configuration = snapshot.index > state.applied ? snapshot.configuration : state.configuration
-      // What was handed out to be applied is committed and on the disk. While a snapshot is on its way there, what is in it is left out: that
-      // has to be handed out again.
+      // What was handed out to be applied is committed and on the disk. While a snapshot is on its way there, what is
+      // in it is left out: that has to be handed out again.
       let applied = old.firstIndex > old.stable.firstIndex ? max(state.applied, snapshot.index) : old.applying
       let node = try? Self.node(
-        storage, stable: old.stable, applied: applied, configuration: configuration, upTo: max(state.applied, snapshot.index), timing: timing,
+        storage, stable: old.stable, applied: applied, configuration: configuration,
+        upTo: max(state.applied, snapshot.index), timing: timing,
         limits: limits)
       if let node { state.node = node }
       let stored = state.isAlone ? state.storedProposals : []
       for sequence in state.proposals.keys where !stored.contains(sequence) {
-        if state.isAlone { settle(sequence, .failure(error), &state) } else { state.proposals[sequence]?.isPlaced = false }
+        if state.isAlone {
+          settle(sequence, .failure(error), &state)
+        } else {
+          state.proposals[sequence]?.isPlaced = false
+        }
       }
     }
     writeThread.asyncAfter(deadline: .now() + Self.diskRetry) { [weak self] in self?.lookForRoom() }
@@ -120,9 +127,11 @@ extension RaftMember {
 
   static let diskRetry = DispatchTimeInterval.milliseconds(250)
 
-  /// The end of this log, and of the process once `run()` throws: after a failed write or sync nothing is known about what is on the disk.
+  /// The end of this log, and of the process once `run()` throws: after a failed write or sync nothing is known about
+  /// what is on the disk.
   func fail(_ cause: any Error) {
-    let error = cause as? WarrenError ?? WarrenError(.internalError, "The log failed. Start warren again.", cause: cause)
+    let error =
+      cause as? WarrenError ?? WarrenError(.internalError, "The log failed. Start warren again.", cause: cause)
     logger.critical("log.failed", metadata: ["reason": "\(error)"])
     end(with: error, failed: true)
   }
@@ -144,7 +153,9 @@ extension RaftMember {
       return state
     }
     for proposal in ended.proposals.values { proposal.continuation.resume(throwing: error) }
-    for read in ended.reads.values.map(\.continuation) + ended.confirmedReads.map(\.read.continuation) { read.resume(throwing: error) }
+    for read in ended.reads.values.map(\.continuation) + ended.confirmedReads.map(\.read.continuation) {
+      read.resume(throwing: error)
+    }
     for reader in ended.leadershipReaders.values { reader.finish() }
     for leaver in ended.leavers { leaver.continuation.resume() }
     for call in ended.rollCalls { call.continuation.resume(returning: []) }

@@ -6,12 +6,13 @@ import Raft
 package import RaftStorage
 package import RaftTransport
 
-/// This manager's member of the cluster's Raft group: takes proposals, writes the log, speaks with the other members, applies what is
-/// committed.
+/// This manager's member of the cluster's Raft group: takes proposals, writes the log, speaks with the other members,
+/// applies what is committed.
 ///
-/// `RawNode` decides; here its decisions are carried out. The log is written on one thread and applied on another, so that proposals that
-/// come in while a batch is being synced go into the next one together, and neither a slow disk nor much to apply delays a heartbeat. A few
-/// commands are applied where they are found to be committed: to wake a thread for them would take longer.
+/// `RawNode` decides; here its decisions are carried out. The log is written on one thread and applied on another, so
+/// that proposals that come in while a batch is being synced go into the next one together, and neither a slow disk nor
+/// much to apply delays a heartbeat. A few commands are applied where they are found to be committed: to wake a thread
+/// for them would take longer.
 package final class RaftMember: ReplicatedLog, Sendable {
   package struct Limits: Sendable {
     /// Beyond either, proposals are refused instead of queued.
@@ -24,12 +25,13 @@ package final class RaftMember: ReplicatedLog, Sendable {
     /// Of messages to another member that are not acknowledged yet.
     package var inflightMessages = 256
     package var inflightBytes = 16 << 20
-    /// A snapshot is taken and the log compacted after this many entries, or as many bytes as the newest snapshot has, within these. What was
-    /// not compacted is in memory.
+    /// A snapshot is taken and the log compacted after this many entries, or as many bytes as the newest snapshot has,
+    /// within these. What was not compacted is in memory.
     package var entriesPerSnapshot = 10_000
     package var bytesPerSnapshot = (2 << 20)...(16 << 20)
-    /// Of the entries before a snapshot that stay in memory for members that are a little behind: as many bytes as the snapshot has, within
-    /// these, since to send it is cheaper than more of them. More while a snapshot is being sent, so that it is not out of date when it arrives.
+    /// Of the entries before a snapshot that stay in memory for members that are a little behind: as many bytes as the
+    /// snapshot has, within these, since to send it is cheaper than more of them. More while a snapshot is being sent,
+    /// so that it is not out of date when it arrives.
     package var trailingBytes = (1 << 20)...(4 << 20)
     package var trailingBytesWhileSending = 24 << 20
 
@@ -56,34 +58,41 @@ package final class RaftMember: ReplicatedLog, Sendable {
   let snapshotThread = DispatchQueue(label: "warren.snapshot", qos: .utility)
   let tickThread = DispatchQueue(label: "warren.raft.ticks", qos: .userInteractive)
 
-  /// Brings the state machine to where the snapshot is and takes part. A member that is alone leads when this returns, with everything in
-  /// its log applied; among others, `leadershipChanges` tells.
+  /// Brings the state machine to where the snapshot is and takes part. A member that is alone leads when this returns,
+  /// with everything in its log applied; among others, `leadershipChanges` tells.
   /// - Parameters:
   ///   - transport: to the other members; must outlive this. Without one the member can only be alone.
   ///   - now: the time by which requests expire.
-  /// - Throws: `.dataLoss` when the log is damaged or newer than this version of warren; `.failedPrecondition` when it has other members and
-  ///   there is no transport; `.resourceExhausted` when the disk has no room for the beginning of a term.
+  /// - Throws: `.dataLoss` when the log is damaged or newer than this version of warren; `.failedPrecondition` when it
+  ///   has other members and there is no transport; `.resourceExhausted` when the disk has no room for the beginning of
+  ///   a term.
   package static func start(
-    storage: any MemberStorage, stateMachine: any ReplicatedStateMachine, transport: (any RaftTransport)? = nil, timing: RaftTiming = .lan,
+    storage: any MemberStorage, stateMachine: any ReplicatedStateMachine, transport: (any RaftTransport)? = nil,
+    timing: RaftTiming = .lan,
     limits: Limits = Limits(), now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }, logger: Logger
   ) async throws -> RaftMember {
     let member = try RaftMember(
-      storage: storage, machine: SessionStateMachine(stateMachine), transport: transport, timing: timing, limits: limits, now: now,
+      storage: storage, machine: SessionStateMachine(stateMachine), transport: transport, timing: timing,
+      limits: limits, now: now,
       logger: logger)
     if let transport { member.attach(transport) }
     if !member.startTicking() {
       member.change { $0.node.campaign() }
-      // Everything in the log is committed by the first entry of the new term, and a read is answered after that. Unless there is a change
-      // in it that this member was not alone after.
+      // Everything in the log is committed by the first entry of the new term, and a read is answered after that.
+      // Unless there is a change in it that this member was not alone after.
       do { _ = try await member.readBarrier() } catch  where !member.isAlone {}
     }
     logger.info(
-      "log.opened", metadata: ["index": "\(storage.lastIndex)", "snapshot": "\(storage.snapshot.index)", "term": "\(storage.hardState.term)"])
+      "log.opened",
+      metadata: [
+        "index": "\(storage.lastIndex)", "snapshot": "\(storage.snapshot.index)", "term": "\(storage.hardState.term)",
+      ])
     return member
   }
 
   private init(
-    storage: any MemberStorage, machine: SessionStateMachine, transport: (any RaftTransport)?, timing: RaftTiming, limits: Limits,
+    storage: any MemberStorage, machine: SessionStateMachine, transport: (any RaftTransport)?, timing: RaftTiming,
+    limits: Limits,
     now: @escaping @Sendable () -> ContinuousClock.Instant, logger: Logger
   ) throws {
     self.storage = storage
@@ -102,22 +111,29 @@ package final class RaftMember: ReplicatedLog, Sendable {
     }
     if let (info, data) = try storage.readSnapshot() { try machine.restore(data, index: info.index) }
     let node = try Self.node(
-      storage, stable: storage.stableLog(), configuration: snapshot.configuration, upTo: snapshot.index, timing: timing, limits: limits)
-    let schedule = SnapshotSchedule(entries: limits.entriesPerSnapshot, bytes: limits.bytesPerSnapshot, size: snapshot.size)
+      storage, stable: storage.stableLog(), configuration: snapshot.configuration, upTo: snapshot.index, timing: timing,
+      limits: limits)
+    let schedule = SnapshotSchedule(
+      entries: limits.entriesPerSnapshot, bytes: limits.bytesPerSnapshot, size: snapshot.size)
     state = NIOLockedValueBox(
-      State(node: node, session: .random(in: 1...(.max)), applied: snapshot.index, configuration: snapshot.configuration, snapshots: schedule))
+      State(
+        node: node, session: .random(in: 1...(.max)), applied: snapshot.index, configuration: snapshot.configuration,
+        snapshots: schedule))
   }
 
   /// As what is on the disk has it.
   /// - Parameter known: the entry up to which `configuration` has all changes of members.
   static func node(
-    _ storage: any MemberStorage, stable: StableLog, applied: LogIndex? = nil, configuration: ConfigurationState, upTo known: LogIndex,
+    _ storage: any MemberStorage, stable: StableLog, applied: LogIndex? = nil, configuration: ConfigurationState,
+    upTo known: LogIndex,
     timing: RaftTiming, limits: Limits
   ) throws -> RawNode {
     var options = RaftOptions(
-      id: MemberID(rawValue: storage.identity.memberID), electionTicks: timing.electionTicks, heartbeatTicks: timing.heartbeatTicks)
+      id: MemberID(rawValue: storage.identity.memberID), electionTicks: timing.electionTicks,
+      heartbeatTicks: timing.heartbeatTicks)
     options.candidateRetryTicks = timing.candidateRetryTicks
-    // Once there is a snapshot, whoever lacks the beginning gets that, though the entries from then may still be in memory.
+    // Once there is a snapshot, whoever lacks the beginning gets that, though the entries from then may still be in
+    // memory.
     options.founders = storage.snapshot.index == 0 ? storage.snapshot.configuration.voters : []
     options.maxApplyingSize = limits.applyBytes
     options.maxMessageSize = limits.messageBytes
@@ -127,14 +143,18 @@ package final class RaftMember: ReplicatedLog, Sendable {
     var hardState = storage.hardState
     if !hardState.isEmpty {
       hardState.commit = max(hardState.commit, applied)
-      // Nobody else has to have what a lone member has on its disk. From a change of members on it may not have been alone.
+      // Nobody else has to have what a lone member has on its disk. From a change of members on it may not have been
+      // alone.
       if configuration == ConfigurationState(voters: [options.id]) {
-        let change = stable.slice(stable.firstIndex..<(stable.lastIndex + 1)).first { $0.index > known && $0.kind != .command }
+        let change = stable.slice(stable.firstIndex..<(stable.lastIndex + 1)).first {
+          $0.index > known && $0.kind != .command
+        }
         hardState.commit = max(hardState.commit, change.map { $0.index - 1 } ?? stable.lastIndex)
       }
     }
     do {
-      return try RawNode(options: options, hardState: hardState, configuration: configuration, stable: stable, applied: applied)
+      return try RawNode(
+        options: options, hardState: hardState, configuration: configuration, stable: stable, applied: applied)
     } catch {
       throw storage.location.damage("it contradicts itself (\(error)).")
     }

@@ -10,13 +10,13 @@ package struct RaftTiming: Sendable, Hashable {
   package var candidateRetryTicks: ClosedRange<Int>
   /// A leader whose disk has not finished a write for so long hands leadership over.
   package var stalledDiskTicks: Int
-  /// Proposals and reads fail when their outcome is not known after so long: a second less than the five that people are to wait for it. By
-  /// the clock, not in ticks, of which a busy machine misses some.
+  /// Proposals and reads fail when their outcome is not known after so long: a second less than the five that people
+  /// are to wait for it. By the clock, not in ticks, of which a busy machine misses some.
   package var requestTime: Duration
   /// They are sent again after so long: what carried them may be lost.
   package var requestRetryTicks: Int
-  /// Who did not take a snapshot is offered one again after so long: soon, since it may have been busy, then after twice as long each time. One
-  /// that found no room on the own disk is taken again after the longest.
+  /// Who did not take a snapshot is offered one again after so long: soon, since it may have been busy, then after
+  /// twice as long each time. One that found no room on the own disk is taken again after the longest.
   package var snapshotRetryTicks: ClosedRange<Int>
   /// A leader that is shutting down waits at most so long for another to take over.
   package var handOverTicks: Int

@@ -31,8 +31,8 @@ package final class SessionStateMachine: Sendable {
 
   package init(_ inner: any ReplicatedStateMachine) { self.inner = inner }
 
-  /// Applies the commands among the entries that were not applied before. Returns what became of those with a session, and what is to be
-  /// changed about the members.
+  /// Applies the commands among the entries that were not applied before. Returns what became of those with a session,
+  /// and what is to be changed about the members.
   /// - Throws: when a command cannot be understood.
   package func apply(_ entries: some Collection<Entry>) throws -> Applied {
     var applied = Applied()
@@ -57,13 +57,16 @@ package final class SessionStateMachine: Sendable {
     for ((command, proposal), outcome) in zip(zip(commands, proposals), outcomes) {
       if case .accepted(isUrgent: true) = outcome { applied.isUrgent = true }
       guard let proposal else { continue }
-      applied.results.append(Result(session: proposal.session, sequence: proposal.sequence, index: command.index, outcome: outcome))
+      applied.results.append(
+        Result(session: proposal.session, sequence: proposal.sequence, index: command.index, outcome: outcome))
     }
     return applied
   }
 
   /// Whether the proposal was applied already.
-  func isSettled(session: UInt64, sequence: UInt64) -> Bool { table.withLockedValue { $0.isSettled(session: session, sequence: sequence) } }
+  func isSettled(session: UInt64, sequence: UInt64) -> Bool {
+    table.withLockedValue { $0.isSettled(session: session, sequence: sequence) }
+  }
 
   private static let mark: [UInt8] = [0, 1]
 
@@ -85,8 +88,11 @@ package final class SessionStateMachine: Sendable {
       return try inner.restore(snapshot, index: index)
     }
     var numbers = NumberReader(snapshot[Self.mark.count...])
-    guard let size = numbers.next(), size <= UInt64(numbers.rest.count), let sessions = SessionTable(bytes: numbers.rest.prefix(Int(size))) else {
-      throw WarrenError(.dataLoss, "The snapshot at entry \(index) is not a snapshot. Restore a copy of the log, or report this.")
+    guard let size = numbers.next(), size <= UInt64(numbers.rest.count),
+      let sessions = SessionTable(bytes: numbers.rest.prefix(Int(size)))
+    else {
+      throw WarrenError(
+        .dataLoss, "The snapshot at entry \(index) is not a snapshot. Restore a copy of the log, or report this.")
     }
     try inner.restore(Array(numbers.rest.dropFirst(Int(size))), index: index)
     table.withLockedValue { $0 = sessions }

@@ -1,9 +1,10 @@
 import Raft
 
-/// Which proposals were applied already, so that one that is repeated because its outcome was unknown happens once (Raft thesis, 6.3).
+/// Which proposals were applied already, so that one that is repeated because its outcome was unknown happens once
+/// (Raft thesis, 6.3).
 ///
-/// A session is one run of one manager; it numbers its proposals and says with each which of them it still waits for. Part of the replicated
-/// state: the same on every member after the same entries.
+/// A session is one run of one manager; it numbers its proposals and says with each which of them it still waits for.
+/// Part of the replicated state: the same on every member after the same entries.
 struct SessionTable: Sendable, Equatable {
   struct Session: Sendable, Equatable {
     /// Everything before it is settled.
@@ -21,7 +22,9 @@ struct SessionTable: Sendable, Equatable {
   /// Whether the proposal is to be applied: it was not before.
   mutating func admit(_ envelope: ProposalEnvelope, at index: LogIndex) -> Bool {
     let isNew = sessions[envelope.session, default: Session()].admit(envelope, at: index)
-    if sessions.count > Self.limit, let oldest = sessions.min(by: { $0.value.lastUsed < $1.value.lastUsed }) { sessions[oldest.key] = nil }
+    if sessions.count > Self.limit, let oldest = sessions.min(by: { $0.value.lastUsed < $1.value.lastUsed }) {
+      sessions[oldest.key] = nil
+    }
     return isNew
   }
 }
@@ -49,7 +52,8 @@ extension SessionTable {
   }
 }
 
-/// In a snapshot: the number of sessions, and of each its number, floor, last use, and how many proposals follow with their numbers.
+/// In a snapshot: the number of sessions, and of each its number, floor, last use, and how many proposals follow with
+/// their numbers.
 extension SessionTable {
   var bytes: [UInt8] {
     var numbers = [UInt64(sessions.count)]
@@ -64,7 +68,8 @@ extension SessionTable {
     var numbers = NumberReader(ArraySlice(bytes))
     guard let count = numbers.next() else { return nil }
     for _ in 0..<min(count, UInt64(Self.limit)) {
-      guard let id = numbers.next(), let floor = numbers.next(), let used = numbers.next(), let applied = numbers.next() else { return nil }
+      guard let id = numbers.next(), let floor = numbers.next(), let used = numbers.next(), let applied = numbers.next()
+      else { return nil }
       var session = Session(floor: floor, lastUsed: used)
       for _ in 0..<applied {
         guard let sequence = numbers.next() else { return nil }

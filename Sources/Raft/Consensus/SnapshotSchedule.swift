@@ -1,5 +1,5 @@
-/// Decides when the next snapshot is due: after so many entries, or as many bytes as the newest one has, one at a time. So no more is written
-/// for snapshots than for entries, while a small state has a short log.
+/// Decides when the next snapshot is due: after so many entries, or as many bytes as the newest one has, one at a time.
+/// So no more is written for snapshots than for entries, while a small state has a short log.
 struct SnapshotSchedule: Sendable {
   let entryLimit: Int
   /// However small or large the newest one is.

@@ -12,7 +12,8 @@ package struct Configuration: Hashable, Sendable {
 
   package var state: ConfigurationState {
     ConfigurationState(
-      voters: voters.incoming, votersOutgoing: voters.outgoing, learners: learners, learnersNext: learnersNext, autoLeave: autoLeave)
+      voters: voters.incoming, votersOutgoing: voters.outgoing, learners: learners, learnersNext: learnersNext,
+      autoLeave: autoLeave)
   }
 }
 
@@ -25,7 +26,8 @@ package struct ConfigurationState: Hashable, Sendable {
   package var autoLeave: Bool
 
   package init(
-    voters: MemberSet = [], votersOutgoing: MemberSet = [], learners: MemberSet = [], learnersNext: MemberSet = [], autoLeave: Bool = false
+    voters: MemberSet = [], votersOutgoing: MemberSet = [], learners: MemberSet = [], learnersNext: MemberSet = [],
+    autoLeave: Bool = false
   ) {
     self.voters = voters
     self.votersOutgoing = votersOutgoing

@@ -44,8 +44,8 @@ package struct ConfigurationChange: Hashable, Sendable {
   var leavesJoint: Bool { transition == .auto && steps.isEmpty }
 }
 
-/// An entry's payload: transition, number of steps, each step's kind and member (8 bytes, little endian), context. An empty payload leaves
-/// a joint configuration.
+/// An entry's payload: transition, number of steps, each step's kind and member (8 bytes, little endian), context. An
+/// empty payload leaves a joint configuration.
 extension ConfigurationChange {
   package var encoded: [UInt8] {
     if self == ConfigurationChange() { return [] }
@@ -61,7 +61,9 @@ extension ConfigurationChange {
   package init(encoded bytes: [UInt8]) throws(RaftError) {
     self.init()
     if bytes.isEmpty { return }
-    guard bytes.count >= 2, let transition = Transition(rawValue: bytes[0]), bytes.count >= 2 + 9 * Int(bytes[1]) else { throw .malformed }
+    guard bytes.count >= 2, let transition = Transition(rawValue: bytes[0]), bytes.count >= 2 + 9 * Int(bytes[1]) else {
+      throw .malformed
+    }
     self.transition = transition
     for place in 0..<Int(bytes[1]) {
       let start = 2 + 9 * place

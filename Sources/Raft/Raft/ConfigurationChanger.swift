@@ -1,5 +1,6 @@
-/// Works out the configuration that follows from a change, and the progress of those in it. Safe because neighbouring configurations always
-/// have a quorum in common: one voter changes at a time, or both halves must agree (Raft thesis, 4.1 and 4.3).
+/// Works out the configuration that follows from a change, and the progress of those in it. Safe because neighbouring
+/// configurations always have a quorum in common: one voter changes at a time, or both halves must agree (Raft thesis,
+/// 4.1 and 4.3).
 package struct ConfigurationChanger: Sendable {
   package private(set) var configuration: Configuration
   package private(set) var tracker: ProgressTracker
@@ -49,7 +50,9 @@ package struct ConfigurationChanger: Sendable {
     }
     configuration.learnersNext = []
     for member in configuration.voters.outgoing
-    where !configuration.voters.incoming.contains(member) && !configuration.learners.contains(member) { tracker[member] = nil }
+    where !configuration.voters.incoming.contains(member) && !configuration.learners.contains(member) {
+      tracker[member] = nil
+    }
     configuration.voters.outgoing = []
     configuration.autoLeave = false
     try check()
@@ -99,7 +102,8 @@ package struct ConfigurationChanger: Sendable {
     if !configuration.voters.outgoing.contains(member) { tracker[member] = nil }
   }
 
-  /// Probing starts at the end of the log. A new member counts as active, or the leader might step down before it was heard of.
+  /// Probing starts at the end of the log. A new member counts as active, or the leader might step down before it was
+  /// heard of.
   private mutating func add(_ member: MemberID, isLearner: Bool) {
     tracker[member] = tracker.fresh(next: max(lastIndex, 1), isLearner: isLearner, recentActive: true)
   }
@@ -107,10 +111,12 @@ package struct ConfigurationChanger: Sendable {
   /// What must hold of any configuration, wherever it came from.
   private func check() throws(RaftError) {
     let voters = configuration.voters
-    for member in voters.members.union(configuration.learners).union(configuration.learnersNext) where tracker[member] == nil {
+    for member in voters.members.union(configuration.learners).union(configuration.learnersNext)
+    where tracker[member] == nil {
       throw .invalidChange("no progress for \(member)")
     }
-    for member in configuration.learnersNext where !voters.outgoing.contains(member) || tracker[member]?.isLearner != false {
+    for member in configuration.learnersNext
+    where !voters.outgoing.contains(member) || tracker[member]?.isLearner != false {
       throw .invalidChange("\(member) is in learnersNext, but not an outgoing voter")
     }
     for member in configuration.learners where voters.members.contains(member) || tracker[member]?.isLearner != true {
@@ -122,19 +128,25 @@ package struct ConfigurationChanger: Sendable {
   }
 
   /// The configuration of a snapshot, built up by the same steps that led to it.
-  package static func restore(_ state: ConfigurationState, into tracker: ProgressTracker, lastIndex: LogIndex) throws(RaftError)
+  package static func restore(_ state: ConfigurationState, into tracker: ProgressTracker, lastIndex: LogIndex)
+    throws(RaftError)
     -> ConfigurationChanger
   {
-    func steps(_ kind: ConfigurationChange.Step.Kind, _ members: MemberSet) -> [ConfigurationChange.Step] { members.map { .init(kind, $0) } }
+    func steps(_ kind: ConfigurationChange.Step.Kind, _ members: MemberSet) -> [ConfigurationChange.Step] {
+      members.map { .init(kind, $0) }
+    }
     var changer = ConfigurationChanger(tracker: tracker, lastIndex: lastIndex)
-    let incoming = steps(.addVoter, state.voters) + steps(.addLearner, state.learners) + steps(.addLearner, state.learnersNext)
+    let incoming =
+      steps(.addVoter, state.voters) + steps(.addLearner, state.learners) + steps(.addLearner, state.learnersNext)
     if state.votersOutgoing.isEmpty {
       for step in incoming { try changer.simple([step]) }
     } else {
       for step in steps(.addVoter, state.votersOutgoing) { try changer.simple([step]) }
       try changer.enterJoint(autoLeave: state.autoLeave, steps(.remove, state.votersOutgoing) + incoming)
     }
-    guard changer.configuration.state == state else { throw .invalidState("the configuration \(state) cannot be reached") }
+    guard changer.configuration.state == state else {
+      throw .invalidState("the configuration \(state) cannot be reached")
+    }
     return changer
   }
 }
@@ -143,7 +155,8 @@ extension ConfigurationState {
   /// What a change makes of it.
   /// - Throws: `RaftError.invalidChange`.
   package func followed(by change: ConfigurationChange) throws(RaftError) -> ConfigurationState {
-    var changer = try ConfigurationChanger.restore(self, into: ProgressTracker(inflights: Inflights(messageLimit: 1)), lastIndex: 0)
+    var changer = try ConfigurationChanger.restore(
+      self, into: ProgressTracker(inflights: Inflights(messageLimit: 1)), lastIndex: 0)
     try changer.apply(change)
     return changer.configuration.state
   }

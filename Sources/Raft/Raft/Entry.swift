@@ -26,7 +26,8 @@ package struct Entry: Hashable, Sendable {
 
   /// What the entry counts for against size limits: about its bytes on the wire.
   package var size: Int {
-    4 + Self.varintSize(term) + Self.varintSize(index) + (data.isEmpty ? 0 : 1 + Self.varintSize(UInt64(data.count)) + data.count)
+    4 + Self.varintSize(term) + Self.varintSize(index)
+      + (data.isEmpty ? 0 : 1 + Self.varintSize(UInt64(data.count)) + data.count)
   }
 
   private static func varintSize(_ value: UInt64) -> Int { max(1, (64 - value.leadingZeroBitCount + 6) / 7) }

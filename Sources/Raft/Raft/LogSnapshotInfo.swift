@@ -1,4 +1,5 @@
-/// What is known of a stored snapshot without reading it. The one at index 0 has no data: it says with whom the log begins.
+/// What is known of a stored snapshot without reading it. The one at index 0 has no data: it says with whom the log
+/// begins.
 package struct LogSnapshotInfo: Hashable, Sendable {
   /// The last entry that is in it, and that entry's term.
   package var index: LogIndex
@@ -30,6 +31,8 @@ package struct LogSnapshotInfo: Hashable, Sendable {
 
   /// - Throws: when a chunk is not one of this snapshot, or would be written into the newest one.
   package func check(_ data: [UInt8], asChunk number: Int, newest: LogIndex) throws(LogWriteError) {
-    guard index != newest, 0..<chunks ~= number, data.count == range(ofChunk: number).count else { throw .wrongChunk(number, of: index) }
+    guard index != newest, 0..<chunks ~= number, data.count == range(ofChunk: number).count else {
+      throw .wrongChunk(number, of: index)
+    }
   }
 }

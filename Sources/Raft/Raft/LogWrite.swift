@@ -10,7 +10,8 @@ package struct LogWrite: Hashable, Sendable {
   }
 }
 
-/// What a batch of writes makes of a log. The last line of defence of every `LogStorage`: it does not exist when the batch would lose something.
+/// What a batch of writes makes of a log. The last line of defence of every `LogStorage`: it does not exist when the
+/// batch would lose something.
 package struct LogChange: Sendable {
   /// As the log is now and, at the end, as the batch leaves it.
   package private(set) var hardState: HardState
@@ -30,7 +31,8 @@ package struct LogChange: Sendable {
 
   private mutating func append(_ entries: [Entry], committed: LogIndex) throws(LogWriteError) {
     let first = entries[0].index
-    guard first > max(committed, snapshotIndex), first <= lastIndex + 1, zip(entries, entries.dropFirst()).allSatisfy({ $0.index + 1 == $1.index })
+    guard first > max(committed, snapshotIndex), first <= lastIndex + 1,
+      zip(entries, entries.dropFirst()).allSatisfy({ $0.index + 1 == $1.index })
     else { throw .misplacedEntries(first: first, last: lastIndex, committed: committed) }
     keptIndex = min(keptIndex, first - 1)
     lastIndex = first + UInt64(entries.count) - 1
@@ -38,9 +40,12 @@ package struct LogChange: Sendable {
 }
 
 extension HardState {
-  /// What is to be written for `new`: the commit index may have been written by itself, and what was queued before knows less.
+  /// What is to be written for `new`: the commit index may have been written by itself, and what was queued before
+  /// knows less.
   package func followed(by new: HardState) throws(LogWriteError) -> HardState {
-    guard new.term > term || new.term == term && (new.vote == vote || vote == .none) else { throw .hardStateGoesBack(from: self, to: new) }
+    guard new.term > term || new.term == term && (new.vote == vote || vote == .none) else {
+      throw .hardStateGoesBack(from: self, to: new)
+    }
     return HardState(term: new.term, vote: new.vote, commit: max(new.commit, commit))
   }
 }
@@ -59,7 +64,8 @@ package enum LogWriteError: Error, Hashable, CustomStringConvertible {
     case .hardStateGoesBack(let old, let new):
       "Term \(new.term) with a vote for \(new.vote) was to replace term \(old.term) with a vote for \(old.vote)"
     case .misplacedSnapshot(let index): "A snapshot of entry \(index) was offered to a log that it does not fit"
-    case .wrongChunk(let number, let index): "Part \(number) of the snapshot at entry \(index) was not what it had to be"
+    case .wrongChunk(let number, let index):
+      "Part \(number) of the snapshot at entry \(index) was not what it had to be"
     }
   }
 }

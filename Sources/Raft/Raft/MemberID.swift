@@ -1,5 +1,7 @@
 /// The number of a Raft member; never reused in the life of a cluster. 0 is nobody.
-package struct MemberID: RawRepresentable, Hashable, Comparable, Sendable, ExpressibleByIntegerLiteral, CustomStringConvertible {
+package struct MemberID: RawRepresentable, Hashable, Comparable, Sendable, ExpressibleByIntegerLiteral,
+  CustomStringConvertible
+{
   package var rawValue: UInt64
 
   package init(rawValue: UInt64) { self.rawValue = rawValue }
@@ -17,7 +19,8 @@ package typealias Term = UInt64
 /// The position of an entry in the log: 1 is the first, 0 is "before the first".
 package typealias LogIndex = UInt64
 
-/// An entry as the log identifies it: by the Log Matching property, two logs with the same position agree on everything before it.
+/// An entry as the log identifies it: by the Log Matching property, two logs with the same position agree on everything
+/// before it.
 package struct LogPosition: Hashable, Sendable {
   package var term: Term
   package var index: LogIndex

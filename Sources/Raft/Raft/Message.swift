@@ -1,4 +1,5 @@
-/// What members tell one another, and what a member's disk and state machine tell it. Which fields matter depends on the kind.
+/// What members tell one another, and what a member's disk and state machine tell it. Which fields matter depends on
+/// the kind.
 package struct Message: Hashable, Sendable {
   package enum Kind: UInt8, Sendable, CaseIterable {
     /// Entries for the leader to append; forwarded by followers.
@@ -51,7 +52,8 @@ package struct Message: Hashable, Sendable {
   package var from: MemberID
   /// 0 in what is not bound to a term: forwarded requests, and what the state machine says.
   package var term: Term
-  /// With `index`, the position that the entries of an append follow, where the sender's log ends, or how far it is committed.
+  /// With `index`, the position that the entries of an append follow, where the sender's log ends, or how far it is
+  /// committed.
   package var logTerm: Term
   package var index: LogIndex
   package var entries: [Entry]
@@ -68,8 +70,10 @@ package struct Message: Hashable, Sendable {
   package var context: [UInt8]
 
   package init(
-    _ kind: Kind, to: MemberID = .none, from: MemberID = .none, term: Term = 0, logTerm: Term = 0, index: LogIndex = 0, entries: [Entry] = [],
-    commit: LogIndex = 0, snapshot: Snapshot? = nil, isRejection: Bool = false, rejectHint: LogIndex = 0, isTransfer: Bool = false,
+    _ kind: Kind, to: MemberID = .none, from: MemberID = .none, term: Term = 0, logTerm: Term = 0, index: LogIndex = 0,
+    entries: [Entry] = [],
+    commit: LogIndex = 0, snapshot: Snapshot? = nil, isRejection: Bool = false, rejectHint: LogIndex = 0,
+    isTransfer: Bool = false,
     readPosition: UInt64 = 0, context: [UInt8] = []
   ) {
     self.kind = kind
@@ -88,8 +92,8 @@ package struct Message: Hashable, Sendable {
     self.context = context
   }
 
-  /// Speaks for its term: a vote, or anything a member says as leader or follower of that term. Must not leave before the term is on the
-  /// sender's disk: after a crash it might speak for that term again, with another log.
+  /// Speaks for its term: a vote, or anything a member says as leader or follower of that term. Must not leave before
+  /// the term is on the sender's disk: after a crash it might speak for that term again, with another log.
   package var isBoundToTerm: Bool {
     switch kind {
     case .propose, .readIndex, .preVote, .preVoteResponse: false

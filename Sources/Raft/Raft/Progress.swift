@@ -25,7 +25,9 @@ package struct Progress: Hashable, Sendable {
   /// The highest commit index sent to it.
   private var sentCommit: LogIndex = 0
 
-  package init(match: LogIndex = 0, next: LogIndex, inflights: Inflights, isLearner: Bool = false, recentActive: Bool = false) {
+  package init(
+    match: LogIndex = 0, next: LogIndex, inflights: Inflights, isLearner: Bool = false, recentActive: Bool = false
+  ) {
     self.match = match
     self.next = next
     self.inflights = inflights
@@ -94,7 +96,8 @@ package struct Progress: Hashable, Sendable {
     return true
   }
 
-  /// It refused the append that follows `rejected`, and the logs agree at `hint` at the latest. False for an answer to an old message.
+  /// It refused the append that follows `rejected`, and the logs agree at `hint` at the latest. False for an answer to
+  /// an old message.
   mutating func decrease(rejected: LogIndex, hint: LogIndex) -> Bool {
     if state == .replicate {
       guard rejected > match else { return false }

@@ -47,7 +47,9 @@ package struct ProgressTracker: Hashable, Sendable {
   package var committed: LogIndex {
     // The closure is to hold these two, not all of `self`: it runs for every acknowledgement.
     let (members, progresses) = (members, progresses)
-    return configuration.voters.committedIndex { member in members.firstIndex(of: member).map { progresses[$0].match } ?? 0 }
+    return configuration.voters.committedIndex { member in
+      members.firstIndex(of: member).map { progresses[$0].match } ?? 0
+    }
   }
 
   /// Whether a quorum was heard of lately.

@@ -6,7 +6,8 @@ package enum VoteResult: Sendable {
 
 /// Two majorities have a member in common: whatever one of them agreed to, the next one knows (Raft paper, 5.4.3).
 package enum MajorityQuorum {
-  /// The highest index that a majority has acknowledged. Without members everything is: a half of a joint quorum that is empty decides nothing.
+  /// The highest index that a majority has acknowledged. Without members everything is: a half of a joint quorum that
+  /// is empty decides nothing.
   package static func committedIndex(_ members: MemberSet, acknowledged: (MemberID) -> LogIndex) -> LogIndex {
     let count = members.count
     if count == 0 { return .max }
@@ -44,7 +45,8 @@ package enum MajorityQuorum {
   }
 }
 
-/// The voters: while a change of several of them is under way, a majority of the new and one of the old (Raft paper, 6: joint consensus).
+/// The voters: while a change of several of them is under way, a majority of the new and one of the old (Raft paper, 6:
+/// joint consensus).
 package struct JointQuorum: Hashable, Sendable {
   package var incoming: MemberSet
   /// Empty unless a change is under way.

@@ -28,7 +28,9 @@ extension RaftCore {
         send(Message(preVote ? .preVoteResponse : .voteResponse, to: id, term: asked))
       } else {
         send(
-          Message(preVote ? .preVote : .vote, to: member, term: asked, logTerm: last.term, index: last.index, isTransfer: isTransfer))
+          Message(
+            preVote ? .preVote : .vote, to: member, term: asked, logTerm: last.term, index: last.index,
+            isTransfer: isTransfer))
       }
     }
   }

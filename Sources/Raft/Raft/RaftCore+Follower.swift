@@ -54,7 +54,9 @@ extension RaftCore {
     // A guess at where the logs agree that skips this member's own, later terms at once.
     let hint = log.conflict(at: min(previous.index, log.lastIndex), term: previous.term)
     send(
-      Message(.appendResponse, to: message.from, logTerm: hint.term ?? 0, index: previous.index, isRejection: true, rejectHint: hint.index))
+      Message(
+        .appendResponse, to: message.from, logTerm: hint.term ?? 0, index: previous.index, isRejection: true,
+        rejectHint: hint.index))
   }
 
   /// Positions follow one another, terms never go down and none is beyond the leader's.
@@ -83,7 +85,8 @@ extension RaftCore {
       try log.commit(to: metadata.index)
       return false
     }
-    let empty = ProgressTracker(inflights: Inflights(messageLimit: options.maxInflightMessages, byteLimit: options.maxInflightBytes))
+    let empty = ProgressTracker(
+      inflights: Inflights(messageLimit: options.maxInflightMessages, byteLimit: options.maxInflightBytes))
     let restored = try ConfigurationChanger.restore(configuration, into: empty, lastIndex: metadata.index)
     log.restore(snapshot)
     _ = adopt(restored)

@@ -16,7 +16,8 @@ extension RaftCore {
   }
 
   /// Sends what comes next, with a snapshot if need be.
-  /// - Parameter ifEmpty: whether a message without entries is worth sending, for the commit index or to see where the logs agree.
+  /// - Parameter ifEmpty: whether a message without entries is worth sending, for the commit index or to see where the
+  ///   logs agree.
   @discardableResult
   mutating func sendAppend(to member: MemberID, ifEmpty: Bool = true) -> Bool {
     guard let progress = tracker[member], !progress.isPaused else { return false }

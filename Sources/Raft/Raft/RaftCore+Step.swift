@@ -40,13 +40,15 @@ extension RaftCore {
 
   private mutating func answerOlderTerm(_ message: Message) {
     switch message.kind {
-    // A leader that nobody told of the newer term. With pre-vote and check-quorum, this member may be stuck in it: nobody takes over its
-    // term from a vote request. The answer makes the old leader step down, so that all agree on a term again.
+    // A leader that nobody told of the newer term. With pre-vote and check-quorum, this member may be stuck in it:
+    // nobody takes over its term from a vote request. The answer makes the old leader step down, so that all agree on a
+    // term again.
     case .append, .heartbeat:
       if options.checkQuorum || options.preVote { send(Message(.appendResponse, to: message.from)) }
     // Without an answer, members with and without pre-vote could wait for one another.
     case .preVote: refuse(message)
-    // Entries written in an earlier term may have been replaced meanwhile, by others with the same index. A snapshot stays true.
+    // Entries written in an earlier term may have been replaced meanwhile, by others with the same index. A snapshot
+    // stays true.
     case .storageAppendResponse:
       if let snapshot = message.snapshot { stored(snapshot) }
     default: break
@@ -76,9 +78,12 @@ extension RaftCore {
     send(refusal)
   }
 
-  /// What is committed stays so, whatever the term: with the same entry at that place, the log up to there is committed here, too.
+  /// What is committed stays so, whatever the term: with the same entry at that place, the log up to there is committed
+  /// here, too.
   private mutating func learnCommit(_ message: Message) {
-    guard message.isRejection, message.kind == .preVoteResponse || message.kind == .voteResponse, role != .leader else { return }
+    guard message.isRejection, message.kind == .preVoteResponse || message.kind == .voteResponse, role != .leader else {
+      return
+    }
     guard log.commit(message.position) else { return }
     // A change of members among it decides whose votes count: not in the middle of this election.
     if role != .follower, hasUnappliedChange { becomeFollower(term, leader: .none) }

@@ -1,5 +1,6 @@
-/// The Raft state machine: takes ticks, messages and proposals, and changes its state and what is to be sent. It does nothing else: no clock,
-/// no disk, no network (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm"; Ongaro's thesis for the extensions).
+/// The Raft state machine: takes ticks, messages and proposals, and changes its state and what is to be sent. It does
+/// nothing else: no clock, no disk, no network (Ongaro and Ousterhout, "In Search of an Understandable Consensus
+/// Algorithm"; Ongaro's thesis for the extensions).
 struct RaftCore: Sendable {
   let options: RaftOptions
   var term: Term = 0
@@ -84,8 +85,8 @@ struct RaftCore: Sendable {
     default: message.term = term
     }
     switch message.kind {
-    // They promise what is in the log or who was voted for, so that must be on the disk first (Raft thesis, 3.8). A refusal, too, may rest
-    // on what is not there yet.
+    // They promise what is in the log or who was voted for, so that must be on the disk first (Raft thesis, 3.8). A
+    // refusal, too, may rest on what is not there yet.
     case .appendResponse, .voteResponse, .preVoteResponse: messagesAfterAppend.append(message)
     default: messages.append(message)
     }

@@ -56,17 +56,20 @@ package struct RaftLog: Hashable, Sendable {
   }
 
   /// Everything from `index` on, as much as fits; nil when it was cut off.
-  func entries(from index: LogIndex, limit: Int) -> [Entry]? { index > lastIndex ? [] : slice(index..<(lastIndex + 1), limit: limit) }
+  func entries(from index: LogIndex, limit: Int) -> [Entry]? {
+    index > lastIndex ? [] : slice(index..<(lastIndex + 1), limit: limit)
+  }
 }
 
 extension RaftLog {
   /// Adds a leader's own entries.
   mutating func append(_ entries: some Collection<Entry>) { unstable.append(entries) }
 
-  /// Takes entries from the leader when they continue this log, replacing what contradicts them. Returns the last one's index; nil when
-  /// something is missing before them.
+  /// Takes entries from the leader when they continue this log, replacing what contradicts them. Returns the last one's
+  /// index; nil when something is missing before them.
   /// - Throws: `.conflictsWithCommitted`.
-  mutating func append(_ entries: [Entry], after previous: LogPosition, commit: LogIndex) throws(RaftError) -> LogIndex? {
+  mutating func append(_ entries: [Entry], after previous: LogPosition, commit: LogIndex) throws(RaftError) -> LogIndex?
+  {
     guard matches(previous) else { return nil }
     let last = previous.index + UInt64(entries.count)
     if let place = entries.firstIndex(where: { !matches($0.position) }) {
@@ -77,8 +80,8 @@ extension RaftLog {
     return last
   }
 
-  /// The last position up to `index` whose term is at most `term`: no later one can be where two logs agree, if the other is at `term`
-  /// there. The term is nil where the log was cut off.
+  /// The last position up to `index` whose term is at most `term`: no later one can be where two logs agree, if the
+  /// other is at `term` there. The term is nil where the log was cut off.
   func conflict(at index: LogIndex, term bound: Term) -> (index: LogIndex, term: Term?) {
     var index = index
     while index > 0 {
@@ -96,7 +99,8 @@ extension RaftLog {
     committed = index
   }
 
-  /// Commits up to there if the log has that entry. By counting, a leader does so with one of its own term only (Raft paper, 5.4.2).
+  /// Commits up to there if the log has that entry. By counting, a leader does so with one of its own term only (Raft
+  /// paper, 5.4.2).
   mutating func commit(_ position: LogPosition) -> Bool {
     guard position.term != 0, position.index > committed, matches(position) else { return false }
     committed = position.index
@@ -109,7 +113,9 @@ extension RaftLog {
   }
 
   mutating func recover(commit: LogIndex, applied index: LogIndex) throws(RaftError) {
-    guard commit >= committed, commit <= lastIndex else { throw .invalidState("commit \(commit) is outside of the log \(committed)…\(lastIndex)") }
+    guard commit >= committed, commit <= lastIndex else {
+      throw .invalidState("commit \(commit) is outside of the log \(committed)…\(lastIndex)")
+    }
     guard index <= commit else { throw .invalidState("\(index) is applied, but \(commit) committed") }
     committed = commit
     applied = max(applied, index)
@@ -136,7 +142,9 @@ extension RaftLog {
 
 extension RaftLog {
   /// - Parameter allowUnstable: whether committed entries may be applied before they are on this disk.
-  private func appliable(_ allowUnstable: Bool) -> LogIndex { allowUnstable ? committed : min(committed, unstable.offset - 1) }
+  private func appliable(_ allowUnstable: Bool) -> LogIndex {
+    allowUnstable ? committed : min(committed, unstable.offset - 1)
+  }
 
   func hasNextCommitted(allowUnstable: Bool) -> Bool {
     !isApplyingPaused && !hasPendingSnapshot && applying < appliable(allowUnstable)

@@ -11,9 +11,9 @@ package struct RaftOptions: Hashable, Sendable {
   /// A follower that hears nothing for this many ticks, up to twice as many, begins an election.
   package var electionTicks: Int
   package var heartbeatTicks: Int
-  /// A candidate that gets no majority asks again after so many ticks instead of a whole election timeout: it asks because the leader is
-  /// gone, and waits only for those who have not noticed yet. Doubled with each time, up to an election timeout: the answers may just take
-  /// longer. Nil: as etcd's, a whole one.
+  /// A candidate that gets no majority asks again after so many ticks instead of a whole election timeout: it asks
+  /// because the leader is gone, and waits only for those who have not noticed yet. Doubled with each time, up to an
+  /// election timeout: the answers may just take longer. Nil: as etcd's, a whole one.
   package var candidateRetryTicks: ClosedRange<Int>?
   /// Of the entries of one append, in bytes; a single larger entry still goes.
   package var maxMessageSize = Int.max
@@ -33,11 +33,12 @@ package struct RaftOptions: Hashable, Sendable {
   package var forwardsProposals = true
   package var validatesConfigurationChanges = true
   package var stepsDownOnRemoval = true
-  /// A refused vote says how far the log is committed, as tikv's raft-rs does. Without, two members of which one was removed can be stuck:
-  /// the removed one knows that it is, and wants no more votes, but has more of the log than the other, whom it therefore refuses its own.
+  /// A refused vote says how far the log is committed, as tikv's raft-rs does. Without, two members of which one was
+  /// removed can be stuck: the removed one knows that it is, and wants no more votes, but has more of the log than the
+  /// other, whom it therefore refuses its own.
   package var refusalsTellCommit = true
-  /// Who knows the configuration that the log began with, which is not in the log; nil: everybody. Others need a snapshot: by the log alone
-  /// they would take themselves for the only members.
+  /// Who knows the configuration that the log began with, which is not in the log; nil: everybody. Others need a
+  /// snapshot: by the log alone they would take themselves for the only members.
   package var founders: MemberSet?
 
   /// Why nobody can be a member with these options; nil when all is well.

@@ -1,5 +1,5 @@
-/// Reads waiting for a quorum to confirm that this is still the leader. They are numbered in the order they came; a heartbeat carries the
-/// number of the newest, so one round confirms all of them (Raft thesis, 6.4).
+/// Reads waiting for a quorum to confirm that this is still the leader. They are numbered in the order they came; a
+/// heartbeat carries the number of the newest, so one round confirms all of them (Raft thesis, 6.4).
 struct ReadIndexQueue: Hashable, Sendable {
   struct Request: Hashable, Sendable {
     var from: MemberID

@@ -4,7 +4,8 @@
 /// 2. write `hardState`, `snapshot` and `entries`, and sync them if `mustSync`; only then send `messagesAfterAppend`;
 /// 3. apply `committedEntries`; only then step `messagesAfterApply`.
 ///
-/// Messages to the member itself are stepped, not sent. Writes must be finished in the order they were handed out, and so must applying.
+/// Messages to the member itself are stepped, not sent. Writes must be finished in the order they were handed out, and
+/// so must applying.
 package struct Ready: Sendable {
   /// Nil when leader and role are what they were.
   package var softState: SoftState?
@@ -24,5 +25,7 @@ package struct Ready: Sendable {
   package var mustSync = false
 
   /// Whether anything is to be written or waits for what is being written.
-  package var hasAppend: Bool { hardState != nil || snapshot != nil || !entries.isEmpty || !messagesAfterAppend.isEmpty }
+  package var hasAppend: Bool {
+    hardState != nil || snapshot != nil || !entries.isEmpty || !messagesAfterAppend.isEmpty
+  }
 }

@@ -1,4 +1,5 @@
-/// What of the log is known to be on disk, from the newest compaction on. The owner of a `RawNode` keeps it in step with the disk.
+/// What of the log is known to be on disk, from the newest compaction on. The owner of a `RawNode` keeps it in step
+/// with the disk.
 package struct StableLog: Hashable, Sendable {
   /// The last entry that was cut off.
   package private(set) var base: LogPosition
@@ -45,7 +46,8 @@ package struct StableLog: Hashable, Sendable {
     snapshot = new
   }
 
-  /// The lowest index from which on the entries up to `end` take at most `bytes`: where to cut the log off to keep about that much.
+  /// The lowest index from which on the entries up to `end` take at most `bytes`: where to cut the log off to keep
+  /// about that much.
   package func index(ofLast bytes: Int, through end: LogIndex) -> LogIndex {
     var index = min(end, lastIndex)
     var size = 0

@@ -1,4 +1,5 @@
-/// What a member must remember across a restart before its votes and acknowledgements count (Raft paper, figure 2: persistent state).
+/// What a member must remember across a restart before its votes and acknowledgements count (Raft paper, figure 2:
+/// persistent state).
 package struct HardState: Hashable, Sendable {
   package var term: Term
   package var vote: MemberID

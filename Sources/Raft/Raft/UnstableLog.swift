@@ -1,4 +1,5 @@
-/// What is not known to be on disk yet: entries, and a snapshot received from the leader. Both may be on their way to it.
+/// What is not known to be on disk yet: entries, and a snapshot received from the leader. Both may be on their way to
+/// it.
 struct UnstableLog: Hashable, Sendable {
   private(set) var snapshot: Snapshot?
   private var isSnapshotInProgress = false
@@ -21,7 +22,9 @@ struct UnstableLog: Hashable, Sendable {
     return entries[Int(index - offset)].term
   }
 
-  func slice(_ range: Range<LogIndex>) -> ArraySlice<Entry> { entries[Int(range.lowerBound - offset)..<Int(range.upperBound - offset)] }
+  func slice(_ range: Range<LogIndex>) -> ArraySlice<Entry> {
+    entries[Int(range.lowerBound - offset)..<Int(range.upperBound - offset)]
+  }
 
   /// Not handed out to be written yet.
   var nextEntries: ArraySlice<Entry> { entries[Int(offsetInProgress - offset)...] }

@@ -1,10 +1,10 @@
 import Glibc
 
-/// The index of the last acknowledged entry, kept beside the database: a log that ends before it has lost its tail, which the
-/// database alone cannot know when its write-ahead log is damaged or gone.
+/// The index of the last acknowledged entry, kept beside the database: a log that ends before it has lost its tail,
+/// which the database alone cannot know when its write-ahead log is damaged or gone.
 ///
-/// It is overwritten in place after each commit and never synced: it can be too old (then it finds less), never too new. It counts
-/// only for the very file it was written beside, so that a copy or a restored backup is not refused.
+/// It is overwritten in place after each commit and never synced: it can be too old (then it finds less), never too
+/// new. It counts only for the very file it was written beside, so that a copy or a restored backup is not refused.
 final class AcknowledgedMark: Sendable {
   private let file: Int32
   private let database: FileIdentity
@@ -42,7 +42,8 @@ final class AcknowledgedMark: Sendable {
     try FileSystem.sync(directory)
   }
 
-  /// Before entries are replaced by fewer ones: an older, higher mark must not survive a power loss and speak of entries that were given up.
+  /// Before entries are replaced by fewer ones: an older, higher mark must not survive a power loss and speak of
+  /// entries that were given up.
   func lower(to index: UInt64) {
     guard let known = self.index, known > index else { return }
     record(index)

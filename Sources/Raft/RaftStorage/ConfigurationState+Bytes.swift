@@ -1,6 +1,7 @@
 package import Raft
 
-/// As snapshots keep it: the number of each list, its members (8 bytes, little endian), whether a joint configuration ends by itself.
+/// As snapshots keep it: the number of each list, its members (8 bytes, little endian), whether a joint configuration
+/// ends by itself.
 extension ConfigurationState {
   package var bytes: [UInt8] {
     var bytes: [UInt8] = []
@@ -23,7 +24,10 @@ extension ConfigurationState {
       }
       return members
     }
-    guard let voters = members(), let outgoing = members(), let learners = members(), let next = members(), rest.count == 1 else { return nil }
-    self.init(voters: voters, votersOutgoing: outgoing, learners: learners, learnersNext: next, autoLeave: rest.first == 1)
+    guard let voters = members(), let outgoing = members(), let learners = members(), let next = members(),
+      rest.count == 1
+    else { return nil }
+    self.init(
+      voters: voters, votersOutgoing: outgoing, learners: learners, learnersNext: next, autoLeave: rest.first == 1)
   }
 }

@@ -2,7 +2,8 @@ import ClusterModel
 import Glibc
 import NIOConcurrencyHelpers
 
-/// Keeps a second process from opening the same data directory. Held until `release`; the kernel releases it when the process dies.
+/// Keeps a second process from opening the same data directory. Held until `release`; the kernel releases it when the
+/// process dies.
 package final class DirectoryLock: Sendable {
   private let held: NIOLockedValueBox<Int32?>
 
@@ -20,7 +21,8 @@ package final class DirectoryLock: Sendable {
       let owner = count > 0 ? " (process \(String(decoding: digits[..<count], as: UTF8.self)))" : ""
       throw WarrenError(
         .failedPrecondition,
-        "\(dataDirectory) is in use by another warren\(owner). Stop that one first, or give this one another directory with --data-dir.")
+        "\(dataDirectory) is in use by another warren\(owner). Stop that one first, or give this one another directory with --data-dir."
+      )
     }
     let pid = Array(String(getpid()).utf8)
     // Only a hint for people: that it cannot be written takes nothing from the lock.

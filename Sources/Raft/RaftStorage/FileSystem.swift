@@ -60,7 +60,9 @@ enum FileSystem {
     var names: [String] = []
     while let entry = readdir(stream) {
       let name = withUnsafePointer(to: &entry.pointee.d_name) { pointer in
-        pointer.withMemoryRebound(to: CChar.self, capacity: MemoryLayout.size(ofValue: pointer.pointee)) { String(cString: $0) }
+        pointer.withMemoryRebound(to: CChar.self, capacity: MemoryLayout.size(ofValue: pointer.pointee)) {
+          String(cString: $0)
+        }
       }
       if name != ".", name != ".." { names.append(name) }
     }
@@ -70,7 +72,9 @@ enum FileSystem {
   /// Removes a directory and the files in it.
   static func removeDirectory(_ path: String) throws {
     guard exists(path) else { return }
-    for name in try list(path) { guard unlink("\(path)/\(name)") == 0 else { throw failure("remove", "\(path)/\(name)") } }
+    for name in try list(path) {
+      guard unlink("\(path)/\(name)") == 0 else { throw failure("remove", "\(path)/\(name)") }
+    }
     guard rmdir(path) == 0 else { throw failure("remove", path) }
   }
 
@@ -104,6 +108,8 @@ enum FileSystem {
   static func failure(_ verb: String, _ path: String) -> WarrenError {
     let number = errno
     let code: WarrenError.Code = number == ENOSPC || number == EDQUOT ? .resourceExhausted : .failedPrecondition
-    return WarrenError(code, "Cannot \(verb) \(path): \(String(cString: strerror(number))). Check the path, its permissions and the disk.")
+    return WarrenError(
+      code,
+      "Cannot \(verb) \(path): \(String(cString: strerror(number))). Check the path, its permissions and the disk.")
   }
 }

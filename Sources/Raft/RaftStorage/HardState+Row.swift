@@ -6,13 +6,20 @@ extension HardState {
 
   /// Empty when none was written yet.
   static func read(_ database: Database, _ location: LogLocation) throws -> HardState {
-    guard let row = try Row.fetchOne(database, sql: "SELECT term, vote, commit_index, checksum FROM hard_state") else { return HardState() }
-    guard let term = row[0] as Int64?, let vote = row[1] as Int64?, let commit = row[2] as Int64?, let checksum = row[3] as Int64? else {
+    guard let row = try Row.fetchOne(database, sql: "SELECT term, vote, commit_index, checksum FROM hard_state") else {
+      return HardState()
+    }
+    guard let term = row[0] as Int64?, let vote = row[1] as Int64?, let commit = row[2] as Int64?,
+      let checksum = row[3] as Int64?
+    else {
       throw location.damage("the term and vote record cannot be read.")
     }
     let state = HardState(
-      term: UInt64(bitPattern: term), vote: MemberID(rawValue: UInt64(bitPattern: vote)), commit: UInt64(bitPattern: commit))
-    guard Int64(state.checksum) == checksum else { throw location.damage("the term and vote record fails its checksum.") }
+      term: UInt64(bitPattern: term), vote: MemberID(rawValue: UInt64(bitPattern: vote)),
+      commit: UInt64(bitPattern: commit))
+    guard Int64(state.checksum) == checksum else {
+      throw location.damage("the term and vote record fails its checksum.")
+    }
     return state
   }
 

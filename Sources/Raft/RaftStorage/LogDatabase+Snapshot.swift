@@ -3,8 +3,9 @@ import GRDB
 import NIOConcurrencyHelpers
 package import Raft
 
-/// Saving a snapshot takes several short transactions, so that entries can be appended between them: its chunks, then the one that
-/// makes it the snapshot and drops the entries in it, then the old one's chunks. A crash between two leaves the old snapshot with all its entries.
+/// Saving a snapshot takes several short transactions, so that entries can be appended between them: its chunks, then
+/// the one that makes it the snapshot and drops the entries in it, then the old one's chunks. A crash between two
+/// leaves the old snapshot with all its entries.
 extension LogDatabase {
   package func writeSnapshotChunk(_ number: Int, _ data: [UInt8], of info: LogSnapshotInfo) throws(WarrenError) {
     let newest = snapshot.index
@@ -13,13 +14,17 @@ extension LogDatabase {
     state.withLockedValue { $0.unchecked += data.count + 4096 }
   }
 
-  /// Makes a snapshot of this log whose chunks are all written the current one, and removes the entries it covers, in one transaction.
+  /// Makes a snapshot of this log whose chunks are all written the current one, and removes the entries it covers, in
+  /// one transaction.
   package func adoptSnapshot(_ info: LogSnapshotInfo) throws(WarrenError) {
     let (newest, last) = (snapshot.index, lastIndex)
-    try refusing { () throws(LogWriteError) in guard newest < info.index, info.index <= last else { throw .misplacedSnapshot(info.index) } }
+    try refusing { () throws(LogWriteError) in
+      guard newest < info.index, info.index <= last else { throw .misplacedSnapshot(info.index) }
+    }
     try write { database in
       guard try info.countChunks(database) == info.chunks else {
-        throw WarrenError(.internalError, "Parts of the snapshot at entry \(info.index) are missing. Report this as a bug of warren.")
+        throw WarrenError(
+          .internalError, "Parts of the snapshot at entry \(info.index) are missing. Report this as a bug of warren.")
       }
       try info.insert(into: database)
       try database.execute(sql: #"DELETE FROM entries WHERE "index" <= ?"#, arguments: [Int64(info.index)])
@@ -30,13 +35,15 @@ extension LogDatabase {
     }
   }
 
-  /// Begins anew behind a snapshot from the leader whose chunks are all written, and are read for that once more: what the log held
-  /// contradicts it or is in it.
+  /// Begins anew behind a snapshot from the leader whose chunks are all written, and are read for that once more: what
+  /// the log held contradicts it or is in it.
   /// - Throws: `.dataLoss` when they are not all there and as they were sent; nothing is changed then.
   package func installSnapshot(_ info: LogSnapshotInfo, hardState new: HardState) throws(WarrenError) {
     let before = state.withLockedValue { $0 }
     let hardState = try refusing { () throws(LogWriteError) in
-      guard info.index > max(before.snapshot.index, before.hardState.commit) else { throw .misplacedSnapshot(info.index) }
+      guard info.index > max(before.snapshot.index, before.hardState.commit) else {
+        throw .misplacedSnapshot(info.index)
+      }
       return try before.hardState.followed(by: new)
     }
     try verifyReceived(info)
@@ -61,15 +68,17 @@ extension LogDatabase {
     try read { try info.readChunk(number, $0, location) }
   }
 
-  /// Removes one chunk that belongs neither to the current snapshot nor to one of those that are being sent or received. False when there
-  /// is none left.
+  /// Removes one chunk that belongs neither to the current snapshot nor to one of those that are being sent or
+  /// received. False when there is none left.
   package func removeStaleChunk(keeping others: Set<LogIndex> = []) throws(WarrenError) -> Bool {
     let known = others.union([snapshot.index])
     return try write { database in
       let incoming = try LogSnapshotInfo.readIncoming(database, location)
       let kept = known.union(incoming.map { [$0.index] } ?? []).map { String($0) }.joined(separator: ",")
       try database.execute(
-        sql: "DELETE FROM snapshot_chunks WHERE rowid = (SELECT rowid FROM snapshot_chunks WHERE snapshot NOT IN (\(kept)) LIMIT 1)")
+        sql:
+          "DELETE FROM snapshot_chunks WHERE rowid = (SELECT rowid FROM snapshot_chunks WHERE snapshot NOT IN (\(kept)) LIMIT 1)"
+      )
       return database.changesCount > 0
     }
   }
@@ -83,7 +92,9 @@ extension LogDatabase {
       var data: [UInt8] = []
       data.reserveCapacity(info.size)
       for number in 0..<info.chunks { data += try info.readChunk(number, database, location) }
-      guard data.count == info.size else { throw location.damage("the snapshot at entry \(info.index) is not as long as it was.") }
+      guard data.count == info.size else {
+        throw location.damage("the snapshot at entry \(info.index) is not as long as it was.")
+      }
       return (info, data)
     }
   }

@@ -4,10 +4,12 @@ package import Logging
 import NIOConcurrencyHelpers
 package import Raft
 
-/// What one Raft member must not forget: its log, its newest snapshot, its term and vote. One SQLite database in `DIR/raft`, in WAL mode with `synchronous=FULL`.
+/// What one Raft member must not forget: its log, its newest snapshot, its term and vote. One SQLite database in
+/// `DIR/raft`, in WAL mode with `synchronous=FULL`.
 ///
-/// Every call blocks until it is done and may sync the disk: call it from a thread of one's own, never from the cooperative pool.
-/// When a call has failed with anything but `.resourceExhausted`, nothing is known about what is on the disk: end the process and start again.
+/// Every call blocks until it is done and may sync the disk: call it from a thread of one's own, never from the
+/// cooperative pool. When a call has failed with anything but `.resourceExhausted`, nothing is known about what is on
+/// the disk: end the process and start again.
 package final class LogDatabase: MemberStorage {
   struct State {
     var lastIndex: LogIndex = 0
@@ -28,11 +30,13 @@ package final class LogDatabase: MemberStorage {
   /// Whether there is a log, or what is left of one.
   package static func exists(dataDirectory: String) -> Bool {
     let location = LogLocation(dataDirectory: dataDirectory)
-    return [location.database, location.writeAheadLog, location.mark].contains(where: FileSystem.exists) || location.recoveryWasInterrupted
+    return [location.database, location.writeAheadLog, location.mark].contains(where: FileSystem.exists)
+      || location.recoveryWasInterrupted
   }
 
   /// Makes an empty log and opens it. A crash meanwhile leaves either none or a whole one.
-  /// - Parameter founders: the members of a new cluster, without others this one; none for a member that joins a cluster and is told.
+  /// - Parameter founders: the members of a new cluster, without others this one; none for a member that joins a
+  ///   cluster and is told.
   /// - Throws: `.alreadyExists` when there is one.
   package static func create(
     dataDirectory: String, identity: LogIdentity, founders: MemberSet? = nil, logger: Logger
@@ -42,22 +46,29 @@ package final class LogDatabase: MemberStorage {
     let lock = try location.lock()
     if exists(dataDirectory: dataDirectory) {
       throw WarrenError(
-        .alreadyExists, "\(location.directory) already holds a cluster's log. Start it with: warren start --data-dir \(dataDirectory)")
+        .alreadyExists,
+        "\(location.directory) already holds a cluster's log. Start it with: warren start --data-dir \(dataDirectory)")
     }
     let beginning = LogSnapshotInfo(
-      index: 0, term: 0, configuration: ConfigurationState(voters: founders ?? [MemberID(rawValue: identity.memberID)]), size: 0)
-    try location.translating { try LogSchema.build(in: location.unfinished, identity: identity, snapshot: beginning) { _ in } }
+      index: 0, term: 0, configuration: ConfigurationState(voters: founders ?? [MemberID(rawValue: identity.memberID)]),
+      size: 0)
+    try location.translating {
+      try LogSchema.build(in: location.unfinished, identity: identity, snapshot: beginning) { _ in }
+    }
     try FileSystem.rename(location.unfinished, to: location.directory)
     try FileSystem.sync(dataDirectory)
     return try LogDatabase(location: location, lock: lock, logger: logger)
   }
 
-  /// Opens a log and checks that nothing is missing from it. What entries and snapshot hold is checked when they are read.
-  /// - Throws: `.notFound`; `.failedPrecondition` when another process has it open; `.dataLoss` when it is damaged, naming the command to run.
+  /// Opens a log and checks that nothing is missing from it. What entries and snapshot hold is checked when they are
+  /// read.
+  /// - Throws: `.notFound`; `.failedPrecondition` when another process has it open; `.dataLoss` when it is damaged,
+  ///   naming the command to run.
   package static func open(dataDirectory: String, logger: Logger) throws -> LogDatabase {
     let location = LogLocation(dataDirectory: dataDirectory)
     guard exists(dataDirectory: dataDirectory) else {
-      throw WarrenError(.notFound, "\(dataDirectory) holds no cluster. Make one with: warren cluster init --data-dir \(dataDirectory)")
+      throw WarrenError(
+        .notFound, "\(dataDirectory) holds no cluster. Make one with: warren cluster init --data-dir \(dataDirectory)")
     }
     let lock = try location.lock()
     return try LogDatabase(location: location, lock: lock, logger: logger)
@@ -68,18 +79,23 @@ package final class LogDatabase: MemberStorage {
     self.lock = lock
     self.logger = logger
     if location.recoveryWasInterrupted { throw location.damage("an earlier recovery was interrupted.") }
-    guard FileSystem.exists(location.database) else { throw location.damage("the file \(location.database) is missing.") }
+    guard FileSystem.exists(location.database) else {
+      throw location.damage("the file \(location.database) is missing.")
+    }
     try FileSystem.makePrivateDirectory(location.directory)
     try WriteAheadLogScan.verify(location)
     (queue, identity, mark, state) = try location.translating {
       let queue = try LogSchema.connect(to: location.database)
       try queue.writeWithoutTransaction { try LogSchema.upgrade($0, location) }
-      let (identity, snapshot) = try queue.read { (try LogSchema.readIdentity($0, location), try LogSnapshotInfo.read($0, location)) }
+      let (identity, snapshot) = try queue.read {
+        (try LogSchema.readIdentity($0, location), try LogSnapshotInfo.read($0, location))
+      }
       let mark = try AcknowledgedMark(path: location.mark, of: FileSystem.identity(of: location.database))
       return (queue, identity, mark, NIOLockedValueBox(State(snapshot: snapshot)))
     }
     try verifyComplete()
-    // What a torn transaction left behind the last whole one must not stay there: after the next power cut `WriteAheadLogScan` would count it.
+    // What a torn transaction left behind the last whole one must not stay there: after the next power cut
+    // `WriteAheadLogScan` would count it.
     try checkpoint(.truncate)
   }
 
@@ -91,7 +107,8 @@ package final class LogDatabase: MemberStorage {
     let (first, last, count, hardState) = try location.translating {
       try queue.writeWithoutTransaction { database in
         let row = try Row.fetchOne(database, sql: #"SELECT min("index"), max("index"), count(*) FROM entries"#)
-        try LogSnapshotInfo.dropStrayChunks(database, keeping: snapshot, and: LogSnapshotInfo.readIncoming(database, location))
+        try LogSnapshotInfo.dropStrayChunks(
+          database, keeping: snapshot, and: LogSnapshotInfo.readIncoming(database, location))
         return (row?[0] as Int64?, row?[1] as Int64?, row?[2] as Int64? ?? 0, try HardState.read(database, location))
       }
     }
@@ -106,7 +123,8 @@ package final class LogDatabase: MemberStorage {
     if let acknowledged, acknowledged > lastIndex {
       throw location.damage("it ends at entry \(lastIndex), but entry \(acknowledged) was acknowledged once.")
     }
-    // Alone, a copy is better than nothing. Among others, nobody can tell what the copied member acknowledged afterwards, or whom it voted for.
+    // Alone, a copy is better than nothing. Among others, nobody can tell what the copied member acknowledged
+    // afterwards, or whom it voted for.
     if acknowledged == nil, location.isAmongOthers, lastIndex > 0 || !hardState.isEmpty {
       throw location.damage("its files are not those that this manager wrote, but a copy of unknown age.")
     }
@@ -125,8 +143,8 @@ package final class LogDatabase: MemberStorage {
   package var hardState: HardState { state.withLockedValue { $0.hardState } }
   package var snapshot: LogSnapshotInfo { state.withLockedValue { $0.snapshot } }
 
-  /// Writes in one transaction: all of it is durable when this returns, nothing when it throws `.resourceExhausted`. Entries that take the
-  /// place of others remove everything after those.
+  /// Writes in one transaction: all of it is durable when this returns, nothing when it throws `.resourceExhausted`.
+  /// Entries that take the place of others remove everything after those.
   package func write(_ batch: [LogWrite]) throws(WarrenError) {
     let before = state.withLockedValue { $0 }
     let change = try refusing { () throws(LogWriteError) in
@@ -142,7 +160,8 @@ package final class LogDatabase: MemberStorage {
           var end = before.lastIndex
           for entries in batch.map(\.entries) where !entries.isEmpty {
             if entries[0].index <= end {
-              try database.execute(sql: #"DELETE FROM entries WHERE "index" >= ?"#, arguments: [Int64(entries[0].index)])
+              try database.execute(
+                sql: #"DELETE FROM entries WHERE "index" >= ?"#, arguments: [Int64(entries[0].index)])
             }
             for entry in entries { try entry.insert(into: database) }
             end = entries[0].index + UInt64(entries.count) - 1
@@ -162,7 +181,9 @@ package final class LogDatabase: MemberStorage {
 
   /// Puts a refusal into words.
   func refusing<Result>(_ check: () throws(LogWriteError) -> Result) throws(WarrenError) -> Result {
-    do { return try check() } catch { throw WarrenError(.internalError, "\(error). Nothing was stored; report this as a bug of warren.") }
+    do { return try check() } catch {
+      throw WarrenError(.internalError, "\(error). Nothing was stored; report this as a bug of warren.")
+    }
   }
 
   /// The entries that follow `index`, as many as fit into `byteLimit` and at least one; empty at the end of the log.
@@ -172,7 +193,8 @@ package final class LogDatabase: MemberStorage {
       var entries: [Entry] = []
       var size = 0
       let rows = try Row.fetchCursor(
-        database, sql: #"SELECT "index", term, kind, data, checksum FROM entries WHERE "index" > ? ORDER BY "index""#, arguments: [Int64(index)])
+        database, sql: #"SELECT "index", term, kind, data, checksum FROM entries WHERE "index" > ? ORDER BY "index""#,
+        arguments: [Int64(index)])
       while size < byteLimit, let row = try rows.next() {
         let entry = try Entry(row, location)
         guard entry.index == index + UInt64(entries.count) + 1 else {
@@ -185,7 +207,8 @@ package final class LogDatabase: MemberStorage {
     }
   }
 
-  /// Moves what was written from the write-ahead log into the database when that has grown beyond 4 MiB. To be called now and then after writes.
+  /// Moves what was written from the write-ahead log into the database when that has grown beyond 4 MiB. To be called
+  /// now and then after writes.
   package func checkpointIfNeeded() throws(WarrenError) {
     if state.withLockedValue({ $0.unchecked > Self.checkpointSize }) { try checkpoint(.passive) }
   }
@@ -202,11 +225,14 @@ package final class LogDatabase: MemberStorage {
 
   private static let checkpointSize = 4 << 20
 
-  /// GRDB's own `read` takes the process down after `close`, and the next chunk of a snapshot may be asked for until the process ends.
+  /// GRDB's own `read` takes the process down after `close`, and the next chunk of a snapshot may be asked for until
+  /// the process ends.
   func read<Result>(_ body: (Database) throws -> Result) throws(WarrenError) -> Result {
     try location.translating {
       try queue.inDatabase { database in
-        guard database.sqliteConnection != nil else { throw WarrenError(.cancelled, "The log in \(location.directory) is closed.") }
+        guard database.sqliteConnection != nil else {
+          throw WarrenError(.cancelled, "The log in \(location.directory) is closed.")
+        }
         return try body(database)
       }
     }

@@ -8,7 +8,9 @@ extension LogLocation {
   }
 
   package var full: WarrenError {
-    WarrenError(.resourceExhausted, "The disk that holds \(directory) is full: nothing was stored. Free some space and try again.")
+    WarrenError(
+      .resourceExhausted, "The disk that holds \(directory) is full: nothing was stored. Free some space and try again."
+    )
   }
 
   func describe(_ error: any Error) -> WarrenError {
@@ -18,16 +20,20 @@ extension LogLocation {
     case .SQLITE_CORRUPT?, .SQLITE_NOTADB?, .SQLITE_MISMATCH?, .SQLITE_ERROR?:
       damage("SQLite cannot read it.", cause: error)
     case .SQLITE_BUSY?, .SQLITE_LOCKED?:
-      WarrenError(.failedPrecondition, "\(database) is in use by another program. Close that one and start again.", cause: error)
+      WarrenError(
+        .failedPrecondition, "\(database) is in use by another program. Close that one and start again.", cause: error)
     case .SQLITE_CANTOPEN?, .SQLITE_READONLY?, .SQLITE_PERM?, .SQLITE_AUTH?:
-      WarrenError(.failedPrecondition, "Cannot open \(database) for writing. Check who owns it, its permissions and the file system.", cause: error)
+      WarrenError(
+        .failedPrecondition,
+        "Cannot open \(database) for writing. Check who owns it, its permissions and the file system.", cause: error)
     case .SQLITE_IOERR?:
       WarrenError(
         .internalError,
         "Reading, writing or syncing \(database) failed, so it is unknown what is on the disk. This process must end; check the disk (dmesg), then start it again.",
         cause: error)
     default:
-      WarrenError(.internalError, "The database \(database) failed. Start again; if it happens again, report it.", cause: error)
+      WarrenError(
+        .internalError, "The database \(database) failed. Start again; if it happens again, report it.", cause: error)
     }
   }
 }

@@ -37,9 +37,12 @@ package struct LogLocation: Sendable {
   }
 
   /// The damaged log was moved away and the new one not yet put in its place.
-  var recoveryWasInterrupted: Bool { !FileSystem.exists(directory) && FileSystem.exists(unfinished) && lastSetAside > 0 }
+  var recoveryWasInterrupted: Bool {
+    !FileSystem.exists(directory) && FileSystem.exists(unfinished) && lastSetAside > 0
+  }
 
-  /// Has every later start refuse the log, as that of one of several whose files are a copy: it lacks what its member has acknowledged.
+  /// Has every later start refuse the log, as that of one of several whose files are a copy: it lacks what its member
+  /// has acknowledged.
   package func disown() throws {
     guard unlink(mark) == 0 || errno == ENOENT else { throw FileSystem.failure("remove", mark) }
     try FileSystem.sync(directory)
@@ -52,7 +55,8 @@ package struct LogLocation: Sendable {
       isAmongOthers
       ? adviceAmongOthers
       : "To lose nothing, restore a copy of \(directory). To keep the intact part, see what would be lost with: \(recoverCommand)"
-    return WarrenError(.dataLoss, "The cluster's log in \(directory) is damaged: \(what) Nothing was changed. \(advice)", cause: cause)
+    return WarrenError(
+      .dataLoss, "The cluster's log in \(directory) is damaged: \(what) Nothing was changed. \(advice)", cause: cause)
   }
 
   var adviceAmongOthers: String {

@@ -24,7 +24,9 @@ package struct LogBeginning: Sendable {
     let info = LogSnapshotInfo(index: index, term: term, configuration: identity.alone, size: state.count)
     try location.translating {
       try LogSchema.build(in: location.unfinished, identity: identity, snapshot: info) { database in
-        for number in 0..<info.chunks { try info.insertChunk(number, Array(state[info.range(ofChunk: number)]), into: database) }
+        for number in 0..<info.chunks {
+          try info.insertChunk(number, Array(state[info.range(ofChunk: number)]), into: database)
+        }
         try HardState(term: term, vote: .none, commit: index).insert(into: database)
       }
     }
@@ -38,7 +40,9 @@ extension LogDatabase {
     let location = LogLocation(dataDirectory: dataDirectory)
     let lock = try location.lock()
     defer { lock.release() }
-    if exists(dataDirectory: dataDirectory) { throw WarrenError(.alreadyExists, "\(location.directory) already holds a cluster's log") }
+    if exists(dataDirectory: dataDirectory) {
+      throw WarrenError(.alreadyExists, "\(location.directory) already holds a cluster's log")
+    }
     try beginning.build(location)
     try FileSystem.rename(location.unfinished, to: location.directory)
     try FileSystem.sync(dataDirectory)
@@ -65,8 +69,8 @@ extension LogRecovery {
     package var snapshot: (index: LogIndex, data: [UInt8])?
     /// All that follow the snapshot; whether the last of them were ever committed nobody can tell.
     package var entries: [Entry]
-    /// Of the last entry. Of several logs the one where it is highest has everything that was committed, and among equal ones the longest
-    /// (Raft, 5.4.1).
+    /// Of the last entry. Of several logs the one where it is highest has everything that was committed, and among
+    /// equal ones the longest (Raft, 5.4.1).
     package var lastTerm: Term
     /// The newest that its member heard of.
     package var term: Term
@@ -80,8 +84,9 @@ extension LogRecovery {
     return try content()
   }
 
-  /// For the last of several managers: a log that begins with what `beginning` makes of the old one takes its place. The old one is kept aside.
-  /// After a crash meanwhile the log is still refused, or still the old one, and this can be run again.
+  /// For the last of several managers: a log that begins with what `beginning` makes of the old one takes its place.
+  /// The old one is kept aside. After a crash meanwhile the log is still refused, or still the old one, and this can be
+  /// run again.
   /// - Returns: where the old files are now.
   /// - Throws: `.failedPrecondition` while a warren has it open; `.dataLoss` when not even its beginning can be read.
   package func refound(_ beginning: (Content) throws -> LogBeginning) throws -> String {
@@ -96,6 +101,7 @@ extension LogRecovery {
     let (report, snapshot, entries, hardState) = try salvage()
     let data = snapshot.info.index == 0 ? nil : (index: snapshot.info.index, data: snapshot.chunks.flatMap { $0 })
     let lastTerm = entries.last?.term ?? snapshot.info.term
-    return Content(report: report, snapshot: data, entries: entries, lastTerm: lastTerm, term: max(hardState.term, lastTerm))
+    return Content(
+      report: report, snapshot: data, entries: entries, lastTerm: lastTerm, term: max(hardState.term, lastTerm))
   }
 }

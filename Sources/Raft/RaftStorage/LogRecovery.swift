@@ -2,7 +2,8 @@ import ClusterModel
 import GRDB
 import Raft
 
-/// What `warren cluster recover` does with a damaged log: goes on with the part before the damage and keeps the damaged files aside.
+/// What `warren cluster recover` does with a damaged log: goes on with the part before the damage and keeps the damaged
+/// files aside.
 package struct LogRecovery: Sendable {
   package struct Report: Sendable, Equatable {
     package var identity: LogIdentity
@@ -27,25 +28,30 @@ package struct LogRecovery: Sendable {
   package init(dataDirectory: String) { location = LogLocation(dataDirectory: dataDirectory) }
 
   /// Looks, without changing anything.
-  /// - Throws: `.failedPrecondition` while a warren has the log open; `.dataLoss` when not even the beginning can be read.
+  /// - Throws: `.failedPrecondition` while a warren has the log open; `.dataLoss` when not even the beginning can be
+  ///   read.
   package func inspect() throws -> Report {
     let lock = try location.lock()
     defer { lock.release() }
     return try salvage().report
   }
 
-  /// Puts a new log with the intact entries in the damaged one's place. After a crash meanwhile the log is still refused, and this can be run again.
+  /// Puts a new log with the intact entries in the damaged one's place. After a crash meanwhile the log is still
+  /// refused, and this can be run again.
   /// - Throws: `.failedPrecondition` for one of several managers, which has to `rejoin`.
   package func recover() throws -> Report {
     let lock = try location.lock()
     defer { lock.release() }
     var (report, snapshot, entries, hardState) = try salvage()
     if report.isAmongOthers {
-      throw WarrenError(.failedPrecondition, "The log in \(location.directory) is not recovered in part. \(location.adviceAmongOthers)")
+      throw WarrenError(
+        .failedPrecondition, "The log in \(location.directory) is not recovered in part. \(location.adviceAmongOthers)")
     }
     try location.translating {
       try LogSchema.build(in: location.unfinished, identity: report.identity, snapshot: snapshot.info) { database in
-        for (number, chunk) in snapshot.chunks.enumerated() { try snapshot.info.insertChunk(number, chunk, into: database) }
+        for (number, chunk) in snapshot.chunks.enumerated() {
+          try snapshot.info.insertChunk(number, chunk, into: database)
+        }
         for entry in entries { try entry.insert(into: database) }
         // The vote stands; what is lost is no longer committed.
         hardState.commit = min(hardState.commit, report.lastIntactIndex)
@@ -67,10 +73,14 @@ package struct LogRecovery: Sendable {
 
   /// After a crash in the middle of `replace`.
   func undoInterrupted() throws {
-    if location.recoveryWasInterrupted { try FileSystem.rename(location.setAside(location.lastSetAside), to: location.directory) }
+    if location.recoveryWasInterrupted {
+      try FileSystem.rename(location.setAside(location.lastSetAside), to: location.directory)
+    }
   }
 
-  typealias Salvage = (report: Report, snapshot: (info: LogSnapshotInfo, chunks: [[UInt8]]), entries: [Entry], hardState: HardState)
+  typealias Salvage = (
+    report: Report, snapshot: (info: LogSnapshotInfo, chunks: [[UInt8]]), entries: [Entry], hardState: HardState
+  )
 
   func salvage() throws -> Salvage {
     try undoInterrupted()
@@ -105,22 +115,31 @@ package struct LogRecovery: Sendable {
       snapshot = (info, try (0..<info.chunks).map { try info.readChunk($0, database, location) })
     } catch { throw hopeless("the snapshot, on which all later entries build, is damaged", error) }
     let hardState: HardState
-    do { hardState = try HardState.read(database, location) } catch { throw hopeless("this member's last vote is unknown", error) }
+    do { hardState = try HardState.read(database, location) } catch {
+      throw hopeless("this member's last vote is unknown", error)
+    }
     var entries: [Entry] = []
     var last = snapshot.info.index
     var damage: String?
     do {
       while let row = try Row.fetchOne(
-        database, sql: #"SELECT "index", term, kind, data, checksum FROM entries WHERE "index" = ?"#, arguments: [Int64(last + 1)])
+        database, sql: #"SELECT "index", term, kind, data, checksum FROM entries WHERE "index" = ?"#,
+        arguments: [Int64(last + 1)])
       {
         entries.append(try Entry(row, location))
         last += 1
       }
-    } catch { damage = "entry \(last + 1) cannot be read (\((error as? DatabaseError).map { "\($0.resultCode)" } ?? "its checksum is wrong"))" }
-    let stored = (try? Int64.fetchOne(database, sql: #"SELECT max("index") FROM entries"#)).flatMap { UInt64(exactly: $0) } ?? 0
+    } catch {
+      damage =
+        "entry \(last + 1) cannot be read (\((error as? DatabaseError).map { "\($0.resultCode)" } ?? "its checksum is wrong"))"
+    }
+    let stored =
+      (try? Int64.fetchOne(database, sql: #"SELECT max("index") FROM entries"#)).flatMap { UInt64(exactly: $0) } ?? 0
     let mark = try AcknowledgedMark(path: location.mark, of: FileSystem.identity(of: location.database)).index
     let known = max(last, stored, mark ?? 0, hardState.commit)
-    if damage == nil, known > last { damage = stored > last ? "entry \(last + 1) is missing" : "the log ends at entry \(last)" }
+    if damage == nil, known > last {
+      damage = stored > last ? "entry \(last + 1) is missing" : "the log ends at entry \(last)"
+    }
     if damage == nil, (try? WriteAheadLogScan.verify(location)) == nil { damage = "the newest entries cannot be read" }
     let hasOthers = snapshot.info.configuration != identity.alone
     // As when it is opened.
@@ -129,7 +148,8 @@ package struct LogRecovery: Sendable {
     }
     let isAmongOthers = hasOthers || entries.contains { $0.kind != .command }
     let report = Report(
-      identity: identity, snapshotIndex: snapshot.info.index, lastIntactIndex: last, lastKnownIndex: known, isAmongOthers: isAmongOthers,
+      identity: identity, snapshotIndex: snapshot.info.index, lastIntactIndex: last, lastKnownIndex: known,
+      isAmongOthers: isAmongOthers,
       damage: damage)
     return (report, snapshot, entries, hardState)
   }

@@ -8,14 +8,15 @@ enum LogSchema {
   /// Grows when an older warren could not read the database correctly any more.
   static let format: UInt64 = 2
 
-  /// `automatic checkpoints` are off: they would swallow errors. `EXCLUSIVE` keeps the index of the write-ahead log in memory. What is written is
-  /// read again after a start only, so few pages are kept (256 KiB).
+  /// `automatic checkpoints` are off: they would swallow errors. `EXCLUSIVE` keeps the index of the write-ahead log in
+  /// memory. What is written is read again after a start only, so few pages are kept (256 KiB).
   static func connect(to path: String) throws -> DatabaseQueue {
     var configuration = Configuration()
     configuration.label = "warren.log"
     configuration.foreignKeysEnabled = false
     configuration.prepareDatabase { database in
-      try database.execute(sql: "PRAGMA locking_mode = EXCLUSIVE; PRAGMA wal_autocheckpoint = 0; PRAGMA cache_size = -256")
+      try database.execute(
+        sql: "PRAGMA locking_mode = EXCLUSIVE; PRAGMA wal_autocheckpoint = 0; PRAGMA cache_size = -256")
     }
     let queue = try DatabaseQueue(path: path, configuration: configuration)
     try queue.inDatabase { database in
@@ -25,14 +26,17 @@ enum LogSchema {
       guard mode == "wal", synchronous == 2 else {
         throw WarrenError(
           .failedPrecondition,
-          "SQLite cannot keep \(path) durable (journal_mode \(mode ?? "?"), synchronous \(synchronous ?? -1)). Use another file system.")
+          "SQLite cannot keep \(path) durable (journal_mode \(mode ?? "?"), synchronous \(synchronous ?? -1)). Use another file system."
+        )
       }
     }
     return queue
   }
 
   /// Makes a database in a new directory, which replaces any that is there, and closes it, whole and synced.
-  static func build(in directory: String, identity: LogIdentity, snapshot: LogSnapshotInfo, fill: (Database) throws -> Void) throws {
+  static func build(
+    in directory: String, identity: LogIdentity, snapshot: LogSnapshotInfo, fill: (Database) throws -> Void
+  ) throws {
     let location = directory + "/log.sqlite"
     try FileSystem.removeDirectory(directory)
     try FileSystem.makePrivateDirectory(directory)
@@ -85,8 +89,8 @@ enum LogSchema {
     );
     """
 
-  /// Brings a log of a manager that was alone, from before logs were replicated, to the present format: its only member has voted for
-  /// itself in the first term, and everything in it is committed. In one transaction.
+  /// Brings a log of a manager that was alone, from before logs were replicated, to the present format: its only member
+  /// has voted for itself in the first term, and everything in it is committed. In one transaction.
   static func upgrade(_ database: Database, _ location: LogLocation) throws {
     guard try UInt64.fetchOne(database, sql: "SELECT format FROM metadata") == 1 else { return }
     let identity = try readIdentity(database, location, format: 1)
@@ -100,24 +104,32 @@ enum LogSchema {
         else { throw location.damage("the snapshot record fails its checksum.") }
         snapshot = LogSnapshotInfo(index: index, term: 1, configuration: snapshot.configuration, size: Int(size))
       }
-      try database.execute(sql: "ALTER TABLE snapshot ADD COLUMN configuration BLOB NOT NULL DEFAULT x''; \(hardStateTable)")
+      try database.execute(
+        sql: "ALTER TABLE snapshot ADD COLUMN configuration BLOB NOT NULL DEFAULT x''; \(hardStateTable)")
       try snapshot.insert(into: database)
-      let last = try Int64.fetchOne(database, sql: #"SELECT max("index") FROM entries"#).map { UInt64($0) } ?? snapshot.index
+      let last =
+        try Int64.fetchOne(database, sql: #"SELECT max("index") FROM entries"#).map { UInt64($0) } ?? snapshot.index
       if last > 0 { try HardState(term: 1, vote: member, commit: last).insert(into: database) }
       try database.execute(
-        sql: "UPDATE metadata SET format = ?, checksum = ?", arguments: [Int64(format), Int64(identity.checksum(format: format))])
+        sql: "UPDATE metadata SET format = ?, checksum = ?",
+        arguments: [Int64(format), Int64(identity.checksum(format: format))])
       return .commit
     }
   }
 
-  static func readIdentity(_ database: Database, _ location: LogLocation, format wanted: UInt64 = format) throws -> LogIdentity {
-    guard try database.tableExists("metadata"), let row = try Row.fetchOne(database, sql: "SELECT * FROM metadata") else {
+  static func readIdentity(_ database: Database, _ location: LogLocation, format wanted: UInt64 = format) throws
+    -> LogIdentity
+  {
+    guard try database.tableExists("metadata"), let row = try Row.fetchOne(database, sql: "SELECT * FROM metadata")
+    else {
       throw location.damage("\(location.database) has no identity record.")
     }
-    guard let stored = row["format"] as Int64?, let format = UInt64(exactly: stored), let clusterID = row["cluster_id"] as String?,
+    guard let stored = row["format"] as Int64?, let format = UInt64(exactly: stored),
+      let clusterID = row["cluster_id"] as String?,
       let nodeID = row["node_id"] as String?, let memberID = row["member_id"] as Int64?
     else { throw location.damage("the log's identity record cannot be read.") }
-    let identity = LogIdentity(clusterID: ClusterID(clusterID), nodeID: NodeID(nodeID), memberID: UInt64(bitPattern: memberID))
+    let identity = LogIdentity(
+      clusterID: ClusterID(clusterID), nodeID: NodeID(nodeID), memberID: UInt64(bitPattern: memberID))
     guard row["checksum"] as Int64? == Int64(identity.checksum(format: format)) else {
       throw location.damage("the log's identity record fails its checksum.")
     }
@@ -125,7 +137,8 @@ enum LogSchema {
       throw WarrenError(
         .dataLoss,
         "\(location.database) has format \(format); this warren reads format \(Self.format). Nothing was changed. "
-          + "Install the version of warren that wrote it (or a newer one) and run: warren start --data-dir \(location.dataDirectory)")
+          + "Install the version of warren that wrote it (or a newer one) and run: warren start --data-dir \(location.dataDirectory)"
+      )
     }
     return identity
   }

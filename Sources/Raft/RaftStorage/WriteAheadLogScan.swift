@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Finds damage in SQLite's write-ahead log that SQLite takes for its end: it reads up to the first frame that fails its checksum and
-/// forgets the rest. Each commit is synced before the next begins, so a crash can tear the last transaction only: whole transactions
-/// after a bad frame mean that something acknowledged was damaged.
+/// Finds damage in SQLite's write-ahead log that SQLite takes for its end: it reads up to the first frame that fails
+/// its checksum and forgets the rest. Each commit is synced before the next begins, so a crash can tear the last
+/// transaction only: whole transactions after a bad frame mean that something acknowledged was damaged.
 ///
 /// Format: https://www.sqlite.org/fileformat2.html#the_write_ahead_log
 struct WriteAheadLogScan {
@@ -18,9 +18,12 @@ struct WriteAheadLogScan {
   static func isDamaged(_ bytes: [UInt8]) -> Bool {
     guard bytes.count > headerSize else { return false }
     return bytes.withUnsafeBytes { buffer in
-      func number(_ offset: Int) -> UInt32 { UInt32(bigEndian: buffer.loadUnaligned(fromByteOffset: offset, as: UInt32.self)) }
+      func number(_ offset: Int) -> UInt32 {
+        UInt32(bigEndian: buffer.loadUnaligned(fromByteOffset: offset, as: UInt32.self))
+      }
       let pageSize = Int(number(8))
-      guard number(0) & 0xffff_fffe == 0x377f_0682, (512...65536).contains(pageSize), pageSize.nonzeroBitCount == 1 else { return true }
+      guard number(0) & 0xffff_fffe == 0x377f_0682, (512...65536).contains(pageSize), pageSize.nonzeroBitCount == 1
+      else { return true }
       let bigEndian = number(0) & 1 == 1
       var sum = Sum(bigEndian: bigEndian)
       sum.add(buffer, 0..<24)
@@ -37,7 +40,8 @@ struct WriteAheadLogScan {
           sum.add(buffer, offset + frameHeaderSize..<offset + frameHeaderSize + pageSize)
           bad = !isOurs || !sum.matches(number(offset + 16), number(offset + 20))
         }
-        // A frame of an earlier use of the file has another salt; a frame that ends a transaction says how big the database is.
+        // A frame of an earlier use of the file has another salt; a frame that ends a transaction says how big the
+        // database is.
         if bad, isOurs, number(offset + 4) != 0 { commitsAfterBad += 1 }
       }
       return commitsAfterBad > 1

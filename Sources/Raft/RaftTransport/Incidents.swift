@@ -2,7 +2,8 @@ package import Logging
 import Metrics
 import NIOConcurrencyHelpers
 
-/// Counts what others do wrong, and logs the first of each kind within ten seconds: who sends garbage must not fill the disk.
+/// Counts what others do wrong, and logs the first of each kind within ten seconds: who sends garbage must not fill the
+/// disk.
 package final class Incidents: Sendable {
   package enum Kind: String, Sendable, CaseIterable {
     /// A connection that is not wanted, by its `Hello` or certificate.

@@ -6,8 +6,9 @@ import NIOPosix
 package import Raft
 import ServiceLifecycle
 
-/// Carries messages as length-prefixed protobuf frames over TLS: to each member one connection for control and one for data, and one
-/// more while a snapshot is sent. Each member makes those it sends over. All of it happens on one event loop.
+/// Carries messages as length-prefixed protobuf frames over TLS: to each member one connection for control and one for
+/// data, and one more while a snapshot is sent. Each member makes those it sends over. All of it happens on one event
+/// loop.
 ///
 /// It listens from `listen` on and talks from `attach` on, until `stop` or the graceful shutdown of its service.
 package final class NetworkTransport: RaftTransport, Service {
@@ -31,33 +32,41 @@ package final class NetworkTransport: RaftTransport, Service {
 
   /// - Throws: `.failedPrecondition` when it cannot listen there, or the certificates cannot be used.
   package static func listen(
-    _ configuration: TransportConfiguration, on loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.any(), logger: Logger
+    _ configuration: TransportConfiguration, on loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.any(),
+    logger: Logger
   ) async throws -> NetworkTransport {
     let host = configuration.listen.host
     if case .plaintextForTestsOnLoopback = configuration.security, !["127.0.0.1", "::1"].contains(host) {
-      throw WarrenError(.invalidArgument, "Raft must not be spoken without TLS on \(host). Give certificates, or listen on 127.0.0.1.")
+      throw WarrenError(
+        .invalidArgument, "Raft must not be spoken without TLS on \(host). Give certificates, or listen on 127.0.0.1.")
     }
     let outbox = Outbox(limits: configuration.limits)
     let incidents = Incidents(logger: logger)
     let core: NIOLoopBound<TransportCore>
     do {
-      core = try await loop.submit { NIOLoopBound(try TransportCore(configuration, loop, outbox, incidents), eventLoop: loop) }.get()
+      core = try await loop.submit {
+        NIOLoopBound(try TransportCore(configuration, loop, outbox, incidents), eventLoop: loop)
+      }.get()
     } catch {
-      throw WarrenError(.failedPrecondition, "The certificates for talking to other managers cannot be used.", cause: error)
+      throw WarrenError(
+        .failedPrecondition, "The certificates for talking to other managers cannot be used.", cause: error)
     }
     let listener: any Channel
     do { listener = try await bind(configuration, loop, core) } catch {
       throw WarrenError(
         .failedPrecondition,
         "cannot listen for other managers on \(HostPort(host: host.isEmpty ? "*" : host, port: configuration.listen.port)); "
-          + "another program may use the port, or this machine may not have the address; choose another with --bind-addr", cause: error)
+          + "another program may use the port, or this machine may not have the address; choose another with --bind-addr",
+        cause: error)
     }
     let address = HostPort(host: host, port: listener.localAddress?.port ?? configuration.listen.port)
     return NetworkTransport(address: address, loop: loop, core: core, outbox: outbox, listener: listener)
   }
 
   /// Whoever connects before `attach` waits in the kernel's queue.
-  private static func bind(_ configuration: TransportConfiguration, _ loop: any EventLoop, _ core: NIOLoopBound<TransportCore>) async throws
+  private static func bind(
+    _ configuration: TransportConfiguration, _ loop: any EventLoop, _ core: NIOLoopBound<TransportCore>
+  ) async throws
     -> any Channel
   {
     var bootstrap = ServerBootstrap(group: loop)
@@ -94,7 +103,8 @@ package final class NetworkTransport: RaftTransport, Service {
   /// - Throws: `.failedPrecondition` when they cannot be used; the earlier ones stay then.
   package func setCertificates(_ certificates: TransportCertificates) async throws {
     do { try await loop.submit { try self.core.value.setSecurity(.mutualTLS(certificates)) }.get() } catch {
-      throw WarrenError(.failedPrecondition, "The certificates for talking to other managers cannot be used.", cause: error)
+      throw WarrenError(
+        .failedPrecondition, "The certificates for talking to other managers cannot be used.", cause: error)
     }
   }
 

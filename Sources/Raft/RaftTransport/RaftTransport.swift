@@ -1,21 +1,26 @@
 package import ClusterModel
 package import Raft
 
-/// Carries messages between the members of a Raft group. May lose, repeat, delay and reorder them; never changes one, never waits.
+/// Carries messages between the members of a Raft group. May lose, repeat, delay and reorder them; never changes one,
+/// never waits.
 package protocol RaftTransport: Sendable {
-  /// Tells `user`, which is not kept alive by it, what comes from other members from now on. What came before is dropped.
+  /// Tells `user`, which is not kept alive by it, what comes from other members from now on. What came before is
+  /// dropped.
   func attach(_ user: any RaftTransportUser)
 
-  /// Sends each message to the member it names. Returns at once: what does not fit into a member's queue is dropped and told by
-  /// `RaftTransportUser.unreachable`. A `.snapshot` message is followed by the snapshot itself, in the background.
+  /// Sends each message to the member it names. Returns at once: what does not fit into a member's queue is dropped and
+  /// told by `RaftTransportUser.unreachable`. A `.snapshot` message is followed by the snapshot itself, in the
+  /// background.
   func send(_ messages: [Message])
 
   /// Where the other members are, from now on. Connections with members that are not among them are closed.
-  /// - Parameter former: members of earlier groups, which the cluster was recovered without. They are told so, and nothing else.
+  /// - Parameter former: members of earlier groups, which the cluster was recovered without. They are told so, and
+  ///   nothing else.
   func setPeers(_ peers: [MemberID: HostPort], former: [MemberID: HostPort])
 }
 
-/// A member as its transport sees it. Calls come from any thread and must return quickly, but for those that are `async`.
+/// A member as its transport sees it. Calls come from any thread and must return quickly, but for those that are
+/// `async`.
 package protocol RaftTransportUser: AnyObject, Sendable {
   /// Messages from one member, in the order in which they came; none is a `.snapshot`.
   func receive(_ messages: [Message])
@@ -23,8 +28,8 @@ package protocol RaftTransportUser: AnyObject, Sendable {
   /// Something for the member was dropped.
   func unreachable(_ member: MemberID)
 
-  /// The member's process is very probably gone: its connection was closed, and 2 or 3 attempts over some milliseconds found nobody who
-  /// completes a handshake. Told once, not again before there was a connection in between.
+  /// The member's process is very probably gone: its connection was closed, and 2 or 3 attempts over some milliseconds
+  /// found nobody who completes a handshake. Told once, not again before there was a connection in between.
   func lost(_ member: MemberID)
 
   /// For its `PeerStatus`: `.none` when it knows of no leader, nil while it takes no part.
@@ -34,7 +39,8 @@ package protocol RaftTransportUser: AnyObject, Sendable {
 
   // MARK: A snapshot on its way out
 
-  /// The snapshot to send in answer to a `.snapshot` message of this member: the newest there is, which may be newer than the message's.
+  /// The snapshot to send in answer to a `.snapshot` message of this member: the newest there is, which may be newer
+  /// than the message's.
   func snapshotToSend(to member: MemberID) async throws -> SnapshotOffer
   func readSnapshotChunk(_ number: Int, of offer: SnapshotOffer) async throws -> [UInt8]
   /// Ends what a `.snapshot` message began.

@@ -19,7 +19,9 @@ package struct HTTPServer: Sendable {
   private let logger: Logger
   private let respond: @Sendable (Request) async -> Response
 
-  package init(connectionLimit: Int, timeout: Duration, logger: Logger, respond: @escaping @Sendable (Request) async -> Response) {
+  package init(
+    connectionLimit: Int, timeout: Duration, logger: Logger, respond: @escaping @Sendable (Request) async -> Response
+  ) {
     (self.connectionLimit, self.timeout, self.logger, self.respond) = (connectionLimit, timeout, logger, respond)
   }
 
@@ -34,7 +36,8 @@ package struct HTTPServer: Sendable {
       responder: { request, writer, channel in try await answer(request, writer, on: channel) },
       configuration: .init(
         idleTimeout: TimeAmount(timeout),
-        httpDecoderConfiguration: .init(maxHeaderFieldSize: Self.headerLimit, maxHeaderListSize: Self.headerLimit, maxHeaderFieldCount: 100)))
+        httpDecoderConfiguration: .init(
+          maxHeaderFieldSize: Self.headerLimit, maxHeaderListSize: Self.headerLimit, maxHeaderFieldCount: 100)))
     let listener = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
       .childChannelOption(.allowRemoteHalfClosure, value: true)
       .bind(descriptor) { http.setup(channel: $0, logger: logger).map { AcceptedConnection($0) } }
@@ -69,7 +72,8 @@ package struct HTTPServer: Sendable {
     guard isStream else {
       let timer = channel.eventLoop.scheduleTask(in: TimeAmount(timeout)) { channel.close(promise: nil) }
       defer { timer.cancel() }
-      return try await writer.write(response: response.head, body: request.method == .head ? ResponseBody() : response.body)
+      return try await writer.write(
+        response: response.head, body: request.method == .head ? ResponseBody() : response.body)
     }
     defer { channel.close(promise: nil) }
     let (stream, body) = (try await writer.writeHead(response.head), response.body)
@@ -83,6 +87,8 @@ private final class ConnectionCount: Sendable {
 
 extension Response {
   package init(_ status: HTTPResponse.Status, type: String, text: String) {
-    self.init(status: status, headers: [.contentType: type, .cacheControl: "no-store"], body: ResponseBody(byteBuffer: ByteBuffer(string: text)))
+    self.init(
+      status: status, headers: [.contentType: type, .cacheControl: "no-store"],
+      body: ResponseBody(byteBuffer: ByteBuffer(string: text)))
   }
 }

@@ -44,13 +44,16 @@ package struct TCPListener: Sendable {
   package static func check(_ wanted: [(HostPort, Purpose)]) throws(WarrenError) {
     var held: [CInt] = []
     defer { for descriptor in held { close(descriptor) } }
-    for (address, purpose) in wanted { held.append(try TCPListener(host: address.host, port: address.port, for: purpose).descriptor) }
+    for (address, purpose) in wanted {
+      held.append(try TCPListener(host: address.host, port: address.port, for: purpose).descriptor)
+    }
   }
 
   private static func listen(
     _ family: CInt, host: String, port: Int, name: String, _ purpose: Purpose
   ) throws(WarrenError) -> (CInt, Int) {
-    let socket = socket(family, CInt(SOCK_STREAM.rawValue) | CInt(SOCK_CLOEXEC.rawValue) | CInt(SOCK_NONBLOCK.rawValue), 0)
+    let socket = socket(
+      family, CInt(SOCK_STREAM.rawValue) | CInt(SOCK_CLOEXEC.rawValue) | CInt(SOCK_NONBLOCK.rawValue), 0)
     guard socket >= 0 else { throw failure(name, purpose) }
     var on: CInt = 1
     setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, socklen_t(MemoryLayout<CInt>.size))
@@ -62,7 +65,9 @@ package struct TCPListener: Sendable {
     // NIO would pass an address with a scope to getaddrinfo(3).
     guard !ip.contains("%"), let address = try? SocketAddress(ipAddress: ip, port: port & 0xffff) else {
       close(socket)
-      throw WarrenError(.invalidArgument, "\(name) cannot be listened on; \(host.quoted) is not an IP address; give one of this machine")
+      throw WarrenError(
+        .invalidArgument, "\(name) cannot be listened on; \(host.quoted) is not an IP address; give one of this machine"
+      )
     }
     let bound = address.withSockAddr { bind(socket, $0, socklen_t($1)) }
     guard bound == 0, Glibc.listen(socket, 512) == 0 else {
@@ -94,6 +99,7 @@ package struct TCPListener: Sendable {
       case EACCES: "this user may not; run as root, or choose a port above 1023 with \(purpose.option)"
       default: "choose another address with \(purpose.option)"
       }
-    return WarrenError(.failedPrecondition, "cannot \(purpose.words) on \(name); \(String(cString: strerror(code))); \(advice)")
+    return WarrenError(
+      .failedPrecondition, "cannot \(purpose.words) on \(name); \(String(cString: strerror(code))); \(advice)")
   }
 }

@@ -4,8 +4,8 @@ import NIOCore
 
 /// A listening unix socket in the file system.
 ///
-/// Only one process has a path at a time: the directory is locked while the path is looked at and taken, a socket on which somebody answers
-/// is left alone, and one that a crash left behind is replaced.
+/// Only one process has a path at a time: the directory is locked while the path is looked at and taken, a socket on
+/// which somebody answers is left alone, and one that a crash left behind is replaced.
 package struct UnixListener: Sendable {
   package let path: String
   package let descriptor: CInt
@@ -16,7 +16,9 @@ package struct UnixListener: Sendable {
   package init(path: String, group: String) throws(WarrenError) {
     let address: NIOCore.SocketAddress
     do { address = try NIOCore.SocketAddress(unixDomainSocketPath: path) } catch {
-      throw WarrenError(.invalidArgument, "\(path) cannot be a socket; the path is too long for the kernel; use one of at most 107 bytes")
+      throw WarrenError(
+        .invalidArgument,
+        "\(path) cannot be a socket; the path is too long for the kernel; use one of at most 107 bytes")
     }
     let directory = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
     try Self.makeDirectory(directory)
@@ -58,7 +60,9 @@ package struct UnixListener: Sendable {
       throw failure("examine", path)
     }
     if status.st_mode & S_IFMT != S_IFSOCK {
-      throw WarrenError(.failedPrecondition, "\(path) is not a socket; something else is at this path; remove it, or choose another with --socket")
+      throw WarrenError(
+        .failedPrecondition,
+        "\(path) is not a socket; something else is at this path; remove it, or choose another with --socket")
     }
     let probe = try newSocket()
     defer { close(probe) }
@@ -66,14 +70,16 @@ package struct UnixListener: Sendable {
     // EAGAIN: somebody listens, but has more connections waiting than it takes.
     if answered || errno == EAGAIN {
       throw WarrenError(
-        .failedPrecondition, "another warren daemon serves on \(path); two cannot share a socket; stop that one, or choose another path with --socket"
+        .failedPrecondition,
+        "another warren daemon serves on \(path); two cannot share a socket; stop that one, or choose another path with --socket"
       )
     }
     if errno != ECONNREFUSED { throw failure("probe", path) }
     if unlink(path) != 0, errno != ENOENT { throw failure("remove", path) }
   }
 
-  private static func listen(on address: NIOCore.SocketAddress, path: String, group: String) throws(WarrenError) -> CInt {
+  private static func listen(on address: NIOCore.SocketAddress, path: String, group: String) throws(WarrenError) -> CInt
+  {
     let socket = try newSocket()
     do throws(WarrenError) {
       if address.withSockAddr({ bind(socket, $0, socklen_t($1)) }) != 0 { throw failure("bind", path) }
@@ -89,7 +95,8 @@ package struct UnixListener: Sendable {
   }
 
   private static func newSocket() throws(WarrenError) -> CInt {
-    let socket = socket(AF_UNIX, CInt(SOCK_STREAM.rawValue) | CInt(SOCK_CLOEXEC.rawValue) | CInt(SOCK_NONBLOCK.rawValue), 0)
+    let socket = socket(
+      AF_UNIX, CInt(SOCK_STREAM.rawValue) | CInt(SOCK_CLOEXEC.rawValue) | CInt(SOCK_NONBLOCK.rawValue), 0)
     if socket < 0 { throw failure("make", "a socket") }
     return socket
   }

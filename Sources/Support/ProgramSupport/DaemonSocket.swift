@@ -2,7 +2,8 @@ import ClusterModel
 import FoundationEssentials
 import Glibc
 
-/// Where daemons of this host listen. Each puts a link named after its API address into one directory, so that an address finds its socket.
+/// Where daemons of this host listen. Each puts a link named after its API address into one directory, so that an
+/// address finds its socket.
 package enum DaemonSocket {
   package static let defaultPath = "/run/warren/warren.sock"
   package static let registry = "/run/warren/by-address"
@@ -15,9 +16,12 @@ package enum DaemonSocket {
     }
     let found = wanted.flatMap { address in known.filter { matches($0.address, address) }.map(\.socket) }
     guard found.isEmpty else { return found }
-    let choices = known.isEmpty ? "no daemon runs here" : "daemons here: \(known.map(\.address).joined(separator: ", "))"
+    let choices =
+      known.isEmpty ? "no daemon runs here" : "daemons here: \(known.map(\.address).joined(separator: ", "))"
     throw WarrenError(
-      .unavailable, "no daemon on this host has the API address \(addresses); \(choices); start one, or name its socket with --socket")
+      .unavailable,
+      "no daemon on this host has the API address \(addresses); \(choices); start one, or name its socket with --socket"
+    )
   }
 
   static func registered(in registry: String) -> [(address: String, socket: String)] {
@@ -38,7 +42,9 @@ package enum DaemonSocket {
 
   /// Makes the daemon's socket findable by its API address; a link left by a daemon that died is replaced.
   package static func register(_ socket: String, address: String, registry: String = registry) {
-    for directory in [String(registry[..<(registry.lastIndex(of: "/") ?? registry.startIndex)]), registry] { mkdir(directory, 0o755) }
+    for directory in [String(registry[..<(registry.lastIndex(of: "/") ?? registry.startIndex)]), registry] {
+      mkdir(directory, 0o755)
+    }
     removeDangling(in: registry)
     let temporary = "\(registry)/.\(address).\(getpid())"
     unlink(temporary)
@@ -47,7 +53,9 @@ package enum DaemonSocket {
 
   /// Links of daemons that were killed.
   private static func removeDangling(in registry: String) {
-    for name in names(in: registry) where target(of: "\(registry)/\(name)").map({ access($0, F_OK) != 0 }) ?? false { unlink("\(registry)/\(name)") }
+    for name in names(in: registry) where target(of: "\(registry)/\(name)").map({ access($0, F_OK) != 0 }) ?? false {
+      unlink("\(registry)/\(name)")
+    }
   }
 
   package static func unregister(address: String, registry: String = registry) { unlink("\(registry)/\(address)") }

@@ -54,7 +54,8 @@ extension Restic {
     from source: @escaping ArchiveSource, named name: String, as snapshot: BackupSnapshot
   ) async throws -> Saved {
     // Without --force restic would look for a parent snapshot, and fail at any that it cannot read.
-    let arguments = backupArguments(name, as: snapshot).dropLast(2) + ["--force", "--stdin", "--stdin-filename=\(name)"]
+    let arguments =
+      backupArguments(name, as: snapshot).dropLast(2) + ["--force", "--stdin", "--stdin-filename=\(name)"]
     return try await backUp(Array(arguments), in: "/", input: source, as: snapshot) { _, _ in }
   }
 

@@ -58,7 +58,8 @@ extension Restic {
   }
 
   private func listedSnapshots() async throws -> (listed: [BackupSnapshot.Listed], hasWarned: Bool) {
-    let (json, messages) = try await outputAndMessages(of: ["snapshots", "--json", "--no-lock"], timeout: .seconds(300))
+    let (json, messages) = try await outputAndMessages(
+      of: ["snapshots", "--json", "--no-lock"], timeout: .seconds(300))
     let listed: [BackupSnapshot.Listed]? = try decode(json)
     return (listed ?? [], !messages.isEmpty)
   }

@@ -23,7 +23,8 @@ package enum ClusterResolver {
   /// - Returns: the exit code, or nil when this process is not the resolver.
   package static func run(_ arguments: [String]) -> Int32? {
     var (isListening, size) = (Int32(0), socklen_t(4))
-    guard arguments.dropFirst().first == argument, getsockopt(0, SOL_SOCKET, SO_ACCEPTCONN, &isListening, &size) == 0, isListening != 0
+    guard arguments.dropFirst().first == argument, getsockopt(0, SOL_SOCKET, SO_ACCEPTCONN, &isListening, &size) == 0,
+      isListening != 0
     else { return nil }
     mallopt(M_ARENA_MAX, 1)
     // Two sockets for each container.
@@ -71,9 +72,11 @@ package enum ClusterResolver {
     }
   }
 
-  private static func apply(_ message: ResolverChannel.Message?, _ sockets: ResolverSockets?, to server: ResolverServer) {
+  private static func apply(_ message: ResolverChannel.Message?, _ sockets: ResolverSockets?, to server: ResolverServer)
+  {
     switch message {
-    case .configure(let range, let servers): server.state.withLock { ($0.zone.range, $0.forwarder.chosen) = (try? IPv4Subnet(range), servers) }
+    case .configure(let range, let servers):
+      server.state.withLock { ($0.zone.range, $0.forwarder.chosen) = (try? IPv4Subnet(range), servers) }
     case .services(let updated, let removed):
       server.state.withLock { state in
         for id in removed { state.zone.set(id, to: nil) }

@@ -52,10 +52,12 @@ struct DNSQuery {
   /// The largest reply that the client takes over UDP.
   var udpLimit: Int { Int(min(max(advertisedSize ?? 0, 512), Self.maximumUDPSize)) }
 
-  /// As many records as fit are included, and the reply is marked as truncated when some do not: musl takes such a reply
-  /// as it is, and fails on an empty one.
+  /// As many records as fit are included, and the reply is marked as truncated when some do not: musl takes such a
+  /// reply as it is, and fails on an empty one.
   func reply(_ code: ResponseCode, records: [Record] = [], limit: Int = 512) -> [UInt8] {
-    let options: [UInt8] = advertisedSize == nil ? [] : [0, 0, 41] + Self.bytes(Self.maximumUDPSize) + [UInt8(code.rawValue >> 4), 0, 0, 0, 0, 0]
+    let options: [UInt8] =
+      advertisedSize == nil
+      ? [] : [0, 0, 41] + Self.bytes(Self.maximumUDPSize) + [UInt8(code.rawValue >> 4), 0, 0, 0, 0, 0]
     var reply = Array(bytes[..<questionEnd])
     var count: UInt16 = 0
     for record in records {
@@ -85,11 +87,15 @@ struct DNSQuery {
       guard bytes[offset] < 64, end < bytes.count, end - Self.headerSize < 255 else { return false }
       if !text.isEmpty { text.append(UInt8(ascii: ".")) }
       // A dot inside a label must not pass for a separator.
-      for byte in bytes[offset + 1..<end] { text.append(byte == UInt8(ascii: ".") ? 0 : (65...90).contains(byte) ? byte + 32 : byte) }
+      for byte in bytes[offset + 1..<end] {
+        text.append(byte == UInt8(ascii: ".") ? 0 : (65...90).contains(byte) ? byte + 32 : byte)
+      }
       offset = end
     }
     guard let type = number(at: offset + 1), let kind = number(at: offset + 3) else { return false }
-    (name, self.type, isInternetClass, questionEnd) = (String(decoding: text, as: UTF8.self), type, kind == 1, offset + 5)
+    (name, self.type, isInternetClass, questionEnd) = (
+      String(decoding: text, as: UTF8.self), type, kind == 1, offset + 5
+    )
     return true
   }
 
@@ -112,7 +118,9 @@ struct DNSQuery {
     return true
   }
 
-  private func number(at offset: Int) -> UInt16? { offset + 2 <= bytes.count ? UInt16(bytes[offset]) << 8 | UInt16(bytes[offset + 1]) : nil }
+  private func number(at offset: Int) -> UInt16? {
+    offset + 2 <= bytes.count ? UInt16(bytes[offset]) << 8 | UInt16(bytes[offset + 1]) : nil
+  }
 
   static func bytes(_ number: UInt16) -> [UInt8] { [UInt8(number >> 8), UInt8(number & 255)] }
 
@@ -122,7 +130,9 @@ struct DNSQuery {
     case .address(let address): data = address.bytes
     case .pointer(let name):
       type = RecordType.pointer
-      for label in name.utf8.split(separator: UInt8(ascii: ".")).map({ $0.prefix(63) }) { data += [UInt8(label.count)] + label }
+      for label in name.utf8.split(separator: UInt8(ascii: ".")).map({ $0.prefix(63) }) {
+        data += [UInt8(label.count)] + label
+      }
       data.append(0)
     }
     // The owner is a pointer to the question's name.

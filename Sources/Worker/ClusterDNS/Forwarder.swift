@@ -80,5 +80,7 @@ struct Forwarder {
 extension Socket {
   func send(framed message: [UInt8]) throws { try send(DNSQuery.bytes(UInt16(clamping: message.count)) + message) }
 
-  func receiveFramed() throws -> [UInt8] { try receive(exactly: try receive(exactly: 2).reduce(0) { $0 << 8 | Int($1) }) }
+  func receiveFramed() throws -> [UInt8] {
+    try receive(exactly: try receive(exactly: 2).reduce(0) { $0 << 8 | Int($1) })
+  }
 }

@@ -59,7 +59,9 @@ package struct ResolverChannel: Sendable {
     let body = Array(try JSONEncoder().encode(message))
     let length = UInt32(body.count).nativeBytes
     guard let sockets else { return try socket.send(length + body) }
-    guard clinux_send_descriptors(socket.descriptor, length, length.count, [sockets.udp.descriptor, sockets.tcp.descriptor]) == length.count
+    guard
+      clinux_send_descriptors(
+        socket.descriptor, length, length.count, [sockets.udp.descriptor, sockets.tcp.descriptor]) == length.count
     else { throw SystemError() }
     try socket.send(body)
   }
@@ -69,11 +71,16 @@ package struct ResolverChannel: Sendable {
   package func receive() throws(SystemError) -> (message: Message?, sockets: ResolverSockets?) {
     var (length, descriptors): (UInt32, [Int32]) = (0, [-1, -1])
     var count = 0
-    repeat { count = clinux_receive_descriptors(socket.descriptor, &length, 4, &descriptors) } while count < 0 && errno == EINTR
+    repeat {
+      count = clinux_receive_descriptors(socket.descriptor, &length, 4, &descriptors)
+    } while count < 0 && errno == EINTR
     let failure = count < 0 ? errno : ECONNRESET
     let received = descriptors.filter { $0 >= 0 }.map(Socket.init(adopting:))
     guard count == 4, length <= Self.maximumBytes else { throw SystemError(failure) }
     let body = Data(try socket.receive(exactly: Int(length)))
-    return (try? JSONDecoder().decode(Message.self, from: body), received.count == 2 ? ResolverSockets(udp: received[0], tcp: received[1]) : nil)
+    return (
+      try? JSONDecoder().decode(Message.self, from: body),
+      received.count == 2 ? ResolverSockets(udp: received[0], tcp: received[1]) : nil
+    )
   }
 }

@@ -34,7 +34,9 @@ final class ResolverServer: Sendable {
 
   init() throws(SystemError) {
     var ends: [Int32] = [-1, -1]
-    guard socketpair(AF_UNIX, Int32(SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue), 0, &ends) == 0 else { throw SystemError() }
+    guard socketpair(AF_UNIX, Int32(SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue), 0, &ends) == 0 else {
+      throw SystemError()
+    }
     wakeUp = (Socket(adopting: ends[0]), Socket(adopting: ends[1]))
   }
 
@@ -101,7 +103,8 @@ final class ResolverServer: Sendable {
         let type = query.isInternetClass ? query.type : 0
         let hasOwnServers = client.forwarder != nil
         switch state.zone.answer(query.name, type: type, from: client.address, hasOwnServers: hasOwnServers) {
-        case .records(let records): (outcome, reply) = ("answered", query.reply(.noError, records: records, limit: limit))
+        case .records(let records):
+          (outcome, reply) = ("answered", query.reply(.noError, records: records, limit: limit))
         case .noSuchName: (outcome, reply) = ("not_found", query.reply(.noSuchName))
         case .blocked: (outcome, reply) = ("blocked", query.reply(.serverFailure))
         case .forward: return nil
@@ -129,7 +132,9 @@ final class ResolverServer: Sendable {
   /// False when the client, or all together, have too many threads.
   private func spawn(for client: IPv4Address, _ work: @escaping @Sendable () -> Void) -> Bool {
     let hasRoom = state.withLock { state in
-      guard state.threads[client, default: 0] < Self.threadsPerClient, state.threads.values.reduce(0, +) < Self.threadsInAll else {
+      guard state.threads[client, default: 0] < Self.threadsPerClient,
+        state.threads.values.reduce(0, +) < Self.threadsInAll
+      else {
         state.counts["overloaded", default: 0] += 1
         return false
       }

@@ -78,14 +78,19 @@ struct Zone {
   private func addresses(
     of name: String, in networks: [String], for asker: ZoneService.Task, of home: ZoneService
   ) -> [IPv4Address]? {
-    // Two stacks that share a network may both have a `db`. The one of the asker's own stack, `shop_db` for `shop_web`, wins.
+    // Two stacks that share a network may both have a `db`. The one of the asker's own stack, `shop_db` for `shop_web`,
+    // wins.
     func services(named name: String, _ networks: [String]) -> [ZoneService] {
       let all = self.services(named: name, networks)
-      let own = all.filter { $0.name.lowercased().hasSuffix("_\(name)") && home.name.hasPrefix($0.name.dropLast(name.count)) }
+      let own = all.filter {
+        $0.name.lowercased().hasSuffix("_\(name)") && home.name.hasPrefix($0.name.dropLast(name.count))
+      }
       return own.isEmpty ? all : own
     }
     let named = services(named: name, networks)
-    let ready = { (service: ZoneService) in service.tasks.filter { $0.isBackend && $0.isVisible(in: networks) }.map(\.address) }
+    let ready = { (service: ZoneService) in
+      service.tasks.filter { $0.isBackend && $0.isVisible(in: networks) }.map(\.address)
+    }
     func addresses(of service: ZoneService) -> [IPv4Address] {
       if let own = asker.ownAddress, service.name == home.name {
         // Replicas that are resolved round-robin find each other by this name.
@@ -105,7 +110,9 @@ struct Zone {
     // An alias and a node's id may both have dots.
     for dot in name.indices where name[dot] == "." {
       let label = name[dot...].dropFirst()
-      tasks += services(named: String(name[..<dot]), networks).flatMap(\.tasks).filter { $0.label.lowercased() == label }
+      tasks += services(named: String(name[..<dot]), networks).flatMap(\.tasks).filter {
+        $0.label.lowercased() == label
+      }
     }
     tasks = tasks.filter { $0.isVisible(in: networks) }
     if let own = asker.ownAddress, tasks.contains(asker) { return [own] }
@@ -116,7 +123,8 @@ struct Zone {
   private func services(named name: String, _ networks: [String]) -> [ZoneService] {
     matches(.name(name)).filter { service in
       service.networks.contains { network in
-        networks.contains(network.name) && (service.name.lowercased() == name || network.aliases.contains { $0.lowercased() == name })
+        networks.contains(network.name)
+          && (service.name.lowercased() == name || network.aliases.contains { $0.lowercased() == name })
       }
     }
   }
@@ -124,8 +132,12 @@ struct Zone {
   private func owner(of address: IPv4Address, _ networks: [String]) -> String? {
     matches(.address(address)).filter { !$0.name.isEmpty }.compactMap { service in
       if service.fixedAddresses(in: networks).contains(address) { return service.name }
-      if service.virtualIP == address { return service.networks.contains { networks.contains($0.name) } ? service.name : nil }
-      return service.tasks.first { $0.address == address && $0.isVisible(in: networks) }.map { "\(service.name).\($0.label)" }
+      if service.virtualIP == address {
+        return service.networks.contains { networks.contains($0.name) } ? service.name : nil
+      }
+      return service.tasks.first { $0.address == address && $0.isVisible(in: networks) }.map {
+        "\(service.name).\($0.label)"
+      }
     }.min()
   }
 
@@ -145,7 +157,8 @@ struct Zone {
   /// The address of a name under `in-addr.arpa`.
   private static func reversed(_ name: String) -> IPv4Address? {
     let suffix = ".in-addr.arpa"
-    return name.hasSuffix(suffix) ? IPv4Address(name.dropLast(suffix.count)).map { IPv4Address(rawValue: $0.rawValue.byteSwapped) } : nil
+    return name.hasSuffix(suffix)
+      ? IPv4Address(name.dropLast(suffix.count)).map { IPv4Address(rawValue: $0.rawValue.byteSwapped) } : nil
   }
 }
 

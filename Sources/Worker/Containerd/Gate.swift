@@ -28,7 +28,11 @@ package final class Gate: Sendable {
           state.waiters.append((id, continuation))
           return false
         }
-        if entered == nil { continuation.resume(throwing: CancellationError()) } else if entered == true { continuation.resume() }
+        if entered == nil {
+          continuation.resume(throwing: CancellationError())
+        } else if entered == true {
+          continuation.resume()
+        }
       }
     } onCancel: {
       let waiter = state.withLockedValue { state in

@@ -10,16 +10,25 @@ extension DockerDocuments {
         "status": [status], "ancestor": [task.spec.container.image],
         "network": task.spec.memberships.compactMap { networks[$0.name] }.flatMap { [$0.name, $0.id.rawValue] },
       ]
-      return DockerDocument(id: task.id.rawValue, name: task.containerName, labels: labels(of: task), attributes: attributes) {
+      return DockerDocument(
+        id: task.id.rawValue, name: task.containerName, labels: labels(of: task), attributes: attributes
+      ) {
         let ports = ports(of: task).map { port, published in
           var entry: [String: Any] = ["PrivatePort": Int(port.number), "Type": port.transport]
-          if let published { (entry["IP"], entry["PublicPort"]) = (published.hostIP.isEmpty ? "0.0.0.0" : published.hostIP, Int(published.hostPort)) }
+          if let published {
+            (entry["IP"], entry["PublicPort"]) = (
+              published.hostIP.isEmpty ? "0.0.0.0" : published.hostIP, Int(published.hostPort)
+            )
+          }
           return entry
         }
         return [
-          "Id": task.id.rawValue, "Names": ["/" + task.containerName], "Image": task.spec.container.image, "Created": task.meta.createdAt.seconds,
-          "State": status, "Status": status == "running" ? "Up" : status.prefix(1).uppercased() + status.dropFirst(), "Labels": labels(of: task),
-          "Ports": ports, "HostConfig": hostConfig(of: task, networks), "NetworkSettings": ["Networks": endpoints(of: task, networks)],
+          "Id": task.id.rawValue, "Names": ["/" + task.containerName], "Image": task.spec.container.image,
+          "Created": task.meta.createdAt.seconds,
+          "State": status, "Status": status == "running" ? "Up" : status.prefix(1).uppercased() + status.dropFirst(),
+          "Labels": labels(of: task),
+          "Ports": ports, "HostConfig": hostConfig(of: task, networks),
+          "NetworkSettings": ["Networks": endpoints(of: task, networks)],
         ]
       }
     }
@@ -29,7 +38,10 @@ extension DockerDocuments {
     DockerDocument(id: task.id.rawValue, name: task.containerName, labels: [:]) {
       let (networks, ports) = (networksByName, ports(of: task))
       let bindings = ports.map { port, published in
-        ("\(port)", published.map { [["HostIp": $0.hostIP.isEmpty ? "0.0.0.0" : $0.hostIP, "HostPort": "\($0.hostPort)"]] } ?? [])
+        (
+          "\(port)",
+          published.map { [["HostIp": $0.hostIP.isEmpty ? "0.0.0.0" : $0.hostIP, "HostPort": "\($0.hostPort)"]] } ?? []
+        )
       }
       var state: [String: Any] = [
         "Status": status(of: task), "Running": isRunning(task), "StartedAt": task.status.since.rfc3339,
@@ -48,8 +60,10 @@ extension DockerDocuments {
       }
       let settings: [String: Any] = ["Networks": attached, "Ports": Dictionary(bindings) { $1 }]
       return [
-        "Id": task.id.rawValue, "Name": "/" + task.containerName, "Created": task.meta.createdAt.rfc3339, "Image": task.spec.container.image,
-        "RestartCount": task.status.attempt, "State": state, "Config": config, "HostConfig": hostConfig(of: task, networks),
+        "Id": task.id.rawValue, "Name": "/" + task.containerName, "Created": task.meta.createdAt.rfc3339,
+        "Image": task.spec.container.image,
+        "RestartCount": task.status.attempt, "State": state, "Config": config,
+        "HostConfig": hostConfig(of: task, networks),
         "NetworkSettings": settings,
       ]
     }
@@ -89,7 +103,8 @@ extension DockerDocuments {
         }
         let actor: [String: Any] = ["ID": container.id, "Attributes": details]
         return [
-          "Type": "container", "Action": action, "Actor": actor, "status": action, "id": container.id, "scope": "local", "time": now.seconds,
+          "Type": "container", "Action": action, "Actor": actor, "status": action, "id": container.id, "scope": "local",
+          "time": now.seconds,
           "timeNano": now.nanosecondsSinceEpoch,
         ]
       }
@@ -105,11 +120,16 @@ extension DockerDocuments {
     catalog.task(TaskID(container.id))?.status.lastExit
   }
 
-  private func status(of task: ClusterTask) -> String { isRunning(task) ? "running" : task.status.state < .running ? "created" : "exited" }
+  private func status(of task: ClusterTask) -> String {
+    isRunning(task) ? "running" : task.status.state < .running ? "created" : "exited"
+  }
 
   private func ports(of task: ClusterTask) -> [(port: ExposedPort, published: PublishedPort?)] {
-    let published = task.spec.ports.map { (port: ExposedPort(number: $0.containerPort, transport: $0.transport), published: Optional($0)) }
-    let exposed = Set((task.spec.container.options.exposedPorts + task.status.exposedPorts).compactMap(ExposedPort.init))
+    let published = task.spec.ports.map {
+      (port: ExposedPort(number: $0.containerPort, transport: $0.transport), published: Optional($0))
+    }
+    let exposed = Set(
+      (task.spec.container.options.exposedPorts + task.status.exposedPorts).compactMap(ExposedPort.init))
     return (published + exposed.subtracting(published.map(\.port)).map { ($0, nil) }).sorted(on: \.port.number)
   }
 
@@ -121,6 +141,8 @@ extension DockerDocuments {
   private func endpoints(of task: ClusterTask, _ networks: [String: ClusterNetwork]) -> [String: [String: Any]] {
     guard isRunning(task), let address = task.address else { return [:] }
     let own = task.spec.memberships.compactMap { networks[$0.name] }
-    return Dictionary(own.map { ($0.name, ["NetworkID": $0.id.rawValue, "IPAddress": "\(address)", "IPPrefixLen": 32]) }) { $1 }
+    return Dictionary(
+      own.map { ($0.name, ["NetworkID": $0.id.rawValue, "IPAddress": "\(address)", "IPPrefixLen": 32]) }
+    ) { $1 }
   }
 }

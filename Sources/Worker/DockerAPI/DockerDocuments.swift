@@ -6,12 +6,19 @@ struct DockerDocuments {
   let catalog: Catalog
 
   /// The tasks of a node that is down are not stopped if they are pinned there, but nothing reaches them.
-  func isRunning(_ task: ClusterTask) -> Bool { task.status.state == .running && task.nodeID.flatMap(catalog.node)?.state == .ready }
+  func isRunning(_ task: ClusterTask) -> Bool {
+    task.status.state == .running && task.nodeID.flatMap(catalog.node)?.state == .ready
+  }
 
   func document(_ node: ClusterNode) -> DockerDocument {
     let role = node.isManager ? "manager" : "worker"
-    let attributes = ["role": [role], "membership": ["accepted"], "node.label": node.labels.flatMap { [$0.key, "\($0.key)=\($0.value)"] }]
-    return DockerDocument(id: node.id.rawValue, name: node.description.hostname, labels: node.labels, attributes: attributes) {
+    let attributes = [
+      "role": [role], "membership": ["accepted"],
+      "node.label": node.labels.flatMap { [$0.key, "\($0.key)=\($0.value)"] },
+    ]
+    return DockerDocument(
+      id: node.id.rawValue, name: node.description.hostname, labels: node.labels, attributes: attributes
+    ) {
       let machine = node.description
       let description: [String: Any] = [
         "Hostname": machine.hostname, "Platform": ["OS": machine.os, "Architecture": machine.architecture],
@@ -22,7 +29,11 @@ struct DockerDocuments {
       var body = Self.swarmObject(node.id.rawValue, node.meta)
       body["Spec"] = ["Role": role, "Availability": availability, "Labels": node.labels] as [String: Any]
       (body["Description"], body["Status"]) = (description, ["State": "\(node.state)", "Addr": node.apiAddress])
-      if role == "manager" { body["ManagerStatus"] = ["Reachability": node.state == .ready ? "reachable" : "unreachable", "Addr": node.apiAddress] }
+      if role == "manager" {
+        body["ManagerStatus"] = [
+          "Reachability": node.state == .ready ? "reachable" : "unreachable", "Addr": node.apiAddress,
+        ]
+      }
       return body
     }
   }
@@ -37,9 +48,11 @@ struct DockerDocuments {
   var networks: [DockerDocument] {
     catalog.networks.map { network in
       let attributes = ["scope": ["swarm"], "driver": ["overlay"], "type": ["custom"]]
-      return DockerDocument(id: network.id.rawValue, name: network.name, labels: network.labels, attributes: attributes) {
+      return DockerDocument(id: network.id.rawValue, name: network.name, labels: network.labels, attributes: attributes)
+      {
         [
-          "Id": network.id.rawValue, "Name": network.name, "Created": network.meta.createdAt.rfc3339, "Scope": "swarm", "Driver": "overlay",
+          "Id": network.id.rawValue, "Name": network.name, "Created": network.meta.createdAt.rfc3339, "Scope": "swarm",
+          "Driver": "overlay",
           "Internal": network.isInternal, "Ingress": false, "Labels": network.labels,
         ]
       }
@@ -51,18 +64,28 @@ struct DockerDocuments {
     return catalog.services.filter { !$0.deleting }.map { service in
       let (spec, replicas) = (service.spec, service.spec.mode.replicas)
       return DockerDocument(
-        id: service.id.rawValue, name: spec.name, labels: spec.labels, attributes: ["mode": [replicas == nil ? "global" : "replicated"]]
+        id: service.id.rawValue, name: spec.name, labels: spec.labels,
+        attributes: ["mode": [replicas == nil ? "global" : "replicated"]]
       ) {
         let wanted = (tasks[service.id] ?? []).filter(\.isMeantToRun)
-        let endpoint: [String: Any] = ["Mode": spec.task.isRoundRobin ? "dnsrr" : "vip", "Ports": spec.task.ports.map(Self.port)]
+        let endpoint: [String: Any] = [
+          "Mode": spec.task.isRoundRobin ? "dnsrr" : "vip", "Ports": spec.task.ports.map(Self.port),
+        ]
         let own = spec.task.memberships.compactMap { networks[$0.name] }
-        let addresses = own.compactMap { network in service.virtualIP.map { ["NetworkID": network.id.rawValue, "Addr": "\($0)/32"] } }
+        let addresses = own.compactMap { network in
+          service.virtualIP.map { ["NetworkID": network.id.rawValue, "Addr": "\($0)/32"] }
+        }
         let mode: [String: [String: Int]] = replicas.map { ["Replicated": ["Replicas": $0]] } ?? ["Global": [:]]
         var body = Self.swarmObject(service.id.rawValue, service.meta)
         body["Spec"] =
-          ["Name": spec.name, "Labels": spec.labels, "TaskTemplate": Self.template(spec.task, own), "Mode": mode, "EndpointSpec": endpoint]
+          [
+            "Name": spec.name, "Labels": spec.labels, "TaskTemplate": Self.template(spec.task, own), "Mode": mode,
+            "EndpointSpec": endpoint,
+          ]
           as [String: Any]
-        body["Endpoint"] = ["Spec": endpoint, "Ports": spec.task.ports.filter(\.isMesh).map(Self.port), "VirtualIPs": addresses] as [String: Any]
+        body["Endpoint"] =
+          ["Spec": endpoint, "Ports": spec.task.ports.filter(\.isMesh).map(Self.port), "VirtualIPs": addresses]
+          as [String: Any]
         body["ServiceStatus"] = [
           "RunningTasks": wanted.count(where: isRunning), "DesiredTasks": replicas ?? wanted.count,
           "CompletedTasks": wanted.count { $0.status.state == .complete },
@@ -81,15 +104,20 @@ struct DockerDocuments {
         "service": [task.serviceID.rawValue, task.serviceName], "desired-state": [desired],
         "node": [node, task.nodeID.flatMap(catalog.node)?.description.hostname ?? node],
       ]
-      return DockerDocument(id: task.id.rawValue, name: task.containerName, labels: labels(of: task), attributes: attributes) {
+      return DockerDocument(
+        id: task.id.rawValue, name: task.containerName, labels: labels(of: task), attributes: attributes
+      ) {
         let own = task.spec.memberships.compactMap { networks[$0.name] }
         let address = isRunning(task) ? task.address : nil
         var body = Self.swarmObject(task.id.rawValue, task.meta)
-        (body["ServiceID"], body["NodeID"], body["Slot"], body["DesiredState"]) = (task.serviceID.rawValue, node, task.slot, desired)
+        (body["ServiceID"], body["NodeID"], body["Slot"], body["DesiredState"]) = (
+          task.serviceID.rawValue, node, task.slot, desired
+        )
         (body["Spec"], body["Labels"]) = (Self.template(task.spec, own), [String: String]())
         body["Status"] =
           [
-            "State": state(of: task), "Timestamp": task.status.since.rfc3339, "ContainerStatus": ["ContainerID": task.id.rawValue],
+            "State": state(of: task), "Timestamp": task.status.since.rfc3339,
+            "ContainerStatus": ["ContainerID": task.id.rawValue],
             "PortStatus": ["Ports": address == nil ? [] : task.spec.ports.filter { !$0.isMesh }.map(Self.port)],
           ] as [String: Any]
         body["NetworksAttachments"] = own.compactMap { network -> [String: Any]? in
@@ -102,7 +130,9 @@ struct DockerDocuments {
   }
 
   /// By lower-case name, as tasks have it.
-  var networksByName: [String: ClusterNetwork] { Dictionary(catalog.networks.map { ($0.name.lowercased(), $0) }) { $1 } }
+  var networksByName: [String: ClusterNetwork] {
+    Dictionary(catalog.networks.map { ($0.name.lowercased(), $0) }) { $1 }
+  }
 
   /// Its service's present labels: two containers that define one route differently would lose it.
   func labels(of task: ClusterTask) -> [String: String] {

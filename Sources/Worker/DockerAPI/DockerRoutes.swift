@@ -20,7 +20,9 @@ package struct DockerRoutes: Sendable {
   let node: NodeID
   let version: String
 
-  package init(cluster: ClusterID, node: NodeID, version: String) { (self.cluster, self.node, self.version) = (cluster, node, version) }
+  package init(cluster: ClusterID, node: NodeID, version: String) {
+    (self.cluster, self.node, self.version) = (cluster, node, version)
+  }
 
   /// - Parameter catalog: nil while the node has none.
   func answer(method: String, path: String, query: [String: String], catalog: Catalog?) -> Answer {
@@ -31,20 +33,28 @@ package struct DockerRoutes: Sendable {
     if parts.first?.wholeMatch(of: /v[0-9.]+/) != nil { parts.removeFirst() }
     if parts == ["_ping"] { return .ping }
     // An empty list would make a proxy erase its routes. After an error it keeps them.
-    guard let catalog else { return .failure(status: 503, message: "this node has not heard from a manager yet; try again") }
+    guard let catalog else {
+      return .failure(status: 503, message: "this node has not heard from a manager yet; try again")
+    }
     do throws(Filters.Invalid) {
       return try answer(parts, try Filters(json: query["filters"]), query, catalog)
     } catch { return .failure(status: 400, message: error.message) }
   }
 
-  private func answer(_ parts: [String], _ filters: Filters, _ query: [String: String], _ catalog: Catalog) throws(Filters.Invalid) -> Answer {
+  private func answer(_ parts: [String], _ filters: Filters, _ query: [String: String], _ catalog: Catalog)
+    throws(Filters.Invalid) -> Answer
+  {
     let documents = DockerDocuments(catalog: catalog)
-    func list(_ documents: [DockerDocument]) throws(Filters.Invalid) -> Answer { .json(try filters.apply(to: documents).map { $0.body() }) }
+    func list(_ documents: [DockerDocument]) throws(Filters.Invalid) -> Answer {
+      .json(try filters.apply(to: documents).map { $0.body() })
+    }
     func one(_ noun: String, among documents: [DockerDocument]) -> Answer {
       let matches = [
-        documents.filter { $0.id == parts[1] }, documents.filter { $0.name == parts[1] }, documents.filter { $0.id.hasPrefix(parts[1]) },
+        documents.filter { $0.id == parts[1] }, documents.filter { $0.name == parts[1] },
+        documents.filter { $0.id.hasPrefix(parts[1]) },
       ]
-      return matches.first { $0.count == 1 }.map { .json($0[0].body()) } ?? .failure(status: 404, message: "no such \(noun): \(parts[1].prefix(200))")
+      return matches.first { $0.count == 1 }.map { .json($0[0].body()) }
+        ?? .failure(status: 404, message: "no such \(noun): \(parts[1].prefix(200))")
     }
     switch (parts.first, parts.count) {
     case ("version", 1): return .json(versionDocument(catalog))
@@ -75,7 +85,10 @@ package struct DockerRoutes: Sendable {
       return container(parts[1], in: catalog) { .statistics($0, StatisticsRequest(query)) }
     default:
       return .failure(
-        status: 403, message: "Warren's Docker API shows only services, tasks, nodes, networks, containers and events; use the warren command")
+        status: 403,
+        message:
+          "Warren's Docker API shows only services, tasks, nodes, networks, containers and events; use the warren command"
+      )
     }
   }
 
@@ -101,20 +114,26 @@ package struct DockerRoutes: Sendable {
       "Version": version, "ApiVersion": Self.apiVersion, "MinAPIVersion": "1.12", "Os": "linux",
       "Arch": catalog.node(node)?.description.architecture ?? "",
     ]
-    return engine.merging(["Platform": ["Name": "Warren"], "Components": [["Name": "Engine", "Version": version, "Details": engine]]]) { $1 }
+    return engine.merging([
+      "Platform": ["Name": "Warren"], "Components": [["Name": "Engine", "Version": version, "Details": engine]],
+    ]) { $1 }
   }
 
   private func info(_ catalog: Catalog) -> [String: Any] {
     let (nodes, own) = (catalog.nodes, catalog.node(node))
     let running = catalog.tasks.count(where: DockerDocuments(catalog: catalog).isRunning)
     let swarm: [String: Any] = [
-      "NodeID": node.rawValue, "NodeAddr": own?.apiAddress ?? "", "LocalNodeState": "active", "ControlAvailable": true, "Nodes": nodes.count,
+      "NodeID": node.rawValue, "NodeAddr": own?.apiAddress ?? "", "LocalNodeState": "active", "ControlAvailable": true,
+      "Nodes": nodes.count,
       "Managers": nodes.count { $0.isManager }, "Cluster": ["ID": cluster.rawValue],
     ]
     return [
-      "ID": cluster.rawValue, "Name": own?.description.hostname ?? node.rawValue, "ServerVersion": version, "OperatingSystem": "Warren",
-      "OSType": "linux", "Architecture": own?.description.architecture ?? "", "Containers": running, "ContainersRunning": running,
-      "NCPU": (own?.description.resources.nanoCPUs ?? 0) / 1_000_000_000, "MemTotal": own?.description.resources.memoryBytes ?? 0, "Swarm": swarm,
+      "ID": cluster.rawValue, "Name": own?.description.hostname ?? node.rawValue, "ServerVersion": version,
+      "OperatingSystem": "Warren",
+      "OSType": "linux", "Architecture": own?.description.architecture ?? "", "Containers": running,
+      "ContainersRunning": running,
+      "NCPU": (own?.description.resources.nanoCPUs ?? 0) / 1_000_000_000,
+      "MemTotal": own?.description.resources.memoryBytes ?? 0, "Swarm": swarm,
     ]
   }
 }

@@ -21,14 +21,16 @@ package struct DockerServer: Sendable {
   private static let eventInterval = Duration.milliseconds(100)
 
   package init(
-    _ routes: DockerRoutes, logger: Logger, now: @escaping @Sendable () -> Timestamp, catalog: @escaping @Sendable () async -> Catalog?
+    _ routes: DockerRoutes, logger: Logger, now: @escaping @Sendable () -> Timestamp,
+    catalog: @escaping @Sendable () async -> Catalog?
   ) {
     (self.routes, self.logger, self.now, self.catalog) = (routes, logger, now, catalog)
   }
 
   /// Until it is cancelled. It closes the descriptor then.
   package func run(on descriptor: CInt) async throws {
-    try await HTTPServer(connectionLimit: 256, timeout: .seconds(120), logger: logger, respond: respond).run(on: descriptor)
+    try await HTTPServer(connectionLimit: 256, timeout: .seconds(120), logger: logger, respond: respond).run(
+      on: descriptor)
   }
 
   @Sendable private func respond(to request: Request) async -> Response {
@@ -38,12 +40,16 @@ package struct DockerServer: Sendable {
       return (key, value.replacing("+", with: " ").removingPercentEncoding ?? "")
     }
     var response =
-      switch routes.answer(method: request.method.rawValue, path: request.uri.path, query: Dictionary(query) { $1 }, catalog: catalog) {
+      switch routes.answer(
+        method: request.method.rawValue, path: request.uri.path, query: Dictionary(query) { $1 }, catalog: catalog)
+      {
       case .ping: Response(.ok, type: "text/plain; charset=utf-8", text: "OK")
       case .json(let body): Response(.ok, type: "application/json", text: Self.json(body))
-      case .failure(let status, let message): Response(.init(code: status), type: "application/json", text: Self.json(["message": message]))
+      case .failure(let status, let message):
+        Response(.init(code: status), type: "application/json", text: Self.json(["message": message]))
       case .events(let filters):
-        Response(status: .ok, headers: [.contentType: "application/json"], body: events(after: catalog ?? Catalog(), filters))
+        Response(
+          status: .ok, headers: [.contentType: "application/json"], body: events(after: catalog ?? Catalog(), filters))
       case .logs(let task, let request):
         monitored(type: "application/vnd.docker.multiplexed-stream") { $0.body(of: request, for: task) }
       case .statistics(let task, let request):
@@ -75,8 +81,10 @@ package struct DockerServer: Sendable {
       while true {
         try await Task.sleep(for: Self.eventInterval)
         guard let later = await catalog(), later.version != earlier.version else { continue }
-        let lines = DockerDocuments(catalog: later).events(since: DockerDocuments(catalog: earlier), at: now()).filter(filters.matches)
-          .map { Self.json($0.body()) }
+        let lines = DockerDocuments(catalog: later).events(since: DockerDocuments(catalog: earlier), at: now()).filter(
+          filters.matches
+        )
+        .map { Self.json($0.body()) }
         if !lines.isEmpty { try await writer.write(ByteBuffer(string: lines.joined())) }
         earlier = later
       }
@@ -84,6 +92,8 @@ package struct DockerServer: Sendable {
   }
 
   static func json(_ body: Any) -> String {
-    String(decoding: (try? JSONSerialization.data(withJSONObject: body, options: .withoutEscapingSlashes)) ?? Data(), as: UTF8.self) + "\n"
+    String(
+      decoding: (try? JSONSerialization.data(withJSONObject: body, options: .withoutEscapingSlashes)) ?? Data(),
+      as: UTF8.self) + "\n"
   }
 }

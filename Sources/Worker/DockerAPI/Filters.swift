@@ -10,15 +10,21 @@ struct Filters: Sendable {
 
   init(json: String?) throws(Invalid) {
     let parsed = try? JSONSerialization.jsonObject(with: Data((json == "" ? "{}" : json ?? "{}").utf8))
-    let values = (parsed as? [String: Any])?.mapValues { $0 as? [String] ?? ($0 as? [String: Bool])?.filter(\.value).map(\.key) }
-    guard let values, values.values.allSatisfy({ $0 != nil }) else { throw Invalid(message: #"filters is not {"key": {"value": true}}"#) }
+    let values = (parsed as? [String: Any])?.mapValues {
+      $0 as? [String] ?? ($0 as? [String: Bool])?.filter(\.value).map(\.key)
+    }
+    guard let values, values.values.allSatisfy({ $0 != nil }) else {
+      throw Invalid(message: #"filters is not {"key": {"value": true}}"#)
+    }
     self.values = values.compactMapValues(\.self).filter { !$0.value.isEmpty && !Self.moot.contains($0.key) }
   }
 
   func has(_ key: String) -> Bool { values[key] != nil }
 
   func apply(to documents: [DockerDocument]) throws(Invalid) -> [DockerDocument] {
-    if let first = documents.first, let key = values.keys.first(where: { first.attributes[$0] == nil && !["id", "name", "label"].contains($0) }) {
+    if let first = documents.first,
+      let key = values.keys.first(where: { first.attributes[$0] == nil && !["id", "name", "label"].contains($0) })
+    {
       throw Invalid(message: "invalid filter '\(key.prefix(80))'")
     }
     return documents.filter(matches)
@@ -30,7 +36,8 @@ struct Filters: Sendable {
       switch key {
       case "id": wanted.contains(where: document.id.hasPrefix)
       case "name": wanted.contains { document.name.contains($0) }
-      case "label": wanted.allSatisfy { label in document.labels.contains { label == $0.key || label == "\($0.key)=\($0.value)" } }
+      case "label":
+        wanted.allSatisfy { label in document.labels.contains { label == $0.key || label == "\($0.key)=\($0.value)" } }
       default: document.attributes[key]?.contains(where: wanted.contains) ?? false
       }
     }

@@ -6,8 +6,9 @@ import Listeners
 
 /// The listening socket that containers have mounted.
 ///
-/// A mount is of one inode, so a new socket at the same path would not reach them. A sleeping process therefore holds the socket while no
-/// daemon runs, connections wait in its backlog, and the next daemon takes it from that process with pidfd_getfd(2).
+/// A mount is of one inode, so a new socket at the same path would not reach them. A sleeping process therefore holds
+/// the socket while no daemon runs, connections wait in its backlog, and the next daemon takes it from that process
+/// with pidfd_getfd(2).
 package struct KeptSocket: Sendable {
   package let directory: String
 
@@ -23,11 +24,14 @@ package struct KeptSocket: Sendable {
     remove()
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
     // Any user of a container may connect. On the node only root gets to the socket.
-    guard chmod(directory, 0o700) == 0 else { throw WarrenError(.internalError, "cannot protect \(directory); check its file system") }
+    guard chmod(directory, 0o700) == 0 else {
+      throw WarrenError(.internalError, "cannot protect \(directory); check its file system")
+    }
     let listener = try UnixListener(path: path, group: "root")
     do {
       chmod(path, 0o666)
-      try await Tool.detach("/bin/sh", ["-c", #"echo $$ >"$0"; exec sleep infinity"#, pidFile], input: listener.descriptor)
+      try await Tool.detach(
+        "/bin/sh", ["-c", #"echo $$ >"$0"; exec sleep infinity"#, pidFile], input: listener.descriptor)
       try await awaitHolder()
     } catch {
       close(listener.descriptor)
@@ -61,8 +65,14 @@ package struct KeptSocket: Sendable {
     else { return nil }
     var address = sockaddr_un()
     var length = socklen_t(MemoryLayout<sockaddr_un>.size)
-    _ = withUnsafeMutablePointer(to: &address) { $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(descriptor, $0, &length) } }
-    if withUnsafeBytes(of: address.sun_path, { $0.prefix { $0 != 0 }.elementsEqual(path.utf8) }), access(path, F_OK) == 0 { return (pid, descriptor) }
+    _ = withUnsafeMutablePointer(to: &address) {
+      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(descriptor, $0, &length) }
+    }
+    if withUnsafeBytes(of: address.sun_path, { $0.prefix { $0 != 0 }.elementsEqual(path.utf8) }),
+      access(path, F_OK) == 0
+    {
+      return (pid, descriptor)
+    }
     close(descriptor)
     return nil
   }

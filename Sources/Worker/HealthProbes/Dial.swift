@@ -6,7 +6,8 @@ import NIOCore
 
 /// Makes a connection out of a network namespace.
 ///
-/// A socket stays in the namespace in which it was made. Who waits for its connection has a thread, as NIO takes only what is connected.
+/// A socket stays in the namespace in which it was made. Who waits for its connection has a thread, as NIO takes only
+/// what is connected.
 final class Dial: Sendable {
   private struct State {
     /// While it is being connected.
@@ -34,7 +35,8 @@ final class Dial: Sendable {
     var descriptor: CInt = -1
     var call: UnsafePointer<CChar>?
     let type = CInt(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue)
-    var failure = clinux_socket_in_namespace(namespace, CInt(server.socket.protocol.rawValue), type, 0, &descriptor, &call)
+    var failure = clinux_socket_in_namespace(
+      namespace, CInt(server.socket.protocol.rawValue), type, 0, &descriptor, &call)
     guard failure == 0 else { throw Self.error(failure, call, namespace) }
 
     failure = begin(server, descriptor)

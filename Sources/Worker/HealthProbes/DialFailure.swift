@@ -14,9 +14,13 @@ struct DialFailure: Error, CustomStringConvertible {
   /// - Parameter server: that the connection was to.
   init(_ number: CInt, to server: ServerAddress) {
     self.number = number
-    description = number == ECONNREFUSED ? "connection to \(server) refused" : "no connection to \(server): \(String(cString: strerror(number)))"
+    description =
+      number == ECONNREFUSED
+      ? "connection to \(server) refused" : "no connection to \(server): \(String(cString: strerror(number)))"
   }
 
   /// The server cannot be there; it may be at another address. EAFNOSUPPORT: a kernel without IPv6.
-  var nextAddressMayAnswer: Bool { [ECONNREFUSED, ENETUNREACH, EHOSTUNREACH, EADDRNOTAVAIL, EAFNOSUPPORT].contains(number) }
+  var nextAddressMayAnswer: Bool {
+    [ECONNREFUSED, ENETUNREACH, EHOSTUNREACH, EADDRNOTAVAIL, EAFNOSUPPORT].contains(number)
+  }
 }

@@ -47,7 +47,9 @@ struct Exchange: Sendable {
     }
   }
 
-  private func addHandlers(to pipeline: ChannelPipeline.SynchronousOperations, _ answer: EventLoopPromise<ProbeOutcome>) throws {
+  private func addHandlers(to pipeline: ChannelPipeline.SynchronousOperations, _ answer: EventLoopPromise<ProbeOutcome>)
+    throws
+  {
     try pipeline.addHandler(AnswerBudget())
     switch question {
     case .tcp: break
@@ -55,7 +57,9 @@ struct Exchange: Sendable {
       try pipeline.addHTTPClientHandlers()
       try pipeline.addHandler(HTTPQuestion(path: path, host: "\(server)", progress: progress, answer: answer))
     case .grpc(_, let service):
-      try pipeline.addHandlers([NIOHTTP2Handler(mode: .client), GRPCQuestion(service: service, authority: "\(server)", answer: answer)])
+      try pipeline.addHandlers([
+        NIOHTTP2Handler(mode: .client), GRPCQuestion(service: service, authority: "\(server)", answer: answer),
+      ])
     }
   }
 }

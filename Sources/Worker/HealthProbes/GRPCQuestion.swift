@@ -4,7 +4,8 @@ import NIOCore
 import NIOHPACK
 import NIOHTTP2
 
-/// One call of `grpc.health.v1.Health/Check` on HTTP/2's frames (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md).
+/// One call of `grpc.health.v1.Health/Check` on HTTP/2's frames
+/// (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md).
 final class GRPCQuestion: ChannelInboundHandler {
   typealias InboundIn = HTTP2Frame
   typealias OutboundOut = HTTP2Frame
@@ -29,7 +30,9 @@ final class GRPCQuestion: ChannelInboundHandler {
       "content-type": "application/grpc", "te": "trailers", "user-agent": "warren-health",
     ]
     write(.headers(.init(headers: headers)), context)
-    write(.data(.init(data: .byteBuffer(ByteBuffer(bytes: HealthMessage.request(service: service))), endStream: true)), context)
+    write(
+      .data(.init(data: .byteBuffer(ByteBuffer(bytes: HealthMessage.request(service: service))), endStream: true)),
+      context)
     context.flush()
     context.fireChannelActive()
   }
@@ -54,7 +57,9 @@ final class GRPCQuestion: ChannelInboundHandler {
   }
 
   private func read(_ part: HTTP2Frame.FramePayload.Data) {
-    if case .byteBuffer(let buffer) = part.data { message += buffer.readableBytesView.prefix(Self.longestMessage + 1 - message.count) }
+    if case .byteBuffer(let buffer) = part.data {
+      message += buffer.readableBytesView.prefix(Self.longestMessage + 1 - message.count)
+    }
     if message.count > Self.longestMessage {
       fail("the answer is too long")
     } else if part.endStream {

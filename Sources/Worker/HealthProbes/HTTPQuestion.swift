@@ -27,7 +27,9 @@ final class HTTPQuestion: ChannelInboundHandler {
 
   func channelActive(context: ChannelHandlerContext) {
     let headers: HTTPHeaders = ["Host": host, "User-Agent": "warren-health", "Accept": "*/*", "Connection": "close"]
-    context.write(wrapOutboundOut(.head(HTTPRequestHead(version: .http1_1, method: .GET, uri: path, headers: headers))), promise: nil)
+    context.write(
+      wrapOutboundOut(.head(HTTPRequestHead(version: .http1_1, method: .GET, uri: path, headers: headers))),
+      promise: nil)
     context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
     context.fireChannelActive()
   }

@@ -1,7 +1,7 @@
 import SwiftProtobuf
 
-/// The two messages of `grpc.health.v1.Health/Check`, which have one field each, as gRPC frames them: not compressed (0), the length, protobuf.
-/// Protobuf's wrapper types have the same encoding.
+/// The two messages of `grpc.health.v1.Health/Check`, which have one field each, as gRPC frames them: not compressed
+/// (0), the length, protobuf. Protobuf's wrapper types have the same encoding.
 enum HealthMessage {
   /// Printed as the protocol names it.
   struct Status: Hashable, CustomStringConvertible {

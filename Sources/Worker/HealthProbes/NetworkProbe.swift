@@ -11,7 +11,8 @@ package struct NetworkProbe: Sendable {
   ///
   /// - Parameters:
   ///   - namespace: the file of the network namespace, as /run/netns/NAME; nil for the caller's own.
-  ///   - addresses: of the server, IPv4 or IPv6 literals; the next one is tried when one refuses the connection or cannot be reached.
+  ///   - addresses: of the server, IPv4 or IPv6 literals; the next one is tried when one refuses the connection or
+  ///     cannot be reached.
   ///   - timeout: for everything together.
   /// - Returns: whatever goes wrong is the outcome's output, too.
   /// - Throws: `CancellationError`.

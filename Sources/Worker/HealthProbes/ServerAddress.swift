@@ -7,7 +7,9 @@ struct ServerAddress: CustomStringConvertible {
 
   /// - Throws: `ProbeError` when the text is not an IPv4 or IPv6 literal.
   init(_ address: String, port: UInt16) throws {
-    guard let socket = try? SocketAddress(ipAddress: address, port: Int(port)) else { throw ProbeError("\(address) is not an IP address") }
+    guard let socket = try? SocketAddress(ipAddress: address, port: Int(port)) else {
+      throw ProbeError("\(address) is not an IP address")
+    }
     self.socket = socket
     description = socket.protocol == .inet6 ? "[\(address)]:\(port)" : "\(address):\(port)"
   }

@@ -1,6 +1,7 @@
 import Foundation
 
-/// A chain of somebody else's nftables rules that drops the packets of containers: what one table accepts, another may still drop.
+/// A chain of somebody else's nftables rules that drops the packets of containers: what one table accepts, another may
+/// still drop.
 package struct ForwardFilter: Sendable, Hashable {
   /// With the family: `inet firewalld`.
   package var table: String

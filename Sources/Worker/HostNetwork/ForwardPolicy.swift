@@ -10,11 +10,15 @@ struct ForwardPolicy: Sendable {
   /// In iptables' notation.
   private let interfaces: [String]
 
-  init(_ links: LinkNames) { (bridge, interfaces) = (links.bridge, [links.bridge, "\(links.taskPrefix)+", links.mesh]) }
+  init(_ links: LinkNames) {
+    (bridge, interfaces) = (links.bridge, [links.bridge, "\(links.taskPrefix)+", links.mesh])
+  }
   init(relay device: String) { (bridge, interfaces) = (device, [device]) }
 
   var rules: [[String]] {
-    let matches = interfaces.flatMap { [["-i", $0], ["-o", $0, "-m", "conntrack", "--ctstate", "RELATED,ESTABLISHED,DNAT"]] }
+    let matches = interfaces.flatMap {
+      [["-i", $0], ["-o", $0, "-m", "conntrack", "--ctstate", "RELATED,ESTABLISHED,DNAT"]]
+    }
     return matches.map { $0 + ["-m", "comment", "--comment", "warren \(bridge)", "-j", "ACCEPT"] }
   }
 

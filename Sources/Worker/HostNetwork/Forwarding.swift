@@ -1,12 +1,14 @@
 import ClusterModel
 import Foundation
 
-/// Has the kernel pass packets on, without which containers reach nothing, and keeps the machine from becoming a router by that.
+/// Has the kernel pass packets on, without which containers reach nothing, and keeps the machine from becoming a router
+/// by that.
 ///
-/// The kernel's switch is one for all interfaces. Where it is on already, somebody wants that, and nothing is added. Where Warren has to
-/// turn it on, packets between the machine's own interfaces go on being dropped: those it had at that moment, and hardware that comes
-/// later. Bridges of containers and virtual machines (Docker, libvirt) and tunnels that are made later are left alone, since whoever makes
-/// them counts on forwarding. Docker sets the policy of iptables' FORWARD chain for the same reason, which is for the whole machine.
+/// The kernel's switch is one for all interfaces. Where it is on already, somebody wants that, and nothing is added.
+/// Where Warren has to turn it on, packets between the machine's own interfaces go on being dropped: those it had at
+/// that moment, and hardware that comes later. Bridges of containers and virtual machines (Docker, libvirt) and tunnels
+/// that are made later are left alone, since whoever makes them counts on forwarding. Docker sets the policy of
+/// iptables' FORWARD chain for the same reason, which is for the whole machine.
 struct Forwarding: Sendable {
   /// Lasts as long as the machine is up, like the switch.
   var record = "/run/warren/forwarding"
@@ -18,7 +20,8 @@ struct Forwarding: Sendable {
   func rules() throws -> String {
     if !isOn { try write(uplinks().joined(separator: "\n"), to: record) }
     guard let recorded = FileManager.default.contents(atPath: record) else { return "" }
-    let names = Set(String(decoding: recorded, as: UTF8.self).split(separator: "\n").map(String.init)).union(names().filter(isHardware))
+    let names = Set(String(decoding: recorded, as: UTF8.self).split(separator: "\n").map(String.init)).union(
+      names().filter(isHardware))
     return Self.script(uplinks: names.sorted(), bridges: names.filter(isBridge))
   }
 
@@ -26,8 +29,8 @@ struct Forwarding: Sendable {
     if !isOn { try write("1", to: setting) }
   }
 
-  /// - Parameter bridges: those of the interfaces that are bridges; what stays on one is not routed, though it may be seen here
-  ///   (br_netfilter).
+  /// - Parameter bridges: those of the interfaces that are bridges; what stays on one is not routed, though it may be
+  ///   seen here (br_netfilter).
   static func script(uplinks: [String], bridges: Set<String> = []) -> String {
     let rules = uplinks.compactMap { name -> String? in
       let others = uplinks.filter { $0 != name || !bridges.contains(name) }.map { "\"\($0)\"" }
@@ -52,15 +55,20 @@ struct Forwarding: Sendable {
   private func write(_ text: String, to path: String) throws {
     do {
       if path == record {
-        try FileManager.default.createDirectory(atPath: (path as NSString).deletingLastPathComponent, withIntermediateDirectories: true)
+        try FileManager.default.createDirectory(
+          atPath: (path as NSString).deletingLastPathComponent, withIntermediateDirectories: true)
       }
       try text.write(toFile: path, atomically: false, encoding: .utf8)
     } catch { throw WarrenError(.failedPrecondition, "Cannot write \(path); run as root", cause: error) }
   }
 
-  /// Ways out of the machine. Bridges without hardware are of containers or virtual machines, with all that is attached to them.
+  /// Ways out of the machine. Bridges without hardware are of containers or virtual machines, with all that is attached
+  /// to them.
   private func uplinks() -> [String] {
-    names().filter { $0 != "lo" && !own.owns($0) && !exists("\($0)/master") && (!isBridge($0) || ports(of: $0).contains(where: isHardware)) }
+    names().filter {
+      $0 != "lo" && !own.owns($0) && !exists("\($0)/master")
+        && (!isBridge($0) || ports(of: $0).contains(where: isHardware))
+    }
   }
 
   private func names() -> [String] { directoryNames(in: interfaces).sorted() }

@@ -25,7 +25,8 @@ package enum HostRoutes {
     bridgeSubnets.first { !used.contains(where: $0.overlaps) }
   }
 
-  /// Fails when the subnet for the tasks overlaps one the machine uses for something else: traffic would go the wrong way.
+  /// Fails when the subnet for the tasks overlaps one the machine uses for something else: traffic would go the wrong
+  /// way.
   ///
   /// - Parameter ignoring: bridges that are about to go.
   /// - Throws: `WarrenError(.failedPrecondition)`.
@@ -47,14 +48,16 @@ package enum HostRoutes {
     }
   }
 
-  /// The subnets that a cluster's range must avoid on this machine, the largest first: its routes, its addresses, and the
-  /// bridge's subnet.
+  /// The subnets that a cluster's range must avoid on this machine, the largest first: its routes, its addresses, and
+  /// the bridge's subnet.
   package static func occupied(beside configuration: NetworkConfiguration) -> [IPv4Subnet] {
     let routes = subnets(besideBridge: configuration.bridge)
     let addresses = HostAddress.interfaces().filter { !configuration.links.owns($0.name) }.compactMap(\.ipv4?.subnet)
     // What is larger than a /8 stands in for a default route, as VPNs install them.
-    return Set(routes + addresses + [configuration.subnet]).filter { $0.prefixLength >= 8 && $0.network.bytes[0] != 127 }
-      .sorted { ($0.prefixLength, $0.network) < ($1.prefixLength, $1.network) }
+    return Set(routes + addresses + [configuration.subnet]).filter {
+      $0.prefixLength >= 8 && $0.network.bytes[0] != 127
+    }
+    .sorted { ($0.prefixLength, $0.network) < ($1.prefixLength, $1.network) }
   }
 
   /// What this machine routes over other links than those of the daemon with this bridge.
@@ -65,7 +68,8 @@ package enum HostRoutes {
 
   /// The largest packet that leaves this machine whole: that of the link its default route takes. Nil without one.
   package static func defaultMTU() -> Int? {
-    guard let interface = defaultInterface(table()), let text = try? String(contentsOfFile: "/sys/class/net/\(interface)/mtu", encoding: .utf8)
+    guard let interface = defaultInterface(table()),
+      let text = try? String(contentsOfFile: "/sys/class/net/\(interface)/mtu", encoding: .utf8)
     else { return nil }
     return Int(text.trimmed)
   }
@@ -91,7 +95,8 @@ package enum HostRoutes {
         let flags = UInt32(fields[3], radix: 16), flags & unreachable == 0
       else { return nil }
       return Route(
-        interface: String(fields[0]), subnet: IPv4Subnet(address: IPv4Address(rawValue: destination.byteSwapped), prefixLength: mask.nonzeroBitCount),
+        interface: String(fields[0]),
+        subnet: IPv4Subnet(address: IPv4Address(rawValue: destination.byteSwapped), prefixLength: mask.nonzeroBitCount),
         metric: Int(fields[6]) ?? 0)
     }
   }

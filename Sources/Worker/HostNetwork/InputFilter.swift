@@ -25,14 +25,18 @@ package struct InputFilter: Sendable, Hashable {
 
   private static func admits(_ port: Int, _ transport: String, _ rule: [Ruleset.Object]) -> Bool {
     // nftables does not show the ports of an iptables extension.
-    var namesPort = rule.contains { ["multiport", transport].contains(($0["xt"] as? Ruleset.Object)?["name"] as? String) }
+    var namesPort = rule.contains {
+      ["multiport", transport].contains(($0["xt"] as? Ruleset.Object)?["name"] as? String)
+    }
     var namesPeer = false
     for match in rule.compactMap({ $0["match"] as? Ruleset.Object }) {
       let subject = (match["left"] as? Ruleset.Object)?.values.first as? Ruleset.Object ?? [:]
       let value = match["right"] as Any
       switch (subject["field"] ?? subject["key"]) as? String {
       case "dport":
-        guard ["th", transport].contains(subject["protocol"] as? String ?? "th"), contains(value, port) else { return false }
+        guard ["th", transport].contains(subject["protocol"] as? String ?? "th"), contains(value, port) else {
+          return false
+        }
         namesPort = true
       case "l4proto", "protocol": if let name = value as? String, name != transport { return false }
       case "iif", "iifname": namesPeer = value as? String != "lo"

@@ -2,7 +2,8 @@ package import ClusterModel
 
 /// How a node's container network is laid out. Two daemons on one machine need different bridges and subnets.
 package struct NetworkConfiguration: Sendable, Equatable {
-  /// Name of the bridge; also the prefix of the network namespaces and the name of the nftables table, so at most 15 characters.
+  /// Name of the bridge; also the prefix of the network namespaces and the name of the nftables table, so at most 15
+  /// characters.
   package var bridge: String
   /// For tasks outside the cluster network. Its first address is the bridge's.
   package var subnet: IPv4Subnet
@@ -33,7 +34,9 @@ package struct NetworkConfiguration: Sendable, Equatable {
   var table: String { Self.table(of: bridge) }
 
   /// The name of a bridge's nftables table, which has no hyphens in it: bridges `a-b` and `a_b` would share one.
-  package static func table(of bridge: String) -> String { String(bridge.map { $0.isLetter || $0.isNumber ? $0 : "_" }) }
+  package static func table(of bridge: String) -> String {
+    String(bridge.map { $0.isLetter || $0.isNumber ? $0 : "_" })
+  }
 
   /// Rules that use all that the node's own ones will, for trying out whether this kernel and nftables take them.
   package var sampleRules: String {

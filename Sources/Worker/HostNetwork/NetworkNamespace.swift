@@ -7,7 +7,8 @@ import Glibc
 enum NetworkNamespace {
   static let folder = "/run/netns"
 
-  /// Makes one whose loopback is up. The system calls wait for whatever else the kernel does to networks, so they get a thread of their own.
+  /// Makes one whose loopback is up. The system calls wait for whatever else the kernel does to networks, so they get a
+  /// thread of their own.
   /// - Throws: `WarrenError(.internalError)` with the system's words.
   static func make(_ name: String) async throws {
     try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
@@ -36,6 +37,7 @@ enum NetworkNamespace {
 
   private static func error(_ verb: String, _ name: String, _ number: Int32, in call: String?) -> WarrenError {
     let place = call.map { " (\($0))" } ?? ""
-    return WarrenError(.internalError, "Could not \(verb) the network namespace \(name): \(String(cString: strerror(number)))\(place)")
+    return WarrenError(
+      .internalError, "Could not \(verb) the network namespace \(name): \(String(cString: strerror(number)))\(place)")
   }
 }

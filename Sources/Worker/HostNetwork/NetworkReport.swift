@@ -28,7 +28,9 @@ package struct NetworkReport: Codable, Equatable, Sendable {
 
   /// Nil when no daemon has run since the machine started.
   package static func read(for configuration: NetworkConfiguration) -> NetworkReport? {
-    FileManager.default.contents(atPath: configuration.runPath("json")).flatMap { try? JSONDecoder().decode(Self.self, from: $0) }
+    FileManager.default.contents(atPath: configuration.runPath("json")).flatMap {
+      try? JSONDecoder().decode(Self.self, from: $0)
+    }
   }
 
   package func write(for configuration: NetworkConfiguration) throws {

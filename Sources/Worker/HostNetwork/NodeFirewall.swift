@@ -37,7 +37,8 @@ package actor NodeFirewall {
   init(configuration: NetworkConfiguration, logger: Logger) {
     self.configuration = configuration
     self.logger = logger
-    portRules = PortRules(table: configuration.table, bridge: configuration.bridge, subnet: configuration.subnet.description)
+    portRules = PortRules(
+      table: configuration.table, bridge: configuration.bridge, subnet: configuration.subnet.description)
     forwarding = Forwarding(own: configuration.links)
     cluster = ClusterRules(configuration)
   }
@@ -141,7 +142,9 @@ package actor NodeFirewall {
   package func apply(_ update: RoutingUpdate, isDeferred: Bool = false) async throws {
     let before = remote
     let departed = cluster.apply(update)
-    for (id, route) in update.routes { remote[id] = remoteTargets(of: route, node: update.node, known: before[id] ?? []) }
+    for (id, route) in update.routes {
+      remote[id] = remoteTargets(of: route, node: update.node, known: before[id] ?? [])
+    }
     if remote != before { updateReservations() }
     if isDeferred { return }
     try await write(ports: remote != before)
@@ -192,7 +195,8 @@ package actor NodeFirewall {
         open.insert(port)
       }
     }
-    return backends.isEmpty ? nil : backends.map { PublishedTask(address: $0.address.description, ports: $0.meshPorts.filter(open.contains)) }
+    return backends.isEmpty
+      ? nil : backends.map { PublishedTask(address: $0.address.description, ports: $0.meshPorts.filter(open.contains)) }
   }
 
   /// A mesh port leads to other nodes only when no task here serves it: a local task sees the client's address.
@@ -228,7 +232,9 @@ package actor NodeFirewall {
   func rewrite(without orphans: Set<String> = []) async throws {
     if isRemoved { return }
     for id in orphans { published[id] = nil }
-    do { try HostRoutes.check(configuration) } catch { logger.warning("network.subnet-clash", metadata: ["error": "\(error)"]) }
+    do { try HostRoutes.check(configuration) } catch {
+      logger.warning("network.subnet-clash", metadata: ["error": "\(error)"])
+    }
     forwardingRules = try forwarding.rules()
     try await write(ports: true)
     try forwarding.turnOn()

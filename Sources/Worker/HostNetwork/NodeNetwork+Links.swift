@@ -33,18 +33,21 @@ extension NodeNetwork {
     var id: Int?
   }
 
-  /// Takes away links whose other end is in a namespace that lost its name while a process still held it. Links that others put on
-  /// the bridge lead into namespaces with names, and stay.
+  /// Takes away links whose other end is in a namespace that lost its name while a process still held it. Links that
+  /// others put on the bridge lead into namespaces with names, and stay.
   func removeStrayLinks(of found: Inventory) async throws {
     let reserved = Set(reservations.all.map(\.address))
-    for address in found.routed where !reserved.contains(address) { try await offloaded { [links] in try links.remove(address, from: nil) } }
+    for address in found.routed where !reserved.contains(address) {
+      try await offloaded { [links] in try links.remove(address, from: nil) }
+    }
     guard found.links.count > reserved.count(where: configuration.subnet.contains) else { return }
     let links: [Link] = try await Self.lines("link", "show", "master", configuration.bridge, "type", "veth")
     let named = Set(try await (Self.lines("netns", "list") as [Namespace]).compactMap(\.id))
     for link in links where found.links.contains(link.ifname) {
       guard let namespace = link.link_netnsid, !named.contains(namespace) else { continue }
       let removed = try await Tool.run("ip", ["link", "delete", link.ifname]).succeeded
-      logger.info(removed ? "network.removed-stray-link" : "network.stray-link-stays", metadata: ["link": "\(link.ifname)"])
+      logger.info(
+        removed ? "network.removed-stray-link" : "network.stray-link-stays", metadata: ["link": "\(link.ifname)"])
     }
   }
 

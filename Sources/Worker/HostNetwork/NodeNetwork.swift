@@ -58,7 +58,8 @@ package final class NodeNetwork: Sendable {
       logger.trace("network.connected", metadata: ["id": "\(id)", "address": "\(address)"])
       return address
     } catch  where !(error is WarrenError || error is CancellationError) {
-      throw WarrenError(.internalError, "could not connect container \(id) to the network; \(error); see: warren doctor")
+      throw WarrenError(
+        .internalError, "could not connect container \(id) to the network; \(error); see: warren doctor")
     }
   }
 
@@ -77,7 +78,9 @@ package final class NodeNetwork: Sendable {
   }
 
   /// Whether a namespace or an address of it exists.
-  package func isAttached(_ id: String) -> Bool { FileManager.default.fileExists(atPath: namespacePath(id)) || addresses[id] != nil }
+  package func isAttached(_ id: String) -> Bool {
+    FileManager.default.fileExists(atPath: namespacePath(id)) || addresses[id] != nil
+  }
 
   /// Ids of everything that is attached: namespaces and addresses.
   package func list() -> Set<String> { namespaces().union(addresses.keys) }
@@ -86,7 +89,8 @@ package final class NodeNetwork: Sendable {
     let prefix = "\(configuration.bridge)-"
     let names = directoryNames(in: NetworkNamespace.folder)
     let ids = names.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
-    // An id is `<task>-<attempt>`. With another hyphen it is of a bridge whose name goes on behind ours, such as warren0-b.
+    // An id is `<task>-<attempt>`. With another hyphen it is of a bridge whose name goes on behind ours, such as
+    // warren0-b.
     return Set(ids.filter { id in id.count { $0 == "-" } <= 1 })
   }
 
@@ -96,8 +100,8 @@ package final class NodeNetwork: Sendable {
   }
 
   /// Brings the node to a known state after a start, before anything is attached: these tasks are published (only those
-  /// with ports need to be named), and nothing else is; addresses that a power cut left without an owner are free again;
-  /// forwarding works.
+  /// with ports need to be named), and nothing else is; addresses that a power cut left without an owner are free
+  /// again; forwarding works.
   package func restore(published tasks: [String: PublishedTask]) async throws {
     for (address, id) in reservations.all where id.isEmpty {
       reservations.release(address)
@@ -117,12 +121,14 @@ package final class NodeNetwork: Sendable {
         logger.warning("network.orphan-stays", metadata: ["id": "\(id)", "error": "\(error)"])
       }
     }
-    do { try await removeStrayLinks(of: found) } catch { logger.warning("network.links-unknown", metadata: ["error": "\(error)"]) }
+    do { try await removeStrayLinks(of: found) } catch {
+      logger.warning("network.links-unknown", metadata: ["error": "\(error)"])
+    }
     try await firewall.rewrite(without: orphans)
   }
 
-  /// Removes whatever is attached, the node's rules and its bridge: for taking Warren off a machine, and for changing its
-  /// network.
+  /// Removes whatever is attached, the node's rules and its bridge: for taking Warren off a machine, and for changing
+  /// its network.
   package func remove() async throws {
     await keeper.leave()
     for id in list() { try await detach(id) }

@@ -25,7 +25,9 @@ struct RulesetMonitor {
     let netlink = socket(AF_NETLINK, Int32(SOCK_RAW.rawValue | SOCK_CLOEXEC.rawValue), netfilter)
     // struct sockaddr_nl: family, padding, port, groups.
     var address = (UInt16(AF_NETLINK), UInt16(0), UInt32(0), nftablesGroup)
-    let bound = withUnsafePointer(to: &address) { $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(netlink, $0, 12) } }
+    let bound = withUnsafePointer(to: &address) {
+      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(netlink, $0, 12) }
+    }
     guard bound == 0 else {
       close(netlink)
       return nil
@@ -62,7 +64,9 @@ struct RulesetMonitor {
 
   /// A message is a 16-byte header, 4 bytes for netfilter, and attributes, of which the first names the table.
   mutating func parse(_ datagram: [UInt8]) -> [Event] {
-    func number(_ offset: Int) -> Int { datagram.withUnsafeBytes { Int($0.loadUnaligned(fromByteOffset: offset, as: UInt16.self)) } }
+    func number(_ offset: Int) -> Int {
+      datagram.withUnsafeBytes { Int($0.loadUnaligned(fromByteOffset: offset, as: UInt16.self)) }
+    }
     var events: [Event] = []
     var start = 0
     while start + 24 <= datagram.count, number(start) >= 24 {

@@ -22,7 +22,9 @@ package struct RawAddress: Hashable, Sendable {
     var address = [UInt8](repeating: 0, count: 16)
     guard let host = parts.first, inet_pton(AF_INET6, host, &address) == 1 else { return nil }
     let scope: UInt32 = parts.count > 1 ? if_nametoindex(parts[1]) : 0
-    self.init(bytes: UInt16(AF_INET6).nativeBytes + port.bigEndian.nativeBytes + UInt32(0).nativeBytes + address + scope.nativeBytes)
+    self.init(
+      bytes: UInt16(AF_INET6).nativeBytes + port.bigEndian.nativeBytes + UInt32(0).nativeBytes + address
+        + scope.nativeBytes)
   }
 
   package init(path: String) { bytes = UInt16(AF_UNIX).nativeBytes + Array(path.utf8) + [0] }
@@ -32,9 +34,13 @@ package struct RawAddress: Hashable, Sendable {
   /// Nil unless it is an IPv4 or IPv6 address.
   package var endpoint: HostPort? {
     let port = Int(UInt16(bigEndian: UInt16(nativeBytes: bytes.dropFirst(2))))
-    if family == AF_INET, bytes.count >= 8 { return HostPort(host: IPv4Address(bytes: bytes[4..<8]).description, port: port) }
+    if family == AF_INET, bytes.count >= 8 {
+      return HostPort(host: IPv4Address(bytes: bytes[4..<8]).description, port: port)
+    }
     var text = [CChar](repeating: 0, count: Int(INET6_ADDRSTRLEN))
-    guard family == AF_INET6, bytes.count >= 24, inet_ntop(AF_INET6, Array(bytes[8..<24]), &text, socklen_t(text.count)) != nil else { return nil }
+    guard family == AF_INET6, bytes.count >= 24,
+      inet_ntop(AF_INET6, Array(bytes[8..<24]), &text, socklen_t(text.count)) != nil
+    else { return nil }
     return HostPort(host: String(nulTerminated: text), port: port)
   }
 

@@ -93,7 +93,9 @@ package final class Socket: Sendable {
   package func send(_ bytes: [UInt8]) throws(SystemError) {
     var done = 0
     while done < bytes.count {
-      let count = bytes[done...].withUnsafeBytes { Glibc.send(descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
+      let count = bytes[done...].withUnsafeBytes {
+        Glibc.send(descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
+      }
       if count < 0, errno != EINTR { throw SystemError() }
       done += max(count, 0)
     }
@@ -111,7 +113,9 @@ package final class Socket: Sendable {
     let bytes = [UInt8](unsafeUninitializedCapacity: limit) { buffer, filled in
       repeat {
         let count = withUnsafeMutablePointer(to: &from) { pointer in
-          pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { recvfrom(descriptor, buffer.baseAddress, limit, 0, $0, &size) }
+          pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+            recvfrom(descriptor, buffer.baseAddress, limit, 0, $0, &size)
+          }
         }
         (filled, failure) = (max(count, 0), count < 0 ? errno : 0)
       } while failure == EINTR

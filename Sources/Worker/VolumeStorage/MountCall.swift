@@ -12,9 +12,11 @@ struct MountCall: Equatable, Sendable {
   var data: [String] = []
 
   private static let flagNames: [String: (flag: Int, isOn: Bool)] = [
-    "defaults": (0, true), "ro": (MS_RDONLY, true), "rw": (MS_RDONLY, false), "nosuid": (MS_NOSUID, true), "suid": (MS_NOSUID, false),
+    "defaults": (0, true), "ro": (MS_RDONLY, true), "rw": (MS_RDONLY, false), "nosuid": (MS_NOSUID, true),
+    "suid": (MS_NOSUID, false),
     "nodev": (MS_NODEV, true), "dev": (MS_NODEV, false), "noexec": (MS_NOEXEC, true), "exec": (MS_NOEXEC, false),
-    "sync": (MS_SYNCHRONOUS, true), "async": (MS_SYNCHRONOUS, false), "noatime": (MS_NOATIME, true), "atime": (MS_NOATIME, false),
+    "sync": (MS_SYNCHRONOUS, true), "async": (MS_SYNCHRONOUS, false), "noatime": (MS_NOATIME, true),
+    "atime": (MS_NOATIME, false),
     "nodiratime": (MS_NODIRATIME, true), "relatime": (MS_RELATIME, true), "strictatime": (MS_STRICTATIME, true),
     "bind": (MS_BIND, true), "rbind": (MS_BIND | MS_REC, true), "_netdev": (0, true), "nofail": (0, true),
   ]
@@ -55,7 +57,10 @@ struct MountCall: Equatable, Sendable {
     defer { if found != nil { freeaddrinfo(found) } }
     guard getaddrinfo(host, nil, &hints, &found) == 0, let first = found?.pointee,
       getnameinfo(first.ai_addr, first.ai_addrlen, &text, socklen_t(text.count), nil, 0, NI_NUMERICHOST) == 0
-    else { throw WarrenError(.failedPrecondition, "cannot resolve \(host.quoted), the server of a volume; check its name and the node's DNS") }
+    else {
+      throw WarrenError(
+        .failedPrecondition, "cannot resolve \(host.quoted), the server of a volume; check its name and the node's DNS")
+    }
     return String(nulTerminated: text)
   }
 }

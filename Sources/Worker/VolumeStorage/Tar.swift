@@ -7,13 +7,18 @@ enum Tar {
   /// - Parameter mayChange: files may change while they are read, for which tar exits with 1.
   static func archive(_ directory: String, mayChange: Bool, to write: ArchiveWriter) async throws {
     try await Program.run(
-      "tar", ["--create", "--file=-", "--format=posix", "--sparse", "--directory", directory] + exact + ["."], to: "read the volume",
+      "tar", ["--create", "--file=-", "--format=posix", "--sparse", "--directory", directory] + exact + ["."],
+      to: "read the volume",
       tolerating: mayChange ? 1 : 0, output: write)
   }
 
   /// Of an archive that leaves out what file systems store differently: holes, times and extended attributes.
   static func checksum(of directory: String) async throws -> String {
-    let format = ["--format=gnu", "--sort=name", "--numeric-owner", "--mtime=@0", "--blocking-factor=128", "--use-compress-program=cksum"]
-    return try await Program.text("tar", ["--create", "--file=-", "--directory", directory] + format + ["."], to: "verify the volume")
+    let format = [
+      "--format=gnu", "--sort=name", "--numeric-owner", "--mtime=@0", "--blocking-factor=128",
+      "--use-compress-program=cksum",
+    ]
+    return try await Program.text(
+      "tar", ["--create", "--file=-", "--directory", directory] + format + ["."], to: "verify the volume")
   }
 }

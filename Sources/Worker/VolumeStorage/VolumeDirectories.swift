@@ -109,7 +109,8 @@ package struct VolumeDirectories: Sendable {
     let final = try path(id)
     do {
       try createDirectories(partial, mode: 0o700)
-      try FileManager.default.createDirectory(atPath: "\(partial)/data", withIntermediateDirectories: false, attributes: [.posixPermissions: 0o755])
+      try FileManager.default.createDirectory(
+        atPath: "\(partial)/data", withIntermediateDirectories: false, attributes: [.posixPermissions: 0o755])
       try Data(name.utf8).write(to: URL(filePath: "\(partial)/name"))
       try await fill("\(partial)/data")
       try await Self.sync(["\(partial)/name", "\(partial)/data", partial])
@@ -170,7 +171,8 @@ package struct VolumeDirectories: Sendable {
     let aside = "\(root)/\(VolumeID.random()).deleted"
     guard rename(path, aside) == 0 else {
       if errno == ENOENT { return false }
-      throw WarrenError(.failedPrecondition, "cannot delete \(path); \(String(cString: strerror(errno))); check that disk")
+      throw WarrenError(
+        .failedPrecondition, "cannot delete \(path); \(String(cString: strerror(errno))); check that disk")
     }
     try await Task { try await Program.removeTree(aside) }.value
     return true
@@ -178,10 +180,14 @@ package struct VolumeDirectories: Sendable {
 
   private func existing(_ id: String) throws(WarrenError) -> String {
     if exists(id) { return try data(id) }
-    throw WarrenError(.dataLoss, "the volume's data is not in \(try path(id)) on its node; look for an unknown volume in 'warren volume list'")
+    throw WarrenError(
+      .dataLoss,
+      "the volume's data is not in \(try path(id)) on its node; look for an unknown volume in 'warren volume list'")
   }
 
-  static func names(in directory: String) -> [String] { (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? [] }
+  static func names(in directory: String) -> [String] {
+    (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
+  }
 
   static func ids(in directory: String, suffix: String) -> [String] {
     names(in: directory).filter { $0.hasSuffix(suffix) }.map { String($0.dropLast(suffix.count)) }

@@ -4,7 +4,8 @@ import Foundation
 /// Makes a task's volumes ready for its container. It needs only the task, so it works with no manager in reach.
 package actor VolumeMounter {
   /// Runs its argument with the path of a directory of the image, or with nil if the image has none there.
-  package typealias ImageDirectory = @Sendable (_ path: String, _ body: @Sendable (String?) async throws -> Void) async throws -> Void
+  package typealias ImageDirectory =
+    @Sendable (_ path: String, _ body: @Sendable (String?) async throws -> Void) async throws -> Void
 
   static let mountTimeout = Duration.seconds(30)
 
@@ -115,7 +116,8 @@ package actor VolumeMounter {
         throw WarrenError(.failedPrecondition, "\(path) is a link to \(target), which is missing; mount or create that")
       }
       do { try createDirectories(path, mode: 0o755) } catch {
-        throw WarrenError(.failedPrecondition, "cannot make \(path) on this node; \(error.localizedDescription); create it by hand")
+        throw WarrenError(
+          .failedPrecondition, "cannot make \(path) on this node; \(error.localizedDescription); create it by hand")
       }
       // Else a power cut could undo it but keep its note, and the path would count as lost.
       try? VolumeDirectories.syncBlocking([path, "\(path)/.."])
@@ -129,7 +131,9 @@ package actor VolumeMounter {
     return "\(runDirectory)/\(binding.dataID)" + (binding.options.type == "tmpfs" ? "" : ".\(VolumeID.random())")
   }
 
-  private func prepare(_ binding: VolumeBinding, at path: String, for task: ClusterTask, _ image: ImageDirectory) async throws {
+  private func prepare(_ binding: VolumeBinding, at path: String, for task: ClusterTask, _ image: ImageDirectory)
+    async throws
+  {
     let id = binding.dataID
     while busy[id] != nil {
       // A stream, because cancellation ends it: a task must be able to stop while another's mount hangs.
@@ -147,7 +151,8 @@ package actor VolumeMounter {
       try await directories.provide(binding, for: task)
     }
     let copies =
-      task.spec.container.mount(at: binding.target).map { !$0.noCopy && $0.subpath.isEmpty } != false && !binding.options.mountOptions.contains("ro")
+      task.spec.container.mount(at: binding.target).map { !$0.noCopy && $0.subpath.isEmpty } != false
+      && !binding.options.mountOptions.contains("ro")
     try await fill(binding, at: path, from: image, copies: copies)
   }
 
@@ -211,7 +216,8 @@ package actor VolumeMounter {
         }
         // A file server may refuse a change of owner. That matters only when there are files.
         try await Program.run(
-          "cp", ["--archive", "--no-target-directory", "--remove-destination", source, path], to: "copy the image's files to volume \(binding.name)",
+          "cp", ["--archive", "--no-target-directory", "--remove-destination", source, path],
+          to: "copy the image's files to volume \(binding.name)",
           tolerating: hasFiles || binding.options.isEmpty ? 0 : 1)
         if hasFiles { try await VolumeDirectories.syncFileSystem(of: path) }
       }

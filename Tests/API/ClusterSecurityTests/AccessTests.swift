@@ -21,7 +21,8 @@ import Testing
     let protos = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../api/proto")
     // All that are our own, those that are still to come too.
     let files = try FileManager.default.contentsOfDirectory(atPath: protos.path).filter { $0.hasSuffix(".proto") }
-    let text = try files.map { try String(contentsOf: protos.appending(path: $0), encoding: .utf8) }.joined(separator: "\n")
+    let text = try files.map { try String(contentsOf: protos.appending(path: $0), encoding: .utf8) }.joined(
+      separator: "\n")
     let methods = text.split(separator: "\n").compactMap { line -> String? in
       let words = line.split(whereSeparator: { " (".contains($0) })
       return words.first == "rpc" && words.count > 1 ? String(words[1]) : nil
@@ -41,7 +42,8 @@ import Testing
         } else {
           let error = #expect(throws: WarrenError.self) { try check(method, by: caller, now: Fixture.now) }
           #expect(error?.code == .permissionDenied)
-          #expect(error?.message.contains("n1") == true && error?.message.contains("has the role \(role.rawValue)") == true)
+          #expect(
+            error?.message.contains("n1") == true && error?.message.contains("has the role \(role.rawValue)") == true)
           for allowed in NodeIdentity.Role.allCases where row.scope(for: allowed) != nil {
             #expect(error?.message.contains(allowed.rawValue) == true)
           }
@@ -87,8 +89,10 @@ import Testing
     let needSessions: Set = [
       "CopyFromTask", "CopyToTask", "ListProcesses", "SignalTask",
       "ControlServices", "Rebalance", "StartRun", "AttachRun", "EndRun", "StartRestore", "StartFailover",
-      "Session", "Operate", "ServiceLogs", "Exec", "LoadImage", "PullImage", "ListImages", "PruneImages", "ListPeers", "ShareImage",
-      "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "MoveVolume", "ExportVolume", "ImportVolume", "ListUsage",
+      "Session", "Operate", "ServiceLogs", "Exec", "LoadImage", "PullImage", "ListImages", "PruneImages", "ListPeers",
+      "ShareImage",
+      "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "MoveVolume", "ExportVolume", "ImportVolume",
+      "ListUsage",
       "PutBackupDestination", "DeleteBackupDestination", "ListBackups", "ListBackupSnapshots", "RunBackup",
       "CheckBackups", "VerifyVolume", "RepairBackups", "PruneBackups",
       "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack", "CheckDeploy", "CheckSecondPort",
@@ -101,7 +105,8 @@ import Testing
   }
 
   @Test func expiredCertificateOnlyRenews() async throws {
-    let peer = try await fixture.verified(.worker, issued: Fixture.now + Fixture.day * -100, grace: RenewalSchedule.grace)
+    let peer = try await fixture.verified(
+      .worker, issued: Fixture.now + Fixture.day * -100, grace: RenewalSchedule.grace)
     for method in Self.rules.keys where method != "RequestCertificate" {
       #expect(throws: WarrenError.self) { try check(method, by: .peer(peer), now: Fixture.now) }
     }
@@ -115,9 +120,12 @@ import Testing
   }
 
   @Test func onlyManagersCallForOthers() async throws {
-    let (manager, worker, admin) = (try await fixture.verified(.manager), try await fixture.verified(.worker), try await fixture.verified(.admin))
+    let (manager, worker, admin) = (
+      try await fixture.verified(.manager), try await fixture.verified(.worker), try await fixture.verified(.admin)
+    )
     let uri = try fixture.identity(.admin, "ops").uri
-    #expect(try Caller(peer: manager, forwarded: [uri]) == .forwarded(fixture.identity(.admin, "ops"), by: manager.identity))
+    #expect(
+      try Caller(peer: manager, forwarded: [uri]) == .forwarded(fixture.identity(.admin, "ops"), by: manager.identity))
     #expect(try Caller(peer: manager, forwarded: []) == .peer(manager))
     #expect(try Caller(peer: nil, forwarded: []) == .stranger)
     for peer in [worker, admin, nil] as [VerifiedCertificate?] {
@@ -127,7 +135,8 @@ import Testing
     for values in [[uri, uri], ["root"], ["spiffe://c2/admin/ops"]] {
       #expect(throws: WarrenError.self) { try Caller(peer: manager, forwarded: values) }
     }
-    let expired = try await fixture.verified(.manager, issued: Fixture.now + Fixture.day * -100, grace: RenewalSchedule.grace)
+    let expired = try await fixture.verified(
+      .manager, issued: Fixture.now + Fixture.day * -100, grace: RenewalSchedule.grace)
     #expect(throws: WarrenError.self) { try Caller(peer: expired, forwarded: [uri]) }
   }
 }

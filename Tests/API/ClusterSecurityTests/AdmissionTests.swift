@@ -20,14 +20,17 @@ import X509
     (workerToken, managerToken) = (worker.secret.text, manager.secret.text)
   }
 
-  private var admission: Admission { Admission(cluster: fixture.cluster, trust: fixture.authority.trust, now: Fixture.now) }
+  private var admission: Admission {
+    Admission(cluster: fixture.cluster, trust: fixture.authority.trust, now: Fixture.now)
+  }
 
   private func join(
     _ token: String, _ key: P256.Signing.PrivateKey = .init(), as node: NodeID = "n1", requested: NodeID? = nil,
     roles: Set<ClusterNode.Role> = [.worker], stored: ClusterNode? = nil
   ) throws -> Admission.Grant {
     try admission.join(
-      token: token, request: try CertificateRequest.make(for: requested ?? node, key: key), node: node, roles: roles, tokens: tokens, stored: stored)
+      token: token, request: try CertificateRequest.make(for: requested ?? node, key: key), node: node, roles: roles,
+      tokens: tokens, stored: stored)
   }
 
   private func standing(_ nodes: [ClusterNode], revoked: [RevokedCertificate] = []) -> Standing {
@@ -42,7 +45,9 @@ import X509
     let chain = try fixture.authority.issue(grant.identity, for: grant.request.publicKey, now: Fixture.now)
     let credentials = try NodeCredentials(chain: chain, key: key, trust: fixture.authority.trust)
     #expect(credentials.identity == grant.identity)
-    #expect(throws: WarrenError.self) { try NodeCredentials(chain: chain, key: P256.Signing.PrivateKey(), trust: fixture.authority.trust) }
+    #expect(throws: WarrenError.self) {
+      try NodeCredentials(chain: chain, key: P256.Signing.PrivateKey(), trust: fixture.authority.trust)
+    }
   }
 
   @Test func managerThatRunsContainersIsAManager() throws {
@@ -50,7 +55,9 @@ import X509
   }
 
   @Test func wrongRolesToken() {
-    let cases: [(String, Set<ClusterNode.Role>)] = [(workerToken, [.manager]), (workerToken, [.manager, .worker]), (managerToken, [.worker])]
+    let cases: [(String, Set<ClusterNode.Role>)] = [
+      (workerToken, [.manager]), (workerToken, [.manager, .worker]), (managerToken, [.worker]),
+    ]
     for (token, roles) in cases {
       let error = #expect(throws: WarrenError.self) { try join(token, roles: roles) }
       #expect(error?.code == .permissionDenied)
@@ -95,7 +102,8 @@ import X509
     let (old, new) = (P256.Signing.PrivateKey(), P256.Signing.PrivateKey())
     let stored = Fixture.node("n1", [.worker], keys: [Fixture.fingerprint(of: old)])
     let peer = try await fixture.verified(.worker, key: old)
-    let grant = try admission.renew(peer, request: try CertificateRequest.make(for: "n1", key: new), stored: stored, standing: standing([stored]))
+    let grant = try admission.renew(
+      peer, request: try CertificateRequest.make(for: "n1", key: new), stored: stored, standing: standing([stored]))
     #expect(grant.identity == peer.identity)
     #expect(grant.keys == [Fixture.fingerprint(of: new), Fixture.fingerprint(of: old)])
   }
@@ -105,7 +113,8 @@ import X509
     let stored = Fixture.node("n1", [.manager, .worker], keys: [Fixture.fingerprint(of: key)])
     let peer = try await fixture.verified(.worker, key: key)
     #expect(throws: CertificateRefusal.roleChanged(peer.identity)) { try standing([stored]).check(peer) }
-    let grant = try admission.renew(peer, request: try CertificateRequest.make(for: "n1", key: key), stored: stored, standing: standing([stored]))
+    let grant = try admission.renew(
+      peer, request: try CertificateRequest.make(for: "n1", key: key), stored: stored, standing: standing([stored]))
     #expect(grant.identity.role == .manager)
   }
 
@@ -116,9 +125,12 @@ import X509
     let peer = try await fixture.verified(.worker, key: key, issued: issued, grace: RenewalSchedule.grace)
     #expect(peer.expiredAt != nil)
     let request = try CertificateRequest.make(for: "n1", key: .init())
-    #expect(try admission.renew(peer, request: request, stored: stored, standing: standing([stored])).identity == peer.identity)
+    #expect(
+      try admission.renew(peer, request: request, stored: stored, standing: standing([stored])).identity
+        == peer.identity)
     await #expect(throws: CertificateRefusal.self) {
-      try await fixture.verified(.worker, key: key, issued: Fixture.now + Fixture.day * -181, grace: RenewalSchedule.grace)
+      try await fixture.verified(
+        .worker, key: key, issued: Fixture.now + Fixture.day * -181, grace: RenewalSchedule.grace)
     }
   }
 
@@ -129,13 +141,19 @@ import X509
     let stored = Fixture.node("n1", [.worker], keys: [Fixture.fingerprint(of: key)])
     let other = Fixture.node("n1", [.worker], keys: [Fixture.fingerprint(of: .init())])
     let revoked = RevokedCertificate(serial: peer.serial, subject: "n1", expiresAt: peer.expiresAt)
-    for (stored, standing) in [(nil, standing([])), (other, standing([other])), (stored, standing([stored], revoked: [revoked]))] {
-      let error = #expect(throws: WarrenError.self) { try admission.renew(peer, request: request, stored: stored, standing: standing) }
+    for (stored, standing) in [
+      (nil, standing([])), (other, standing([other])), (stored, standing([stored], revoked: [revoked])),
+    ] {
+      let error = #expect(throws: WarrenError.self) {
+        try admission.renew(peer, request: request, stored: stored, standing: standing)
+      }
       #expect(error?.code == .unauthenticated)
     }
     #expect(throws: CertificateRefusal.unknownNode(peer.identity)) { try standing([]).check(peer) }
     #expect(throws: CertificateRefusal.replaced(peer.identity)) { try standing([other]).check(peer) }
-    #expect(throws: CertificateRefusal.revoked(peer.identity, serial: peer.serial)) { try standing([stored], revoked: [revoked]).check(peer) }
+    #expect(throws: CertificateRefusal.revoked(peer.identity, serial: peer.serial)) {
+      try standing([stored], revoked: [revoked]).check(peer)
+    }
     try standing([stored]).check(peer)
     // Also when another machine has its name by now.
     let remembering = Standing(revoked: [], removedKeys: [peer.keyFingerprint]) { _ in Standing.Node(other) }
@@ -149,7 +167,8 @@ import X509
     var cluster = Cluster(id: "c1")
     for number in 0..<600 { cluster.remember(removed: ["k\(number)"]) }
     cluster.remember(removed: ["k599"])
-    #expect(cluster.removedKeys.count == 512 && cluster.removedKeys.last == "k599" && cluster.removedKeys.first == "k88")
+    #expect(
+      cluster.removedKeys.count == 512 && cluster.removedKeys.last == "k599" && cluster.removedKeys.first == "k88")
   }
 
   @Test func adminsAndOthersNamesAreNotRenewed() async throws {
@@ -157,10 +176,14 @@ import X509
     let stored = Fixture.node("n1", [.worker], keys: [Fixture.fingerprint(of: key)])
     let request = try CertificateRequest.make(for: "n1", key: .init())
     let admin = try await fixture.verified(.admin, key: key)
-    #expect(throws: WarrenError.self) { try admission.renew(admin, request: request, stored: stored, standing: standing([stored])) }
+    #expect(throws: WarrenError.self) {
+      try admission.renew(admin, request: request, stored: stored, standing: standing([stored]))
+    }
     let peer = try await fixture.verified(.worker, key: key)
     let others = try CertificateRequest.make(for: "n2", key: .init())
-    #expect(throws: WarrenError.self) { try admission.renew(peer, request: others, stored: stored, standing: standing([stored])) }
+    #expect(throws: WarrenError.self) {
+      try admission.renew(peer, request: others, stored: stored, standing: standing([stored]))
+    }
   }
 
   @Test func revocationsThatRanOutLongAgoAreDropped() {
@@ -175,14 +198,18 @@ import X509
   }
 
   @Test func renewalIsDueAtHalfOfTheLife() throws {
-    let leaf = try #require(try fixture.authority.issue(fixture.identity(.worker), for: P256.Signing.PrivateKey().publicKey, now: Fixture.now).first)
+    let leaf = try #require(
+      try fixture.authority.issue(fixture.identity(.worker), for: P256.Signing.PrivateKey().publicKey, now: Fixture.now)
+        .first)
     let schedule = RenewalSchedule(leaf, trust: fixture.authority.trust, spread: 0)
     #expect(schedule.state(at: Fixture.now + Fixture.day * 44) == .fresh(until: schedule.dueAt))
     #expect(schedule.state(at: Fixture.now + Fixture.day * 45) == .due)
     #expect(schedule.state(at: Fixture.now + Fixture.day * -1) == .due, "its clock was ahead")
     let last = RenewalSchedule(leaf, trust: fixture.authority.trust, spread: 1)
     #expect(last.dueAt > schedule.dueAt && last.dueAt < Fixture.now + Fixture.day * 50)
-    #expect(schedule.state(at: schedule.expiresAt + .seconds(1)) == .expired(renewableUntil: schedule.expiresAt + RenewalSchedule.grace))
+    #expect(
+      schedule.state(at: schedule.expiresAt + .seconds(1))
+        == .expired(renewableUntil: schedule.expiresAt + RenewalSchedule.grace))
     #expect(schedule.state(at: schedule.expiresAt + RenewalSchedule.grace + .seconds(1)) == .lost)
     let pauses = [1, 2, 3, 8, 100].map { RenewalSchedule.pause(afterFailures: $0, spread: 0) }
     #expect(pauses == [.seconds(30), .seconds(60), .seconds(120), .seconds(3600), .seconds(3600)])
@@ -191,18 +218,23 @@ import X509
   @Test func aWorkersCertificateFromBetweenABackupAndItsRestorationCounts() async throws {
     let node = Fixture.node("n1", [.worker], keys: ["of the backup"])
     let restoration = Cluster.Restoration(from: Fixture.now + Fixture.day * -5, at: Fixture.now + Fixture.day * -1)
-    func check(_ role: NodeIdentity.Role, issued days: Int, isRemoved: Bool = false, keysSince: Timestamp? = nil) async throws {
+    func check(_ role: NodeIdentity.Role, issued days: Int, isRemoved: Bool = false, keysSince: Timestamp? = nil)
+      async throws
+    {
       let shown = try await fixture.verified(role, issued: Fixture.now + Fixture.day * days)
       let removed = isRemoved ? [shown.keyFingerprint] : []
       var record = Standing.Node(node)
       record.keysSince = keysSince
-      try Standing(revoked: [], removedKeys: removed, restoration: restoration) { [record] in $0 == "n1" ? record : nil }.check(shown)
+      try Standing(revoked: [], removedKeys: removed, restoration: restoration) { [record] in $0 == "n1" ? record : nil
+      }.check(shown)
     }
     for days in [-5, -3, -1] { try await check(.worker, issued: days) }
     for days in [-6, 0] { await #expect(throws: CertificateRefusal.self) { try await check(.worker, issued: days) } }
     await #expect(throws: CertificateRefusal.self) { try await check(.manager, issued: -3) }
     await #expect(throws: CertificateRefusal.self) { try await check(.worker, issued: -3, isRemoved: true) }
-    await #expect(throws: CertificateRefusal.self, "its keys are known") { try await check(.worker, issued: -3, keysSince: restoration.at) }
+    await #expect(throws: CertificateRefusal.self, "its keys are known") {
+      try await check(.worker, issued: -3, keysSince: restoration.at)
+    }
     // They were known after an earlier restoration.
     try await check(.worker, issued: -3, keysSince: Fixture.now + Fixture.day * -4)
   }

@@ -19,7 +19,8 @@ import X509
   }
 
   @Test func certificatesNameClusterRoleAndNode() async throws {
-    let chain = try fixture.authority.issue(fixture.identity(.worker, "edge-1"), for: P256.Signing.PrivateKey().publicKey, now: Fixture.now)
+    let chain = try fixture.authority.issue(
+      fixture.identity(.worker, "edge-1"), for: P256.Signing.PrivateKey().publicKey, now: Fixture.now)
     let leaf = try #require(chain.first)
     let names = try #require(try leaf.extensions.subjectAlternativeNames)
     #expect(names.contains(.uniformResourceIdentifier("spiffe://c1/worker/edge-1")))
@@ -32,7 +33,9 @@ import X509
   }
 
   @Test func adminsCertificatesServeNothing() throws {
-    let leaf = try #require(try fixture.authority.issue(fixture.identity(.admin), for: P256.Signing.PrivateKey().publicKey, now: Fixture.now).first)
+    let leaf = try #require(
+      try fixture.authority.issue(fixture.identity(.admin), for: P256.Signing.PrivateKey().publicKey, now: Fixture.now)
+        .first)
     let usages = try #require(try leaf.extensions.extendedKeyUsage)
     #expect(usages.contains(.clientAuth) && !usages.contains(.serverAuth))
     #expect(try leaf.extensions.subjectAlternativeNames?.count == 1)
@@ -40,7 +43,9 @@ import X509
 
   @Test func issuesNothingForAnotherCluster() throws {
     let other = try NodeIdentity(cluster: "c2", node: "n1", role: .worker)
-    #expect(throws: WarrenError.self) { try fixture.authority.issue(other, for: P256.Signing.PrivateKey().publicKey, now: Fixture.now) }
+    #expect(throws: WarrenError.self) {
+      try fixture.authority.issue(other, for: P256.Signing.PrivateKey().publicKey, now: Fixture.now)
+    }
   }
 
   @Test func storedSealedItIsTheSameAuthority() async throws {
@@ -48,12 +53,16 @@ import X509
     let record = try fixture.authority.rotated(now: Fixture.now).record(sealedWith: keys)
     #expect(record.roots.count == 2 && record.links.count == 1)
     let restored = try CertificateAuthority(record, cluster: fixture.cluster, sealedWith: keys)
-    let chain = try restored.issue(fixture.identity(.worker), for: P256.Signing.PrivateKey().publicKey, now: Fixture.now).map { try $0.der }
+    let chain = try restored.issue(
+      fixture.identity(.worker), for: P256.Signing.PrivateKey().publicKey, now: Fixture.now
+    ).map { try $0.der }
     let verified = try await CertificateVerifier(cluster: fixture.cluster, roots: TrustBundle(record).roots)
       .verify(chain, as: .server, now: Fixture.now)
     #expect(verified.identity == (try fixture.identity(.worker)))
     #expect(throws: WarrenError.self) { try CertificateAuthority(record, cluster: "c2", sealedWith: keys) }
-    #expect(throws: WarrenError.self) { try CertificateAuthority(record, cluster: fixture.cluster, sealedWith: SealingKeyring()) }
+    #expect(throws: WarrenError.self) {
+      try CertificateAuthority(record, cluster: fixture.cluster, sealedWith: SealingKeyring())
+    }
   }
 
   @Test func recordWithAnotherRootIsRefused() throws {

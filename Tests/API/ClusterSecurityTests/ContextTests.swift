@@ -10,7 +10,8 @@ import Testing
   let context: AdminContext
   init() throws {
     fixture = try Fixture()
-    context = try AdminContext.issue(name: "ops", by: fixture.authority, addresses: ["m1:8080", "m2:8080"], now: Fixture.now)
+    context = try AdminContext.issue(
+      name: "ops", by: fixture.authority, addresses: ["m1:8080", "m2:8080"], now: Fixture.now)
   }
 
   private func refusal(_ bytes: [UInt8], now: Timestamp = Fixture.now) async -> WarrenError? {
@@ -29,18 +30,22 @@ import Testing
     #expect(read.name == "ops" && read.cluster == "c1" && read.addresses == ["m1:8080", "m2:8080"])
     #expect(read.serial == context.serial && read.expiresAt == Fixture.now + Fixture.day * 90)
     #expect(read.credentials.trust == fixture.authority.trust)
-    let verified = try await fixture.verifier.verify(read.credentials.chain.map { try $0.der }, as: .client, now: Fixture.now)
+    let verified = try await fixture.verifier.verify(
+      read.credentials.chain.map { try $0.der }, as: .client, now: Fixture.now)
     #expect(verified.identity.role == .admin)
   }
 
   @Test func revocationBySerial() async throws {
-    let verified = try await fixture.verifier.verify(context.credentials.chain.map { try $0.der }, as: .client, now: Fixture.now)
+    let verified = try await fixture.verifier.verify(
+      context.credentials.chain.map { try $0.der }, as: .client, now: Fixture.now)
     try Standing(revoked: []) { _ in nil }.check(verified)
     let cluster = Cluster(id: "c1").revoking(context.revocation, now: Fixture.now)
     #expect(throws: CertificateRefusal.revoked(verified.identity, serial: context.serial)) {
       try Standing(revoked: cluster.revoked) { _ in nil }.check(verified)
     }
-    #expect(try AdminContext.issue(name: "ops", by: fixture.authority, addresses: ["m1:8080"], now: Fixture.now).serial != context.serial)
+    #expect(
+      try AdminContext.issue(name: "ops", by: fixture.authority, addresses: ["m1:8080"], now: Fixture.now).serial
+        != context.serial)
   }
 
   @Test func survivesARotation() async throws {
@@ -57,14 +62,18 @@ import Testing
   @Test func whatWasChangedIsRefused() async throws {
     let other = try Fixture()
     let theirs = try #require(
-      try JSONSerialization.jsonObject(with: Data(AdminContext.issue(name: "ops", by: other.authority, addresses: ["x:1"], now: Fixture.now).file()))
+      try JSONSerialization.jsonObject(
+        with: Data(AdminContext.issue(name: "ops", by: other.authority, addresses: ["x:1"], now: Fixture.now).file()))
         as? [String: Any])
-    let key = try #require(String(decoding: context.file(), as: UTF8.self).split(separator: "\\n").first { $0.count == 64 })
+    let key = try #require(
+      String(decoding: context.file(), as: UTF8.self).split(separator: "\\n").first { $0.count == 64 })
     for bytes in [
       try edited { $0["key"] = theirs["key"] }, try edited { $0["roots"] = theirs["roots"] },
       try edited { $0["certificate"] = theirs["certificate"] },
-      try edited { $0["cluster"] = "c2" }, try edited { $0["name"] = "root" }, try edited { $0["addresses"] = [String]() },
-      try edited { $0["warrenContext"] = 2 }, try edited { $0["key"] = nil }, try edited { $0["roots"] = [String]() }, [], Array("{}".utf8),
+      try edited { $0["cluster"] = "c2" }, try edited { $0["name"] = "root" },
+      try edited { $0["addresses"] = [String]() },
+      try edited { $0["warrenContext"] = 2 }, try edited { $0["key"] = nil }, try edited { $0["roots"] = [String]() },
+      [], Array("{}".utf8),
     ] {
       let error = try await #require(refusal(bytes))
       #expect([.invalidArgument, .unauthenticated].contains(error.code))
@@ -84,8 +93,12 @@ import Testing
   }
 
   @Test func bounds() {
-    #expect(throws: WarrenError.self) { try AdminContext.issue(name: "a/b", by: fixture.authority, addresses: ["m1:1"], now: Fixture.now) }
-    #expect(throws: WarrenError.self) { try AdminContext.issue(name: "ops", by: fixture.authority, addresses: [], now: Fixture.now) }
+    #expect(throws: WarrenError.self) {
+      try AdminContext.issue(name: "a/b", by: fixture.authority, addresses: ["m1:1"], now: Fixture.now)
+    }
+    #expect(throws: WarrenError.self) {
+      try AdminContext.issue(name: "ops", by: fixture.authority, addresses: [], now: Fixture.now)
+    }
     #expect("\(context)" == "context ops of cluster c1, certificate \(context.serial)")
   }
 }

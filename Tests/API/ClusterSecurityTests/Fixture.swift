@@ -32,13 +32,16 @@ struct Fixture {
   }
 
   func verified(
-    _ role: NodeIdentity.Role, _ node: NodeID = "n1", key: P256.Signing.PrivateKey = .init(), issued: Timestamp = now, now: Timestamp = now,
+    _ role: NodeIdentity.Role, _ node: NodeID = "n1", key: P256.Signing.PrivateKey = .init(), issued: Timestamp = now,
+    now: Timestamp = now,
     grace: Duration = .zero
   ) async throws -> VerifiedCertificate {
     try await verifier.verify(issue(role, node, key: key, now: issued), as: .client, now: now, grace: grace)
   }
 
-  static func fingerprint(of key: P256.Signing.PrivateKey) -> String { Certificate.fingerprint(of: Certificate.PublicKey(key.publicKey)) }
+  static func fingerprint(of key: P256.Signing.PrivateKey) -> String {
+    Certificate.fingerprint(of: Certificate.PublicKey(key.publicKey))
+  }
 
   static func node(_ id: NodeID, _ roles: Set<ClusterNode.Role>, keys: [String]) -> ClusterNode {
     var node = ClusterNode(id: id, roles: roles, description: NodeDescription(hostname: "h"))

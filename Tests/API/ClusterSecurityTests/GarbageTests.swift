@@ -21,14 +21,19 @@ import Testing
     for _ in 0..<400 {
       var damaged = leaf
       switch Int.random(in: 0..<4, using: &generator) {
-      case 0: damaged[Int.random(in: 0..<damaged.count, using: &generator)] ^= 1 << UInt8.random(in: 0..<8, using: &generator)
+      case 0:
+        damaged[Int.random(in: 0..<damaged.count, using: &generator)] ^= 1 << UInt8.random(in: 0..<8, using: &generator)
       case 1: damaged.removeLast(Int.random(in: 1...damaged.count, using: &generator))
-      case 2: damaged = (0..<Int.random(in: 0..<600, using: &generator)).map { _ in UInt8.random(in: 0...255, using: &generator) }
+      case 2:
+        damaged = (0..<Int.random(in: 0..<600, using: &generator)).map { _ in
+          UInt8.random(in: 0...255, using: &generator)
+        }
       default:
         let start = Int.random(in: 0..<damaged.count, using: &generator)
         let length = Int.random(in: 1..<64, using: &generator)
         damaged.replaceSubrange(
-          start..<min(start + length, damaged.count), with: (0..<length).map { _ in UInt8.random(in: 0...255, using: &generator) })
+          start..<min(start + length, damaged.count),
+          with: (0..<length).map { _ in UInt8.random(in: 0...255, using: &generator) })
       }
       guard isDamaged(damaged, of: leaf) else { continue }
       await #expect(throws: CertificateRefusal.self) {
@@ -44,9 +49,11 @@ import Testing
     let key = P256.Signing.PrivateKey()
     let request = try CertificateRequest.make(for: "n1", key: key)
     let box = try keys.seal([1, 2, 3], for: .nodeKey)
-    let context = try AdminContext.issue(name: "ops", by: fixture.authority, addresses: ["a:1"], now: Fixture.now).file()
+    let context = try AdminContext.issue(name: "ops", by: fixture.authority, addresses: ["a:1"], now: Fixture.now)
+      .file()
     let file = try NodeCredentials(
-      chain: fixture.authority.issue(fixture.identity(.worker), for: key.publicKey, now: Fixture.now), key: key, trust: fixture.authority.trust
+      chain: fixture.authority.issue(fixture.identity(.worker), for: key.publicKey, now: Fixture.now), key: key,
+      trust: fixture.authority.trust
     ).file(sealedWith: keys)
     func damage(_ bytes: [UInt8]) -> [UInt8] {
       var damaged = bytes

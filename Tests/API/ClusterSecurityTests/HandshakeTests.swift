@@ -21,10 +21,15 @@ import X509
     func errorCaught(context: ChannelHandlerContext, error: any Error) { self.error = error }
   }
 
-  private func context(_ chain: [Certificate], _ key: P256.Signing.PrivateKey, roots: [Certificate], isServer: Bool) throws -> NIOSSLContext {
-    func encoded(_ certificate: Certificate) throws -> NIOSSLCertificate { try NIOSSLCertificate(bytes: certificate.der, format: .der) }
+  private func context(_ chain: [Certificate], _ key: P256.Signing.PrivateKey, roots: [Certificate], isServer: Bool)
+    throws -> NIOSSLContext
+  {
+    func encoded(_ certificate: Certificate) throws -> NIOSSLCertificate {
+      try NIOSSLCertificate(bytes: certificate.der, format: .der)
+    }
     let sources = try chain.map { NIOSSLCertificateSource.certificate(try encoded($0)) }
-    let privateKey = NIOSSLPrivateKeySource.privateKey(try NIOSSLPrivateKey(bytes: Array(key.derRepresentation), format: .der))
+    let privateKey = NIOSSLPrivateKeySource.privateKey(
+      try NIOSSLPrivateKey(bytes: Array(key.derRepresentation), format: .der))
     var configuration = TLSConfiguration.makeServerConfiguration(certificateChain: sources, privateKey: privateKey)
     if !isServer {
       configuration = .makeClientConfiguration()
@@ -38,18 +43,24 @@ import X509
   }
 
   /// Whether both sides are content. The time is the machine's: NIOSSL looks at no other.
-  private func connects(_ client: (Fixture, NodeIdentity.Role), _ server: (Fixture, NodeIdentity.Role), as node: NodeID = "Edge_1", to name: String)
+  private func connects(
+    _ client: (Fixture, NodeIdentity.Role), _ server: (Fixture, NodeIdentity.Role), as node: NodeID = "Edge_1",
+    to name: String
+  )
     throws -> Bool
   {
     let now = Timestamp(seconds: Int64(time(nil)))
     let (clientKey, serverKey) = (P256.Signing.PrivateKey(), P256.Signing.PrivateKey())
     let clientChain = try client.0.authority.issue(client.0.identity(client.1, "c"), for: clientKey.publicKey, now: now)
-    let serverChain = try server.0.authority.issue(server.0.identity(server.1, node), for: serverKey.publicKey, now: now)
+    let serverChain = try server.0.authority.issue(
+      server.0.identity(server.1, node), for: serverKey.publicKey, now: now)
     let clientContext = try context(clientChain, clientKey, roots: client.0.authority.trust.roots, isServer: false)
     let serverContext = try context(serverChain, serverKey, roots: server.0.authority.trust.roots, isServer: true)
     let (clientEnd, serverEnd) = (Ready(), Ready())
     let (near, far) = (EmbeddedChannel(), EmbeddedChannel())
-    try near.pipeline.syncOperations.addHandlers([try NIOSSLClientHandler(context: clientContext, serverHostname: name), clientEnd])
+    try near.pipeline.syncOperations.addHandlers([
+      try NIOSSLClientHandler(context: clientContext, serverHostname: name), clientEnd,
+    ])
     try far.pipeline.syncOperations.addHandlers([NIOSSLServerHandler(context: serverContext), serverEnd])
     try far.connect(to: try SocketAddress(unixDomainSocketPath: "/far")).wait()
     try near.connect(to: try SocketAddress(unixDomainSocketPath: "/near")).wait()
@@ -90,10 +101,15 @@ import X509
     #expect(try !connects((fixture, .worker), (fixture, .manager), to: NodeIdentity.serverName(of: "edge-2")))
   }
 
-  @Test(arguments: ["edge-1", "edge-1.site", "10.0.0.1", "Edge", "edge", "a_b", "a..b", "a-", String(repeating: "x", count: 63)] as [String])
+  @Test(
+    arguments: [
+      "edge-1", "edge-1.site", "10.0.0.1", "Edge", "edge", "a_b", "a..b", "a-", String(repeating: "x", count: 63),
+    ] as [String])
   func everyNodeHasANameThatTLSTakes(_ node: String) throws {
     let fixture = try fixture()
-    #expect(try connects((fixture, .worker), (fixture, .worker), as: NodeID(node), to: NodeIdentity.serverName(of: NodeID(node))))
+    #expect(
+      try connects(
+        (fixture, .worker), (fixture, .worker), as: NodeID(node), to: NodeIdentity.serverName(of: NodeID(node))))
   }
 
   @Test func namesDoNotMeet() {

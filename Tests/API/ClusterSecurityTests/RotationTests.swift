@@ -27,7 +27,9 @@ import X509
 
   @Test func withoutTheLinkTheNewRootIsAStranger() async throws {
     let leaf = try #require(try new.issue(.manager).first)
-    await #expect(throws: CertificateRefusal.self) { try await old.verifier.verify([leaf], as: .server, now: Fixture.now) }
+    await #expect(throws: CertificateRefusal.self) {
+      try await old.verifier.verify([leaf], as: .server, now: Fixture.now)
+    }
   }
 
   @Test func tokensOfBothAuthoritiesFindTheManager() async throws {
@@ -43,9 +45,14 @@ import X509
     var finished = new
     finished.authority = try new.authority.finishedRotation()
     #expect(finished.authority.trust.pins == [new.authority.pin])
-    #expect(try await finished.verifier.verify(new.issue(.worker), as: .client, now: Fixture.now).identity.role == .worker)
-    #expect(try await finished.verifier.verify(finished.issue(.worker), as: .client, now: Fixture.now).identity.role == .worker)
-    await #expect(throws: CertificateRefusal.self) { try await finished.verifier.verify(old.issue(.worker), as: .client, now: Fixture.now) }
+    #expect(
+      try await finished.verifier.verify(new.issue(.worker), as: .client, now: Fixture.now).identity.role == .worker)
+    #expect(
+      try await finished.verifier.verify(finished.issue(.worker), as: .client, now: Fixture.now).identity.role
+        == .worker)
+    await #expect(throws: CertificateRefusal.self) {
+      try await finished.verifier.verify(old.issue(.worker), as: .client, now: Fixture.now)
+    }
   }
 
   @Test func oneAtATime() throws {

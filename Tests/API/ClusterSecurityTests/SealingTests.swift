@@ -62,8 +62,10 @@ import Testing
     #expect(try SealingKeyring(text: keys.text) == keys)
     let shown = "\(keys) \(keys.keys) \(String(reflecting: keys.keys))"
     for line in keys.text.split(separator: "\n").dropFirst() { #expect(!shown.contains(line)) }
-    for text in ["", "warren sealing keys 1\n", "warren sealing keys 2\n" + keys.text, "warren sealing keys 1\nabc\n", String(keys.text.dropLast(9))]
-    {
+    for text in [
+      "", "warren sealing keys 1\n", "warren sealing keys 2\n" + keys.text, "warren sealing keys 1\nabc\n",
+      String(keys.text.dropLast(9)),
+    ] {
       let error = #expect(throws: WarrenError.self) { try SealingKeyring(text: text) }
       #expect(error?.code == .dataLoss)
     }
@@ -93,7 +95,9 @@ import Testing
       let chain = try fixture.authority.issue(fixture.identity(.manager), for: key.publicKey, now: Fixture.now)
       try directory.keep(NodeCredentials(chain: chain, key: key, trust: fixture.authority.trust), sealedWith: keys)
       let read = try #require(try directory.credentials(sealedWith: keys))
-      #expect(read.key.rawRepresentation == key.rawRepresentation && read.chain == chain && read.trust == fixture.authority.trust)
+      #expect(
+        read.key.rawRepresentation == key.rawRepresentation && read.chain == chain
+          && read.trust == fixture.authority.trust)
       #expect(mode("\(directory.path)/identity") == 0o600)
       let bytes = try #require(try PrivateFile("\(directory.path)/identity").read())
       #expect(!String(decoding: bytes, as: UTF8.self).contains("PRIVATE KEY"))

@@ -11,14 +11,18 @@ import Testing
   }
 
   private func issue(
-    _ role: ClusterNode.Role, life: Duration = JoinTokens.defaultLife, rotate: Bool = false, among tokens: [JoinToken] = [],
+    _ role: ClusterNode.Role, life: Duration = JoinTokens.defaultLife, rotate: Bool = false,
+    among tokens: [JoinToken] = [],
     at now: Timestamp = Fixture.now
   ) throws -> JoinTokens.Issue {
     var generator = SystemRandomNumberGenerator()
-    return try JoinTokens(tokens).issue(for: role, life: life, rotate: rotate, pin: fixture.authority.pin, now: now, using: &generator)
+    return try JoinTokens(tokens).issue(
+      for: role, life: life, rotate: rotate, pin: fixture.authority.pin, now: now, using: &generator)
   }
 
-  private func refusal(_ secret: JoinSecret, for role: ClusterNode.Role, _ tokens: [JoinToken], at now: Timestamp = Fixture.now) -> WarrenError? {
+  private func refusal(
+    _ secret: JoinSecret, for role: ClusterNode.Role, _ tokens: [JoinToken], at now: Timestamp = Fixture.now
+  ) -> WarrenError? {
     do { try JoinTokens(tokens).check(secret, for: role, pins: pins, now: now) } catch { return error }
     return nil
   }
@@ -71,7 +75,9 @@ import Testing
     var generator = SystemRandomNumberGenerator()
     let issue = try JoinTokens([]).issue(for: .worker, pin: other.authority.pin, now: Fixture.now, using: &generator)
     let error = try #require(refusal(issue.secret, for: .worker, issue.puts))
-    #expect(error.code == .unauthenticated && error.message.contains("of another cluster") && error.message.contains(other.authority.pin.text))
+    #expect(
+      error.code == .unauthenticated && error.message.contains("of another cluster")
+        && error.message.contains(other.authority.pin.text))
   }
 
   @Test func rotationEndsAllOfTheRoleAndNoOther() throws {
@@ -101,10 +107,13 @@ import Testing
   @Test func thoseThatEndedLongAgoAreForgotten() throws {
     let first = try issue(.worker, life: .seconds(60))
     #expect(try issue(.worker, among: first.puts, at: Fixture.now + Fixture.day).removals.isEmpty)
-    #expect(try issue(.worker, among: first.puts, at: Fixture.now + Fixture.day + Fixture.day * 7).removals == first.puts)
+    #expect(
+      try issue(.worker, among: first.puts, at: Fixture.now + Fixture.day + Fixture.day * 7).removals == first.puts)
   }
 
-  @Test(arguments: [Duration.zero, .seconds(-1), .milliseconds(999), .seconds(366 * 86_400)]) func lifeHasBounds(_ life: Duration) {
+  @Test(arguments: [Duration.zero, .seconds(-1), .milliseconds(999), .seconds(366 * 86_400)]) func lifeHasBounds(
+    _ life: Duration
+  ) {
     #expect(throws: WarrenError.self) { try issue(.worker, life: life) }
   }
 

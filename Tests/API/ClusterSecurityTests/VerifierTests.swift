@@ -11,7 +11,8 @@ import X509
   init() throws { fixture = try Fixture() }
 
   private func refusal(
-    _ presented: [[UInt8]], _ purpose: CertificateVerifier.Purpose = .client, now: Timestamp = Fixture.now, grace: Duration = .zero
+    _ presented: [[UInt8]], _ purpose: CertificateVerifier.Purpose = .client, now: Timestamp = Fixture.now,
+    grace: Duration = .zero
   ) async -> CertificateRefusal? {
     do { _ = try await fixture.verifier.verify(presented, as: purpose, now: now, grace: grace) } catch { return error }
     return nil
@@ -59,8 +60,10 @@ import X509
     let key = P256.Signing.PrivateKey()
     let name = try DistinguishedName { CommonName("n1") }
     let certificate = try Certificate(
-      version: .v3, serialNumber: .init(), publicKey: .init(key.publicKey), notValidBefore: Date(timeIntervalSince1970: 1_799_999_000),
-      notValidAfter: Date(timeIntervalSince1970: 1_900_000_000), issuer: name, subject: name, signatureAlgorithm: .ecdsaWithSHA256,
+      version: .v3, serialNumber: .init(), publicKey: .init(key.publicKey),
+      notValidBefore: Date(timeIntervalSince1970: 1_799_999_000),
+      notValidAfter: Date(timeIntervalSince1970: 1_900_000_000), issuer: name, subject: name,
+      signatureAlgorithm: .ecdsaWithSHA256,
       extensions: try .init {
         try ExtendedKeyUsage([.clientAuth])
         SubjectAlternativeNames([.uniformResourceIdentifier("spiffe://c1/admin/n1")])
@@ -76,7 +79,8 @@ import X509
     let worker = try fixture.issue(.worker, key: workerKey)
     let leaf = try Certificate(derEncoded: try #require(worker.first))
     let forged = try Certificate(
-      version: .v3, serialNumber: .init(), publicKey: .init(P256.Signing.PrivateKey().publicKey), notValidBefore: leaf.notValidBefore,
+      version: .v3, serialNumber: .init(), publicKey: .init(P256.Signing.PrivateKey().publicKey),
+      notValidBefore: leaf.notValidBefore,
       notValidAfter: leaf.notValidAfter, issuer: leaf.subject, subject: try DistinguishedName { CommonName("root") },
       signatureAlgorithm: .ecdsaWithSHA256,
       extensions: try .init {
@@ -97,8 +101,11 @@ import X509
     let chain = try fixture.issue(.worker)
     let end = Fixture.now + CertificateAuthority.nodeValidity
     #expect(await refusal(chain, now: end) == nil)
-    #expect(await refusal(chain, now: end + .seconds(1)) == .expired(try fixture.identity(.worker), at: end, now: end + .seconds(1)))
-    let verified = try await fixture.verifier.verify(chain, as: .client, now: end + Fixture.day, grace: RenewalSchedule.grace)
+    #expect(
+      await refusal(chain, now: end + .seconds(1))
+        == .expired(try fixture.identity(.worker), at: end, now: end + .seconds(1)))
+    let verified = try await fixture.verifier.verify(
+      chain, as: .client, now: end + Fixture.day, grace: RenewalSchedule.grace)
     #expect(verified.expiredAt == end)
     let tooLate = end + RenewalSchedule.grace + .seconds(1)
     guard case .expired? = await refusal(chain, now: tooLate, grace: RenewalSchedule.grace) else {
@@ -149,8 +156,10 @@ import X509
   }
 
   @Test(arguments: [
-    "", "spiffe://", "spiffe://c1/worker", "spiffe://c1/worker/", "spiffe://c1/root/n1", "spiffe://c1/worker/a/b", "spiffe://c1/worker/../x",
-    "spiffe://c1/worker/-a", "spiffe://c1/worker/a b", "spiffe:///worker/a", "https://c1/worker/a", "spiffe://c1/Worker/a",
+    "", "spiffe://", "spiffe://c1/worker", "spiffe://c1/worker/", "spiffe://c1/root/n1", "spiffe://c1/worker/a/b",
+    "spiffe://c1/worker/../x",
+    "spiffe://c1/worker/-a", "spiffe://c1/worker/a b", "spiffe:///worker/a", "https://c1/worker/a",
+    "spiffe://c1/Worker/a",
     "spiffe://c1/worker/\(String(repeating: "a", count: 64))", "spiffe://c1/worker/é",
   ])
   func onlyExactNamesAreIdentities(_ uri: String) { #expect(NodeIdentity(uri: uri) == nil) }

@@ -35,10 +35,12 @@ private final class BodyCollector: ResponseBodyWriter {
 
   /// TOKEN in the path stands for the right one.
   private func ask(
-    _ method: HTTPRequest.Method, _ path: String, host: String? = "127.0.0.1:4000", origin: String? = nil, isReadOnly: Bool = false
+    _ method: HTTPRequest.Method, _ path: String, host: String? = "127.0.0.1:4000", origin: String? = nil,
+    isReadOnly: Bool = false
   ) async throws -> (status: Int, headers: HTTPFields, body: String) {
     let routes = DashboardRoutes(backend: backend, isReadOnly: isReadOnly)
-    var request = HTTPRequest(method: method, scheme: "http", authority: host, path: path.replacing("TOKEN", with: routes.token))
+    var request = HTTPRequest(
+      method: method, scheme: "http", authority: host, path: path.replacing("TOKEN", with: routes.token))
     request.headerFields[.origin] = origin
     let response = await routes.respond(to: request)
     let body = BodyCollector()
@@ -60,7 +62,10 @@ private final class BodyCollector: ResponseBodyWriter {
     #expect(seen.isSuperset(of: ["style.css", "app.js", "charts.js"]))
   }
 
-  @Test(arguments: ["/", "", "//", "/app.js", "/feeds/cluster", "/TOKENx/", "/x/TOKEN/", "/00000000000000000000000000000000/feeds/cluster"])
+  @Test(arguments: [
+    "/", "", "//", "/app.js", "/feeds/cluster", "/TOKENx/", "/x/TOKEN/",
+    "/00000000000000000000000000000000/feeds/cluster",
+  ])
   func nothingIsServedWithoutTheToken(path: String) async throws {
     #expect(try await ask(.get, path).status == 403)
     #expect(calls.isEmpty)
@@ -72,7 +77,9 @@ private final class BodyCollector: ResponseBodyWriter {
   }
 
   @Test func aForwardedPortIsAccepted() async throws {
-    #expect(try await ask(.post, "/TOKEN/actions/drain?name=n1", host: "localhost:9", origin: "http://localhost:9").status == 204)
+    #expect(
+      try await ask(.post, "/TOKEN/actions/drain?name=n1", host: "localhost:9", origin: "http://localhost:9").status
+        == 204)
   }
 
   @Test(arguments: [nil, "null", "http://example.com", "http://127.0.0.1:4001"])
@@ -92,11 +99,15 @@ private final class BodyCollector: ResponseBodyWriter {
   }
 
   @Test func badActionsChangeNothing() async throws {
-    for action in ["scale?name=web", "scale?name=web&value=-1", "scale?name=web&value=NaN", "restart", "restart?name=", "delete?name=web"] {
+    for action in [
+      "scale?name=web", "scale?name=web&value=-1", "scale?name=web&value=NaN", "restart", "restart?name=",
+      "delete?name=web",
+    ] {
       #expect(try await ask(.post, "/TOKEN/actions/\(action)", origin: Self.origin).status == 400)
     }
     #expect(try await ask(.get, "/TOKEN/actions/restart?name=web").status == 405)
-    #expect(try await ask(.post, "/TOKEN/actions/restart?name=web", origin: Self.origin, isReadOnly: true).status == 403)
+    #expect(
+      try await ask(.post, "/TOKEN/actions/restart?name=web", origin: Self.origin, isReadOnly: true).status == 403)
     #expect(calls.isEmpty)
   }
 
@@ -105,6 +116,8 @@ private final class BodyCollector: ResponseBodyWriter {
     #expect(feed.headers[.contentType] == "text/event-stream")
     #expect(feed.body == "retry: 1000\nevent: settings\ndata: {\"readOnly\":true}\n\nevent: objects\ndata: {}\n\n")
     #expect(calls == [#"service("web")"#])
-    for path in ["feeds/service", "feeds/other", "../etc/passwd", "other.js"] { #expect(try await ask(.get, "/TOKEN/\(path)").status == 404) }
+    for path in ["feeds/service", "feeds/other", "../etc/passwd", "other.js"] {
+      #expect(try await ask(.get, "/TOKEN/\(path)").status == 404)
+    }
   }
 }

@@ -12,10 +12,12 @@ import Testing
   @Test(arguments: [
     ("node.id==n1", true), ("node.id==N1", false), ("node.id!=n2", true),
     ("node.hostname==edge-1", true), ("node.hostname!=edge-1", false),
-    ("node.role==manager", true), ("node.role==worker", true), ("node.role!=worker", false), ("node.role == Worker", true),
+    ("node.role==manager", true), ("node.role==worker", true), ("node.role!=worker", false),
+    ("node.role == Worker", true),
     ("node.platform.os==linux", true), ("node.platform.arch==amd64", true), ("node.platform.arch==x86_64", true),
     ("node.platform.arch!=arm64", true), ("node.platform.arch==aarch64", false),
-    ("node.labels.zone==a", true), ("node.labels.zone == a", true), ("node.labels.zone==A", false), ("node.labels.zone!=b", true),
+    ("node.labels.zone==a", true), ("node.labels.zone == a", true), ("node.labels.zone==A", false),
+    ("node.labels.zone!=b", true),
     ("node.labels.none==a", false), ("node.labels.none!=a", true), ("node.labels.zone==a==b", false),
   ])
   func matches(_ text: String, _ expected: Bool) throws {
@@ -27,7 +29,8 @@ import Testing
   }
 
   @Test(arguments: [
-    ("", "it has no operator"), ("node.labels.zone", "it has no operator"), ("node.labels.zone=a", "it has no operator"),
+    ("", "it has no operator"), ("node.labels.zone", "it has no operator"),
+    ("node.labels.zone=a", "it has no operator"),
     ("node.labels.zone<=a", "it has no operator"), ("node.labels.zone=~a", "it has no operator"),
     ("node.labels.zone==", "there is nothing after =="), ("node.labels.==a", "\"node.labels.\" is not a node"),
     ("zone==a", "\"zone\" is not a node attribute"), ("node.rank==worker", "\"node.rank\" is not a node attribute"),

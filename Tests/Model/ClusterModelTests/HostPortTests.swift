@@ -10,7 +10,9 @@ import Testing
     #expect(address.description == text)
   }
 
-  @Test(arguments: ["", "host", "host:0", "host:65536", ":80", "fd00::1:80", "[host]:80", "[]:80", "a b:80", "http://a:80"])
+  @Test(arguments: [
+    "", "host", "host:0", "host:65536", ":80", "fd00::1:80", "[host]:80", "[]:80", "a b:80", "http://a:80",
+  ])
   func anythingElseIsNone(_ text: String) { #expect(HostPort(text) == nil) }
 
   @Test func aListenerNeedsNoHost() {

@@ -10,7 +10,8 @@ import Testing
   func accepts(_ id: String) throws { try Self.node(NodeID(id)).validate() }
 
   @Test(arguments: [
-    ("", "it is empty"), ("a b", "it contains \" \""), ("..x", "does not begin"), ("a/b", "it contains \"/\""), ("-a", "does not begin"),
+    ("", "it is empty"), ("a b", "it contains \" \""), ("..x", "does not begin"), ("a/b", "it contains \"/\""),
+    ("-a", "does not begin"),
     (String(repeating: "a", count: 254), "it has 254 characters"),
   ])
   func refuses(_ id: String, _ why: String) {

@@ -18,7 +18,9 @@ import Testing
     _ count: Int, _ outcome: RestartDecider.Outcome, policy: RestartPolicy, ranFor: Duration = .zero
   ) -> [RestartDecider.Decision] {
     var decider = RestartDecider()
-    return (0..<count).map { decider.attemptEnded(outcome, ranFor: ranFor, policy: policy, now: Timestamp(seconds: Int64($0))) }
+    return (0..<count).map {
+      decider.attemptEnded(outcome, ranFor: ranFor, policy: policy, now: Timestamp(seconds: Int64($0)))
+    }
   }
 
   private static func delays(_ decisions: [RestartDecider.Decision]) -> [Int64] {
@@ -26,12 +28,15 @@ import Testing
   }
 
   @Test func delayDoublesToAMinute() {
-    #expect(Self.delays(Self.decisions(9, .exited(code: 1), policy: Self.policy())) == [1, 2, 4, 8, 16, 32, 60, 60, 60])
-    #expect(Self.delays(Self.decisions(4, .couldNotStart, policy: Self.policy(delay: .seconds(25)))) == [25, 50, 60, 60])
+    #expect(
+      Self.delays(Self.decisions(9, .exited(code: 1), policy: Self.policy())) == [1, 2, 4, 8, 16, 32, 60, 60, 60])
+    #expect(
+      Self.delays(Self.decisions(4, .couldNotStart, policy: Self.policy(delay: .seconds(25)))) == [25, 50, 60, 60])
   }
 
   @Test func aLongFirstDelayIsKeptAsItIs() {
-    #expect(Self.delays(Self.decisions(3, .exited(code: 1), policy: Self.policy(delay: .seconds(300)))) == [300, 300, 300])
+    #expect(
+      Self.delays(Self.decisions(3, .exited(code: 1), policy: Self.policy(delay: .seconds(300)))) == [300, 300, 300])
   }
 
   @Test func noDelayRestartsAtOnceButDoesNotSpin() {
@@ -63,7 +68,8 @@ import Testing
   }
 
   @Test(arguments: [
-    (RestartPolicy.Condition.any, RestartDecider.Outcome.exited(code: 0)), (.any, .exited(code: 137)), (.any, .couldNotStart),
+    (RestartPolicy.Condition.any, RestartDecider.Outcome.exited(code: 0)), (.any, .exited(code: 137)),
+    (.any, .couldNotStart),
     (.onFailure, .exited(code: 1)), (.onFailure, .couldNotStart),
   ])
   func restartsByCondition(_ condition: RestartPolicy.Condition, _ outcome: RestartDecider.Outcome) {
@@ -83,7 +89,8 @@ import Testing
     var decider = RestartDecider()
     let policy = Self.policy(max: 2, window: .seconds(100))
     func end(at seconds: Int64) -> Bool {
-      let decision = decider.attemptEnded(.exited(code: 1), ranFor: .seconds(70), policy: policy, now: Timestamp(seconds: seconds))
+      let decision = decider.attemptEnded(
+        .exited(code: 1), ranFor: .seconds(70), policy: policy, now: Timestamp(seconds: seconds))
       return decision == .restart(after: .seconds(1))
     }
     #expect(end(at: 0))
@@ -93,7 +100,10 @@ import Testing
   }
 
   @Test func withoutAWindowEveryRestartCountsEvenAfterHealth() {
-    #expect(Self.delays(Self.decisions(3, .exited(code: 1), policy: Self.policy(max: 2), ranFor: .seconds(7200))) == [1, 1, -1])
+    #expect(
+      Self.delays(Self.decisions(3, .exited(code: 1), policy: Self.policy(max: 2), ranFor: .seconds(7200))) == [
+        1, 1, -1,
+      ])
   }
 
   @Test func aFailingTaskGivesUpAlthoughItsDelaysOutgrowTheWindow() {
@@ -101,7 +111,9 @@ import Testing
     let policy = Self.policy(max: 5, window: .seconds(10))
     var now = Timestamp(seconds: 0)
     var restarts = 0
-    while restarts < 100, case .restart(let delay) = decider.attemptEnded(.exited(code: 1), ranFor: .zero, policy: policy, now: now) {
+    while restarts < 100,
+      case .restart(let delay) = decider.attemptEnded(.exited(code: 1), ranFor: .zero, policy: policy, now: now)
+    {
       now = now + delay + .milliseconds(500)
       restarts += 1
     }

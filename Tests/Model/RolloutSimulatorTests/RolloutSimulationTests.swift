@@ -1,7 +1,8 @@
 import RolloutSimulator
 import Testing
 
-/// Whole runs, few of them: ten thousand, and the proof that bugs are found, are `scripts/sim.sh`'s business, in an optimised build.
+/// Whole runs, few of them: ten thousand, and the proof that bugs are found, are `scripts/sim.sh`'s business, in an
+/// optimised build.
 @Suite struct RolloutSimulationTests {
   /// The last three: a task on a draining node, a turn that a lost node gives up, and a new pinned slot in blue-green.
   @Test(arguments: Array(1...20) + [3256, 4020, 4111]) func aRunKeepsEveryPromise(seed: UInt64) throws {

@@ -16,20 +16,29 @@ import Testing
 
     #expect(try await manager.run("service", "list").output == "No services found\n")
     let nodes = try await manager.run("node", "list").output.split(separator: "\n")
-    #expect(nodes.count == 2 && nodes[0].hasPrefix("ID   ROLE      STATUS   CPU") && nodes[1].hasPrefix("n1   manager   ready"))
+    #expect(
+      nodes.count == 2 && nodes[0].hasPrefix("ID   ROLE      STATUS   CPU")
+        && nodes[1].hasPrefix("n1   manager   ready"))
     let info = try await manager.run("cluster", "info").output
     #expect(
-      info.hasPrefix("Cluster Information:\n  Leader ID: n1\n  Leader Address: ") && info.contains("\n\nRaft Servers:\n  - ID: n1\n    Address: "))
+      info.hasPrefix("Cluster Information:\n  Leader ID: n1\n  Leader Address: ")
+        && info.contains("\n\nRaft Servers:\n  - ID: n1\n    Address: "))
     #expect(info.hasSuffix("    Suffrage: Voter\n"))
 
     let created = try await manager.run("service", "create", "web", "--image", "nginx", "--replicas", "2", "--detach")
     #expect(created.code == 0 && created.errors.isEmpty)
-    #expect(created.output.hasPrefix("✓ Service created: web\n  ID: ") && created.output.hasSuffix("\n  Image: nginx\n  Replicas: 2\n"))
+    #expect(
+      created.output.hasPrefix("✓ Service created: web\n  ID: ")
+        && created.output.hasSuffix("\n  Image: nginx\n  Replicas: 2\n"))
     let row = try await manager.run("service", "list").output.split(separator: "\n")[1].split(separator: " ")
     #expect(row.prefix(3) == ["web", "0/2", "nginx"])
     let plan = try await manager.run("service", "update", "web", "--image", "nginx:2", "--plan", "-o", "json").output
-    #expect(plan.hasPrefix("{\n  \"id\": ") && plan.contains("\"image\": \"nginx:2\"") && plan.contains("\"revision\": \"2\""), "\(plan)")
-    #expect(try await manager.run("service", "scale", "web", "--replicas", "0").output == "✓ Service scaled: web\n  Replicas: 2 → 0\n")
+    #expect(
+      plan.hasPrefix("{\n  \"id\": ") && plan.contains("\"image\": \"nginx:2\"")
+        && plan.contains("\"revision\": \"2\""), "\(plan)")
+    #expect(
+      try await manager.run("service", "scale", "web", "--replicas", "0").output
+        == "✓ Service scaled: web\n  Replicas: 2 → 0\n")
 
     #expect(manager.stop(SIGKILL).code == SIGKILL)
     try await manager.restart(["start"])
@@ -47,14 +56,18 @@ import Testing
     let manager = try await ManagerProcess()
     func refused(_ code: Int32, _ words: String, _ result: WarrenProcess.Result) {
       #expect(result.code == code, "\(result)")
-      #expect(result.errors.hasPrefix("error: ") && result.errors.contains(words) && result.errors.split(separator: "\n").count == 1, "\(result)")
+      #expect(
+        result.errors.hasPrefix("error: ") && result.errors.contains(words)
+          && result.errors.split(separator: "\n").count == 1, "\(result)")
       #expect(result.output.isEmpty, "\(result)")
     }
     refused(3, "nope", try await manager.run("service", "inspect", "nope"))
     refused(3, "nope", try await manager.run("task", "inspect", "nope"))
     refused(3, "nope", try await manager.run("node", "inspect", "nope"))
     refused(2, "name", try await manager.run("service", "create", "a_b!", "--image", "web", "--detach"))
-    refused(2, "node.color", try await manager.run("service", "create", "a", "--image", "web", "--constraint", "node.color==red", "--detach"))
+    refused(
+      2, "node.color",
+      try await manager.run("service", "create", "a", "--image", "web", "--constraint", "node.color==red", "--detach"))
     refused(5, "/nowhere.sock", try await manager.run("service", "list", "--socket", "/run/nowhere.sock"))
     #expect(try await manager.run("service", "create", "a", "--image", "web", "--detach", "-q").code == 0)
     refused(4, "a", try await manager.run("service", "create", "A", "--image", "web", "--detach"))
@@ -81,13 +94,15 @@ import Testing
     let manager = try await ManagerProcess()
     let environment = ["WARREN_SOCKET": manager.socket]
     #expect(try await manager.run("service", "create", "web", "--image", "nginx", "--replicas", "0").code == 0)
-    async let scaled = WarrenProcess.run(["service", "scale", "web", "--replicas", "50", "--timeout", "120s"], environment: environment)
+    async let scaled = WarrenProcess.run(
+      ["service", "scale", "web", "--replicas", "50", "--timeout", "120s"], environment: environment)
     try await eventually("it is to have 50") { try await manager.run("service", "list").output.contains("0/50") }
     #expect(try await manager.run("service", "scale", "web", "--replicas", "0").code == 0)
     let result = try await scaled
     #expect(result.code == 0, "\(result)")
 
-    async let created = WarrenProcess.run(["service", "create", "db", "--image", "x", "--timeout", "120s"], environment: environment)
+    async let created = WarrenProcess.run(
+      ["service", "create", "db", "--image", "x", "--timeout", "120s"], environment: environment)
     try await eventually("it is there") { try await manager.run("service", "inspect", "db").code == 0 }
     #expect(try await manager.run("service", "delete", "db").code == 0)
     let gone = try await created
@@ -96,7 +111,9 @@ import Testing
 
   @Test func `Who waits for a drain notices that the node takes tasks again`() async throws {
     let manager = try await ManagerProcess()
-    let reason = try await WarrenClient.connected(to: manager.socket) { try await DrainWait(client: $0, node: "n1").activation() }
+    let reason = try await WarrenClient.connected(to: manager.socket) {
+      try await DrainWait(client: $0, node: "n1").activation()
+    }
     #expect(reason.code == .failedPrecondition)
   }
 
@@ -110,24 +127,42 @@ import Testing
     let other = try await WarrenProcess.run(["cluster", "init", "--data-dir", data, "--node-id", "n2"])
     #expect(other.code == 1 && other.errors.contains("belongs to node n1, not n2"))
     let empty = try await WarrenProcess.run(["start", "--data-dir", manager.directory + "/empty"])
-    #expect(empty.code == 3 && empty.errors.contains("warren cluster init") && !FileManager.default.fileExists(atPath: manager.directory + "/empty"))
-    let ports = ["--api-addr", "127.0.0.1:\(unusedPort())", "--bind-addr", "127.0.0.1:\(unusedPort())", "--metrics-addr", "off"]
-    let file = try await WarrenProcess.run(["cluster", "init", "--manager-only", "--data-dir", data + "/settings.json"] + ports)
+    #expect(
+      empty.code == 3 && empty.errors.contains("warren cluster init")
+        && !FileManager.default.fileExists(atPath: manager.directory + "/empty"))
+    let ports = [
+      "--api-addr", "127.0.0.1:\(unusedPort())", "--bind-addr", "127.0.0.1:\(unusedPort())", "--metrics-addr", "off",
+    ]
+    let file = try await WarrenProcess.run(
+      ["cluster", "init", "--manager-only", "--data-dir", data + "/settings.json"] + ports)
     #expect(file.code == 1 && file.errors.contains("settings.json is not a directory"), "\(file)")
-    let bad = try await WarrenProcess.run(["cluster", "init", "--data-dir", manager.directory + "/bad", "--cni-subnet", "x"])
+    let bad = try await WarrenProcess.run([
+      "cluster", "init", "--data-dir", manager.directory + "/bad", "--cni-subnet", "x",
+    ])
     let shared = try await WarrenProcess.run(
-      ["cluster", "init", "--manager-only", "--data-dir", manager.directory + "/bad", "--socket", busy.socket, "--metrics-addr", "off"])
-    #expect(shared.code == 1 && shared.errors.contains("another warren daemon") && shared.errors.contains("--socket"), "\(shared)")
-    #expect(!FileManager.default.fileExists(atPath: manager.directory + "/bad"), "nothing is made before it is known that it can run")
+      [
+        "cluster", "init", "--manager-only", "--data-dir", manager.directory + "/bad", "--socket", busy.socket,
+        "--metrics-addr", "off",
+      ])
+    #expect(
+      shared.code == 1 && shared.errors.contains("another warren daemon") && shared.errors.contains("--socket"),
+      "\(shared)")
+    #expect(
+      !FileManager.default.fileExists(atPath: manager.directory + "/bad"),
+      "nothing is made before it is known that it can run")
     #expect(bad.code == 2 && !FileManager.default.fileExists(atPath: manager.directory + "/bad"))
     try await manager.restart(["cluster", "init"])
-    #expect(manager.greeting.hasPrefix("✓ Cluster initialized successfully\n") && manager.greeting.contains("Node ID: n1"))
+    #expect(
+      manager.greeting.hasPrefix("✓ Cluster initialized successfully\n") && manager.greeting.contains("Node ID: n1"))
   }
 
   @Test func `A join that reaches nobody leaves nothing behind`() async throws {
     let directory = try temporaryDirectory()
     let refused = try await WarrenProcess.run(
-      ["manager", "join", "--leader", "127.0.0.1:\(unusedPort())", "--token", String(repeating: "0", count: 64), "--data-dir", directory + "/data"]
+      [
+        "manager", "join", "--leader", "127.0.0.1:\(unusedPort())", "--token", String(repeating: "0", count: 64),
+        "--data-dir", directory + "/data",
+      ]
         + ["--node-id", "n1", "--manager-only", "--metrics-addr", "off", "--socket", directory + "/s"]
         + ["--api-addr", "127.0.0.1:\(unusedPort())", "--bind-addr", "127.0.0.1:\(unusedPort())"])
     #expect(refused.code == 5 && refused.errors.contains("connection refused"), "\(refused)")
@@ -151,13 +186,26 @@ import Testing
     let data = busy.directory + "/other"
     let token = try await busy.run("cluster", "join-token", "worker", "-q").output.trimmingCharacters(in: .newlines)
     let starts = [
-      ("--api-addr", ["cluster", "init", "--manager-only", "--bind-addr", "127.0.0.1:\(unusedPort())", "--socket", busy.directory + "/t"]),
-      ("--bind-addr", ["cluster", "init", "--manager-only", "--api-addr", "127.0.0.1:\(unusedPort())", "--socket", busy.directory + "/t"]),
+      (
+        "--api-addr",
+        [
+          "cluster", "init", "--manager-only", "--bind-addr", "127.0.0.1:\(unusedPort())", "--socket",
+          busy.directory + "/t",
+        ]
+      ),
+      (
+        "--bind-addr",
+        [
+          "cluster", "init", "--manager-only", "--api-addr", "127.0.0.1:\(unusedPort())", "--socket",
+          busy.directory + "/t",
+        ]
+      ),
       ("--metrics-addr", ["worker", "start", "--manager", busy.apiAddress, "--token", token]),
     ]
     for (option, start) in starts {
       let refused = try await WarrenProcess.run(start + ["--data-dir", data, option, busy.apiAddress])
-      #expect(refused.code == 1 && refused.errors.contains("on \(busy.apiAddress); Address already in use"), "\(refused)")
+      #expect(
+        refused.code == 1 && refused.errors.contains("on \(busy.apiAddress); Address already in use"), "\(refused)")
       #expect(refused.errors.contains(option) && refused.errors.split(separator: "\n").count == 1, "\(refused)")
       #expect(!FileManager.default.fileExists(atPath: data), "\(option)")
     }
@@ -165,7 +213,8 @@ import Testing
   }
 
   @Test(.timeLimit(.minutes(5)), arguments: [["events", "-f"], ["node", "list", "--watch"]])
-  func `What follows ends quietly when nobody reads any more, though nothing happens`(arguments: [String]) async throws {
+  func `What follows ends quietly when nobody reads any more, though nothing happens`(arguments: [String]) async throws
+  {
     let manager = try await ManagerProcess()
     let process = try WarrenProcess.start(arguments, environment: ["WARREN_SOCKET": manager.socket])
     #expect(!process.output.read().isEmpty)
@@ -189,8 +238,11 @@ import Testing
   @Test func `A change is finished though nobody reads what is printed`() async throws {
     let manager = try await ManagerProcess()
     let names = ["a", "b", "c"]
-    for name in names { #expect(try await manager.run("service", "create", name, "--image", "x", "--replicas", "0", "--detach").code == 0) }
-    let process = try WarrenProcess.start(["service", "delete"] + names, environment: ["WARREN_SOCKET": manager.socket])
+    for name in names {
+      #expect(try await manager.run("service", "create", name, "--image", "x", "--replicas", "0", "--detach").code == 0)
+    }
+    let process = try WarrenProcess.start(
+      ["service", "delete"] + names, environment: ["WARREN_SOCKET": manager.socket])
     process.output.close()
     #expect(try await onOwnThread { process.wait() } == .code(0))
     #expect(try await manager.run("service", "list", "-q").output == "")
@@ -198,7 +250,9 @@ import Testing
 
   @Test func `Output that cannot be written is an error`() throws {
     let process = try ChildProcess("/bin/sh", ["-c", "exec \"$0\" version >/dev/full", WarrenProcess.binary.path])
-    #expect(process.errors.readToEnd() == "error: cannot write to standard output; No space left on device; not all was printed\n")
+    #expect(
+      process.errors.readToEnd()
+        == "error: cannot write to standard output; No space left on device; not all was printed\n")
     #expect(process.wait() == .code(1))
   }
 
@@ -213,6 +267,8 @@ import Testing
     }
     let none = try await WarrenProcess.run(names, environment: ["WARREN_SOCKET": "/run/nowhere.sock"])
     #expect(none.code == 0 && !none.output.contains("web") && none.errors.isEmpty, "\(none)")
-    for shell in ["bash", "zsh", "fish"] { #expect(try await WarrenProcess.run(["--generate-completion-script", shell]).output.contains("warren")) }
+    for shell in ["bash", "zsh", "fish"] {
+      #expect(try await WarrenProcess.run(["--generate-completion-script", shell]).output.contains("warren"))
+    }
   }
 }

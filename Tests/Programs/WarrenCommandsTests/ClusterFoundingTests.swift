@@ -15,17 +15,20 @@ import Testing
   private let directory = NSTemporaryDirectory() + "warren-founding-" + UUID().uuidString
   private let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
-  private func withStore(isManagerOnly: Bool = true, _ body: (ClusterStore, Founder) async throws -> Void) async throws {
+  private func withStore(isManagerOnly: Bool = true, _ body: (ClusterStore, Founder) async throws -> Void) async throws
+  {
     let storage =
       LogDatabase.exists(dataDirectory: directory)
       ? try LogDatabase.open(dataDirectory: directory, logger: logger)
-      : try LogDatabase.create(dataDirectory: directory, identity: LogIdentity(clusterID: "c1", nodeID: "n1"), logger: logger)
+      : try LogDatabase.create(
+        dataDirectory: directory, identity: LogIdentity(clusterID: "c1", nodeID: "n1"), logger: logger)
     let store = ClusterStore { .now }
     let log = try await RaftMember.start(storage: storage, stateMachine: store, logger: logger)
     store.attach(to: log)
     var settings = DaemonSettings()
     settings.managerOnly = isManagerOnly
-    let configuration = try DaemonConfiguration(nodeID: "n1", dataDirectory: directory, settings: settings, hostname: "h")
+    let configuration = try DaemonConfiguration(
+      nodeID: "n1", dataDirectory: directory, settings: settings, hostname: "h")
     let membership = NodeMembership(storage: storage, configuration: configuration, bridge: nil, event: "node.resumed")
     try await body(
       store,
@@ -103,7 +106,9 @@ import Testing
   private struct FullLog: ReplicatedLog {
     let leadership = Leadership(term: 1, isLeader: true)
 
-    func propose(_ command: [UInt8], in term: UInt64?) async throws -> UInt64 { throw WarrenError(.resourceExhausted, "full") }
+    func propose(_ command: [UInt8], in term: UInt64?) async throws -> UInt64 {
+      throw WarrenError(.resourceExhausted, "full")
+    }
     func readBarrier() async throws -> UInt64 { 0 }
     func leadershipChanges() -> AsyncStream<Leadership> { AsyncStream { $0.finish() } }
   }
@@ -130,7 +135,9 @@ import Testing
       store.attach(to: FullLog())
       await #expect(throws: WarrenError.self) { try await founding.announcement.store(keys: keys) }
       try await founding.announcement.begin(keys: keys)
-      await #expect(throws: WarrenError.self) { try await founding.announcement.begin(keys: ["of another certificate"]) }
+      await #expect(throws: WarrenError.self) {
+        try await founding.announcement.begin(keys: ["of another certificate"])
+      }
     }
   }
 

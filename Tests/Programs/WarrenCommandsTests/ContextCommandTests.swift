@@ -23,7 +23,9 @@ import Testing
     let person = Person(home: manager.directory + "/home")
     let file = manager.directory + "/laptop.json"
     let exported = try await manager.run("context", "export", file)
-    #expect(exported.code == 0 && exported.output.contains("✓ Context exported: \(file)") && exported.output.contains("  Name: laptop"))
+    #expect(
+      exported.code == 0 && exported.output.contains("✓ Context exported: \(file)")
+        && exported.output.contains("  Name: laptop"))
     #expect(try (FileManager.default.attributesOfItem(atPath: file)[.posixPermissions] as? NSNumber)?.intValue == 0o600)
 
     let imported = try await person.run("context", "import", "prod", file)
@@ -41,7 +43,8 @@ import Testing
 
     let other = try await ManagerProcess()
     let elsewhere = try await person.run("context", "revoke", "prod", "--socket", other.socket)
-    #expect(elsewhere.code == 1 && elsewhere.errors.contains("is of cluster"), "another cluster cannot: \(elsewhere.errors)")
+    #expect(
+      elsewhere.code == 1 && elsewhere.errors.contains("is of cluster"), "another cluster cannot: \(elsewhere.errors)")
     let revoked = try await person.run("context", "revoke", "prod")
     #expect(revoked.code == 0, "\(revoked.errors)")
     let refused = try await person.run("node", "list")
@@ -73,7 +76,10 @@ import Testing
       try #require(lines.count == 9, "\(answer.output)\(answer.errors)")
       let token = lines[2].trimmingCharacters(in: .whitespaces)
       #expect(token.wholeMatch(of: /[0-9a-f]{64}/) != nil && lines[2] == "    \(token)")
-      let head = ["Join token for \(role):", "", "    \(token)", "", "This token expires in 24 hours.", "", "To join a \(role) to the cluster, run:"]
+      let head = [
+        "Join token for \(role):", "", "    \(token)", "", "This token expires in 24 hours.", "",
+        "To join a \(role) to the cluster, run:",
+      ]
       #expect(Array(lines.prefix(7)) == head)
       #expect(lines[7].hasPrefix("    \(command) 127.0.0.1:") && lines[7].hasSuffix(" --token \(token)"))
     }
@@ -87,18 +93,25 @@ import Testing
   @Test func theAuthorityIsReplacedWithOneCommand() async throws {
     let manager = try await ManagerProcess()
     let done = try await manager.run("cluster", "rotate-ca", "--timeout", "5m")
-    #expect(done.code == 0 && done.output.contains("✓ Every node has a certificate of the new authority"), "\(done.errors)")
+    #expect(
+      done.code == 0 && done.output.contains("✓ Every node has a certificate of the new authority"), "\(done.errors)")
     let (_, log) = manager.stop()
     #expect(log.contains("certificate.renewed") && log.contains("authority.replaced"))
   }
 
   @Test func anAddressThatIsTakenIsSaidInOneLine() async throws {
     let manager = try await ManagerProcess()
-    let address = try await manager.run("cluster", "join-token", "worker").output.split(separator: " ").first { $0.hasPrefix("127.0.0.1:") }
+    let address = try await manager.run("cluster", "join-token", "worker").output.split(separator: " ").first {
+      $0.hasPrefix("127.0.0.1:")
+    }
     let second = try await WarrenProcess.run([
-      "cluster", "init", "--manager-only", "--node-id", "n2", "--metrics-addr", "off", "--data-dir", manager.directory + "/second", "--socket",
-      manager.directory + "/s2", "--bind-addr", "127.0.0.1:\(unusedPort())", "--api-addr", String(try #require(address)),
+      "cluster", "init", "--manager-only", "--node-id", "n2", "--metrics-addr", "off", "--data-dir",
+      manager.directory + "/second", "--socket",
+      manager.directory + "/s2", "--bind-addr", "127.0.0.1:\(unusedPort())", "--api-addr",
+      String(try #require(address)),
     ])
-    #expect(second.code == 1 && second.errors.contains("cannot serve the API on") && second.errors.contains("another program listens there"))
+    #expect(
+      second.code == 1 && second.errors.contains("cannot serve the API on")
+        && second.errors.contains("another program listens there"))
   }
 }

@@ -19,28 +19,39 @@ import Testing
   @Test func `Nothing said means the defaults`() throws {
     let configuration = try configuration(DaemonSettings())
     #expect(configuration.runsContainers)
-    #expect(configuration.raftAddress.description == "edge-1:7946" && configuration.apiAddress.description == "edge-1:8080")
+    #expect(
+      configuration.raftAddress.description == "edge-1:7946" && configuration.apiAddress.description == "edge-1:8080")
     #expect(configuration.socket == "/run/warren/warren.sock" && configuration.bridge == "warren0")
-    #expect(configuration.metricsAddress == HostPort(host: "127.0.0.1", port: 9090) && !configuration.metricsAddressIsRequired)
+    #expect(
+      configuration.metricsAddress == HostPort(host: "127.0.0.1", port: 9090) && !configuration.metricsAddressIsRequired
+    )
   }
 
-  @Test func `Metrics can be switched off`() throws { #expect(try configuration(DaemonSettings(metricsAddress: "off")).metricsAddress == nil) }
+  @Test func `Metrics can be switched off`() throws {
+    #expect(try configuration(DaemonSettings(metricsAddress: "off")).metricsAddress == nil)
+  }
 
   @Test(arguments: [
     (DaemonSettings(bindAddress: "host"), "--bind-addr"), (DaemonSettings(apiAddress: "host:0"), "--api-addr"),
     (DaemonSettings(socket: "s"), "--socket"),
-    (DaemonSettings(socket: "/" + String(repeating: "s", count: 120)), "--socket"), (DaemonSettings(nanoCPUs: 0), "--cpu"),
-    (DaemonSettings(memoryBytes: 1), "--memory"), (DaemonSettings(containerdNamespace: "a b"), "--containerd-namespace"),
+    (DaemonSettings(socket: "/" + String(repeating: "s", count: 120)), "--socket"),
+    (DaemonSettings(nanoCPUs: 0), "--cpu"),
+    (DaemonSettings(memoryBytes: 1), "--memory"),
+    (DaemonSettings(containerdNamespace: "a b"), "--containerd-namespace"),
     (DaemonSettings(subnet: "10.0.0.0"), "--cni-subnet"), (DaemonSettings(subnet: "10.0.0.0/31"), "--cni-subnet"),
-    (DaemonSettings(nameServers: ["10.0.0.1", "127.0.0.53"]), "--dns"), (DaemonSettings(nameServers: ["fd00::1"]), "--dns"),
-    (DaemonSettings(nameServers: ["dns.local"]), "--dns"), (DaemonSettings(bridge: "a-name-that-is-too-long"), "--bridge"),
+    (DaemonSettings(nameServers: ["10.0.0.1", "127.0.0.53"]), "--dns"),
+    (DaemonSettings(nameServers: ["fd00::1"]), "--dns"),
+    (DaemonSettings(nameServers: ["dns.local"]), "--dns"),
+    (DaemonSettings(bridge: "a-name-that-is-too-long"), "--bridge"),
     (DaemonSettings(metricsAddress: "9090"), "--metrics-addr"), (DaemonSettings(nodeDownSeconds: 0.5), "--node-down"),
   ]) func `A wrong option is named`(settings: DaemonSettings, option: String) throws {
     let error = try #require(throws: WarrenError.self) { try configuration(settings) }
     #expect(error.code == .invalidArgument && error.message.contains(option))
   }
 
-  @Test(arguments: ["", "-a", "a b", "ä", String(repeating: "a", count: 64)]) func `A wrong node id is refused`(id: String) {
+  @Test(arguments: ["", "-a", "a b", "ä", String(repeating: "a", count: 64)]) func `A wrong node id is refused`(
+    id: String
+  ) {
     #expect(throws: WarrenError.self) { try DaemonConfiguration.nodeID(id) }
   }
 
@@ -52,14 +63,16 @@ import Testing
     #expect(address.description == text)
   }
 
-  @Test(arguments: ["", "80", "a:b", "a:65536", "::1:80", "[a]:80", "a b:80", "http://a:80"]) func `What is no address is refused`(text: String) {
+  @Test(arguments: ["", "80", "a:b", "a:65536", "::1:80", "[a]:80", "a b:80", "http://a:80"])
+  func `What is no address is refused`(text: String) {
     #expect(throws: WarrenError.self) { try HostPort(parsing: text, option: "--x") }
   }
 
   @Test func `What is said now wins over what was said before`() {
     let before = DaemonSettings(managerOnly: true, socket: "/a", labels: ["zone": "a"])
     #expect(
-      DaemonSettings(socket: "/b").completed(by: before) == DaemonSettings(managerOnly: true, socket: "/b", labels: ["zone": "a"]))
+      DaemonSettings(socket: "/b").completed(by: before)
+        == DaemonSettings(managerOnly: true, socket: "/b", labels: ["zone": "a"]))
   }
 
   @Test func `Settings are kept in a directory of one's own`() throws {
@@ -154,16 +167,21 @@ import Testing
     let error = try #require(throws: WarrenError.self) { try DaemonSocket.find("edge-1:8081", registry: registry) }
     #expect(error.code == .unavailable && error.message.contains("0.0.0.0:8080"))
     for nonsense in ["", "nonsense", "h:1,", ",h:1"] {
-      #expect(try #require(throws: WarrenError.self) { try DaemonSocket.find(nonsense, registry: registry) }.code == .invalidArgument)
+      #expect(
+        try #require(throws: WarrenError.self) { try DaemonSocket.find(nonsense, registry: registry) }.code
+          == .invalidArgument)
     }
     DaemonSocket.register(socket, address: "0.0.0.0:8080", registry: registry)
-    #expect(try FileManager.default.contentsOfDirectory(atPath: registry) == ["0.0.0.0:8080"], "the link of a killed daemon goes with the next start")
+    #expect(
+      try FileManager.default.contentsOfDirectory(atPath: registry) == ["0.0.0.0:8080"],
+      "the link of a killed daemon goes with the next start")
     DaemonSocket.unregister(address: "0.0.0.0:8080", registry: registry)
     #expect(throws: WarrenError.self) { try DaemonSocket.find("localhost:8080", registry: registry) }
   }
 
   @Test(arguments: [
-    ("edge-1:8080", "edge-1:8080", true), ("edge-1:8080", "edge-1:8081", false), ("edge-1:8080", "localhost:8080", true),
+    ("edge-1:8080", "edge-1:8080", true), ("edge-1:8080", "edge-1:8081", false),
+    ("edge-1:8080", "localhost:8080", true),
     ("127.0.0.1:8080", "10.0.0.1:8080", false), (":8080", "10.0.0.1:8080", true), ("edge-1:8080", "edge-2:8080", false),
   ]) func `Which addresses mean the same daemon`(registered: String, wanted: String, same: Bool) {
     #expect(DaemonSocket.matches(registered, wanted) == same)
@@ -181,7 +199,9 @@ import Testing
 
   @Test func `Completion asks the cluster that the line names`() {
     #expect(
-      CompletionConnection.arguments(["service", "ps", "--socket", "/s", "x", "--manager=h:1", "--socket"]) == ["--socket", "/s", "--manager=h:1"])
+      CompletionConnection.arguments(["service", "ps", "--socket", "/s", "x", "--manager=h:1", "--socket"]) == [
+        "--socket", "/s", "--manager=h:1",
+      ])
   }
 }
 

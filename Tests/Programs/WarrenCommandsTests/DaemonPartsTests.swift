@@ -23,7 +23,9 @@ import Testing
   @Test func onePartThatDoesNotStopIsLeftAndNamed() async throws {
     let left = NIOLockedValueBox<[Logger.Metadata]>([])
     let logger = Logger(label: "test") { _ in
-      EventLog { event in if event.message == "daemon.parts-left" { left.withLockedValue { $0.append(event.metadata ?? [:]) } } }
+      EventLog { event in
+        if event.message == "daemon.parts-left" { left.withLockedValue { $0.append(event.metadata ?? [:]) } }
+      }
     }
     await #expect(throws: Failure.self) {
       try await DaemonParts.run([Deaf(), Works { throw Failure() }], patience: .milliseconds(1), logger: logger)

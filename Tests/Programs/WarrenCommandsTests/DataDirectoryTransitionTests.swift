@@ -26,7 +26,8 @@ import Testing
   private static func keep(_ role: NodeIdentity.Role, in directory: DataDirectory) throws {
     let authority = try CertificateAuthority.create(cluster: "c1", now: .now)
     let key = P256.Signing.PrivateKey()
-    let chain = try authority.issue(try NodeIdentity(cluster: "c1", node: "n1", role: role), for: key.publicKey, now: .now)
+    let chain = try authority.issue(
+      try NodeIdentity(cluster: "c1", node: "n1", role: role), for: key.publicKey, now: .now)
     let credentials = try NodeCredentials(chain: chain, key: key, trust: authority.trust)
     try directory.security.keep(credentials, sealedWith: try directory.security.sealingKeys())
   }
@@ -41,7 +42,9 @@ import Testing
     ClusterJoin.Manager(node: "m1", apiAddress: "m1:8080", raftAddress: "m1:7946", memberID: 1),
   ]
 
-  private func names(_ directory: DataDirectory) throws -> Set<String> { Set(try FileManager.default.contentsOfDirectory(atPath: directory.path)) }
+  private func names(_ directory: DataDirectory) throws -> Set<String> {
+    Set(try FileManager.default.contentsOfDirectory(atPath: directory.path))
+  }
 
   @Test func aManagersLogUnderAWorkersCertificateGoes() throws {
     try Self.withDirectory { directory in
@@ -56,7 +59,8 @@ import Testing
       #expect(try names(directory).isDisjoint(with: ["raft", "managers.json"]))
       #expect(try directory.settings()?.managers == ["m1:8080"])
       let own = try directory.security.sealingKeys()
-      #expect(own != clusters && own.keys.allSatisfy { !clusters.keys.contains($0) }, "the cluster's keys are no worker's")
+      #expect(
+        own != clusters && own.keys.allSatisfy { !clusters.keys.contains($0) }, "the cluster's keys are no worker's")
       #expect(try directory.security.credentials(sealedWith: own)?.identity.role == .worker)
     }
   }
@@ -73,20 +77,27 @@ import Testing
   }
 
   /// What a manager answers to a worker that was promoted.
-  private static func promoted(_ directory: DataDirectory, nodeDown: Duration? = nil, raftProfile: String? = nil) throws -> CertificateCalls.Renewed {
+  private static func promoted(_ directory: DataDirectory, nodeDown: Duration? = nil, raftProfile: String? = nil) throws
+    -> CertificateCalls.Renewed
+  {
     let credentials = try #require(try directory.security.credentials(sealedWith: directory.security.sealingKeys()))
-    return CertificateCalls.Renewed(credentials: credentials, managers: managers, nodeDown: nodeDown, raftProfile: raftProfile)
+    return CertificateCalls.Renewed(
+      credentials: credentials, managers: managers, nodeDown: nodeDown, raftProfile: raftProfile)
   }
 
   @Test func aPromotedWorkerTakesOverWhatIsTheSameOnAllManagers() throws {
     try Self.withDirectory { directory in
       try Self.keep(.worker, in: directory)
       try directory.keep(DaemonSettings(labels: ["zone": "a"]))
-      try directory.prepareForManager("n1", as: Self.promoted(directory, nodeDown: .seconds(4), raftProfile: "wan"), keys: SealingKeyring())
+      try directory.prepareForManager(
+        "n1", as: Self.promoted(directory, nodeDown: .seconds(4), raftProfile: "wan"), keys: SealingKeyring())
       let settings = try #require(try directory.settings())
-      #expect(settings.nodeDownSeconds == 4 && settings.raftProfile == "wan" && settings.labels == ["zone": "a"] && settings.changedRole == true)
+      #expect(
+        settings.nodeDownSeconds == 4 && settings.raftProfile == "wan" && settings.labels == ["zone": "a"]
+          && settings.changedRole == true)
       // It was a manager before, and was told something else by people.
-      try directory.prepareForManager("n1", as: Self.promoted(directory, nodeDown: .seconds(9), raftProfile: "lan"), keys: SealingKeyring())
+      try directory.prepareForManager(
+        "n1", as: Self.promoted(directory, nodeDown: .seconds(9), raftProfile: "lan"), keys: SealingKeyring())
       #expect(try directory.settings() == settings)
       try directory.prepareForManager("n1", as: Self.promoted(directory), keys: SealingKeyring())
       #expect(try directory.settings() == settings, "of a version that does not say")
@@ -112,7 +123,8 @@ import Testing
   @Test(arguments: [true, false]) func aLogThatIsRefusedCanBeReplaced(isCopy: Bool) throws {
     try Self.withDirectory { directory in
       let identity = LogIdentity(clusterID: "c1", nodeID: "n1", memberID: 2)
-      let log = try LogDatabase.create(dataDirectory: directory.path, identity: identity, founders: [1, 2, 3], logger: Self.logger)
+      let log = try LogDatabase.create(
+        dataDirectory: directory.path, identity: identity, founders: [1, 2, 3], logger: Self.logger)
       try log.write([LogWrite(hardState: HardState(term: 3, vote: 1))])
       try log.close()
       let intact = #expect(throws: WarrenError.self) { try ManagerRejoining.checkDamaged(directory.path) }
@@ -125,7 +137,9 @@ import Testing
         // As when the leader says that entries are lost.
         try LogLocation(dataDirectory: directory.path).disown()
       }
-      let refused = #expect(throws: WarrenError.self) { try LogDatabase.open(dataDirectory: directory.path, logger: Self.logger) }
+      let refused = #expect(throws: WarrenError.self) {
+        try LogDatabase.open(dataDirectory: directory.path, logger: Self.logger)
+      }
       #expect(refused?.message.contains("warren manager rejoin") == true)
       try ManagerRejoining.checkDamaged(directory.path)
     }

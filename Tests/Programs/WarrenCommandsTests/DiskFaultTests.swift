@@ -14,13 +14,16 @@ import Testing
     return Set(list.split(separator: "\n").dropFirst().compactMap { $0.split(separator: " ").first.map(String.init) })
   }
 
-  @Test(.timeLimit(.minutes(5))) func `A failed sync ends the daemon with one line, and it starts again with all it acknowledged`() async throws {
+  @Test(.timeLimit(.minutes(5)))
+  func `A failed sync ends the daemon with one line, and it starts again with all it acknowledged`() async throws {
     let syncs = try FailingSyncs()
     let manager = try await ManagerProcess(environment: syncs.environment)
     for name in ["a", "b"] { #expect(try await create(name, manager).code == 0) }
     syncs.fail()
     let refused = try await create("c", manager)
-    #expect(refused.code != 0 && refused.errors.hasPrefix("error: ") && refused.errors.split(separator: "\n").count == 1, "\(refused)")
+    #expect(
+      refused.code != 0 && refused.errors.hasPrefix("error: ") && refused.errors.split(separator: "\n").count == 1,
+      "\(refused)")
     let (code, log) = manager.end()
     #expect(code == 1)
     let words = log.split(separator: "\n").filter { $0.hasPrefix("error: ") }
@@ -37,7 +40,8 @@ import Testing
   }
 
   /// Needs root: mounts a small tmpfs.
-  @Test(.timeLimit(.minutes(5))) func `A full disk refuses changes, still answers, and takes them again once there is room`() async throws {
+  @Test(.timeLimit(.minutes(5)))
+  func `A full disk refuses changes, still answers, and takes them again once there is room`() async throws {
     let directory = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let data = directory + "/data"
@@ -55,7 +59,10 @@ import Testing
     for _ in 0..<3 {
       let refused = try await create("meanwhile", manager)
       #expect(refused.code == 1 && refused.output.isEmpty, "\(refused)")
-      #expect(refused.errors == "error: The disk that holds \(data)/raft is full: nothing was stored. Free some space and try again.\n", "\(refused)")
+      #expect(
+        refused.errors
+          == "error: The disk that holds \(data)/raft is full: nothing was stored. Free some space and try again.\n",
+        "\(refused)")
     }
     #expect(try await names(manager) == ["before"])
 

@@ -27,18 +27,22 @@ import Worker
     let directory = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-    let storage = try LogDatabase.create(dataDirectory: directory, identity: LogIdentity(clusterID: "c1", nodeID: "n1"), logger: logger)
+    let storage = try LogDatabase.create(
+      dataDirectory: directory, identity: LogIdentity(clusterID: "c1", nodeID: "n1"), logger: logger)
     let store = ClusterStore { .now }
     store.attach(to: try await RaftMember.start(storage: storage, stateMachine: store, logger: logger))
     let dispatcher = Dispatcher(store: store, logger: logger)
     let (leads, others) = (NIOLockedValueBox(true), NIOLockedValueBox<[ManagerAddress]>([]))
     let dialled = NIOLockedValueBox<[String]>([])
-    let network = NetworkSession(seeds: [], journal: try Worker.Journal(path: "\(directory)/worker.sqlite"), logger: logger) { address in
+    let network = NetworkSession(
+      seeds: [], journal: try Worker.Journal(path: "\(directory)/worker.sqlite"), logger: logger
+    ) { address in
       dialled.withLockedValue { $0.append(address) }
       throw WarrenError(.unavailable, "nobody there")
     }
     let session = LocalFirstSession(
-      local: { leads.withLockedValue { $0 } ? dispatcher : nil }, others: { others.withLockedValue { $0 } }, network: network)
+      local: { leads.withLockedValue { $0 } ? dispatcher : nil }, others: { others.withLockedValue { $0 } },
+      network: network)
     try await body(session, store, leads, others, dialled)
   }
 

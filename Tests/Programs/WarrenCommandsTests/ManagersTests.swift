@@ -5,11 +5,14 @@ import Testing
 
 /// Three managers of one cluster, as processes on the loopback.
 @Suite struct ManagersTests {
-  func manager(_ id: String, joining token: String? = nil, at address: String = "", directory: String? = nil) async throws -> ManagerProcess {
+  func manager(_ id: String, joining token: String? = nil, at address: String = "", directory: String? = nil)
+    async throws -> ManagerProcess
+  {
     let node = ["--node-id", id, "--manager-only", "--metrics-addr", "off"]
     guard let token else { return try await ManagerProcess(["cluster", "init"] + node) }
     // Not in the arguments, which others can see.
-    return try await ManagerProcess(["manager", "join", "--leader", address] + node, directory: directory, environment: ["WARREN_TOKEN": token])
+    return try await ManagerProcess(
+      ["manager", "join", "--leader", address] + node, directory: directory, environment: ["WARREN_TOKEN": token])
   }
 
   func info(_ manager: ManagerProcess) async throws -> ClusterView {
@@ -42,7 +45,8 @@ import Testing
 
   func three() async throws -> [ManagerProcess] {
     let first = try await manager("m1")
-    let token = try await first.run("cluster", "join-token", "manager", "-q").output.trimmingCharacters(in: .whitespacesAndNewlines)
+    let token = try await first.run("cluster", "join-token", "manager", "-q").output.trimmingCharacters(
+      in: .whitespacesAndNewlines)
     #expect(token.count == 64)
     // Both at once.
     let address = first.apiAddress
@@ -50,7 +54,9 @@ import Testing
     async let third = manager("m3", joining: token, at: address)
     let managers = [first, try await second, try await third]
     for manager in managers {
-      try await eventually("all vote") { try await info(manager).servers.filter { $0.suffrage == "SUFFRAGE_VOTER" }.count == 3 }
+      try await eventually("all vote") {
+        try await info(manager).servers.filter { $0.suffrage == "SUFFRAGE_VOTER" }.count == 3
+      }
     }
     return managers
   }
@@ -96,7 +102,8 @@ import Testing
     _ = managers[0].stop(SIGKILL)
     _ = managers[1].stop(SIGKILL)
     let refused = try await managers[2].run("service", "create", "x", "--image", "x", "--replicas", "0", "--detach")
-    #expect(refused.code == 5 && refused.errors.contains("m1 (") && refused.errors.contains("m2 ("), "\(refused.errors)")
+    #expect(
+      refused.code == 5 && refused.errors.contains("m1 (") && refused.errors.contains("m2 ("), "\(refused.errors)")
     let stale = try await managers[2].run("service", "list", "-q", "--stale")
     #expect(stale.code == 0 && stale.output.split(separator: "\n").count == 1)
     #expect(try await managers[2].run("events", "--stale").code == 0)
@@ -122,12 +129,15 @@ import Testing
 
   @Test func whatCannotJoinSaysWhyAndChangesNothing() async throws {
     let first = try await manager("m1")
-    let worker = try await first.run("cluster", "join-token", "worker", "-q").output.trimmingCharacters(in: .whitespacesAndNewlines)
-    let right = try await first.run("cluster", "join-token", "manager", "-q").output.trimmingCharacters(in: .whitespacesAndNewlines)
+    let worker = try await first.run("cluster", "join-token", "worker", "-q").output.trimmingCharacters(
+      in: .whitespacesAndNewlines)
+    let right = try await first.run("cluster", "join-token", "manager", "-q").output.trimmingCharacters(
+      in: .whitespacesAndNewlines)
     let before = try await info(first)
     let foreign = String(repeating: "0", count: 32) + right.dropFirst(32)
     for (token, address, id, words) in [
-      (worker, first.apiAddress, "m2", "manager"), (foreign, first.apiAddress, "m2", "not the cluster that the token is of"),
+      (worker, first.apiAddress, "m2", "manager"),
+      (foreign, first.apiAddress, "m2", "not the cluster that the token is of"),
       (right, "127.0.0.1:1", "m2", "127.0.0.1:1"),
       (right, "no.such.host.invalid:8080", "m2", "no.such.host.invalid"), (right, first.apiAddress, "m1", "already"),
       ("", first.apiAddress, "m2", "token"),
@@ -136,8 +146,10 @@ import Testing
       defer { try? FileManager.default.removeItem(atPath: directory) }
       let result = try await WarrenProcess.run(
         [
-          "manager", "join", "--leader", address, "--node-id", id, "--manager-only", "--metrics-addr", "off", "--data-dir", directory + "/data",
-          "--socket", directory + "/s", "--api-addr", "127.0.0.1:\(unusedPort())", "--bind-addr", "127.0.0.1:\(unusedPort())",
+          "manager", "join", "--leader", address, "--node-id", id, "--manager-only", "--metrics-addr", "off",
+          "--data-dir", directory + "/data",
+          "--socket", directory + "/s", "--api-addr", "127.0.0.1:\(unusedPort())", "--bind-addr",
+          "127.0.0.1:\(unusedPort())",
         ], environment: ["WARREN_TOKEN": token])
       #expect(result.code != 0 && result.errors.contains(words), "\(words): \(result.errors)")
       #expect(token.isEmpty || !result.errors.contains(token))

@@ -8,7 +8,8 @@ import Testing
 
 @Suite struct NetworkOptionTests {
   private func create(_ arguments: String...) async throws -> ServiceSpec {
-    let command = try await WarrenCommand.asyncParseAsRoot(["service", "create", "web", "--image", "nginx"] + arguments)
+    let command = try await WarrenCommand.asyncParseAsRoot(
+      ["service", "create", "web", "--image", "nginx"] + arguments)
     let spec = try #require(command as? ServiceCreate).spec()
     try spec.validate()
     return spec
@@ -16,7 +17,8 @@ import Testing
 
   private func networks(of spec: ServiceSpec, after arguments: String...) async throws -> [String] {
     var spec = spec
-    try #require(try await WarrenCommand.asyncParseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate).applyFields(to: &spec)
+    try #require(try await WarrenCommand.asyncParseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate)
+      .applyFields(to: &spec)
     return spec.task.memberships.map(\.name)
   }
 
@@ -35,7 +37,8 @@ import Testing
   }
 
   @Test(arguments: [
-    ["--network", "host", "--network", "back"], ["--network", "none", "--publish", "80:80"], ["--network", "a b", "--replicas", "1"],
+    ["--network", "host", "--network", "back"], ["--network", "none", "--publish", "80:80"],
+    ["--network", "a b", "--replicas", "1"],
     ["--network-alias", "a..b", "--replicas", "1"], ["--publish", "127.0.0.1:80:80,mode=mesh", "--replicas", "1"],
     ["--publish", "80:80,mode=everywhere", "--replicas", "1"],
   ])

@@ -36,20 +36,27 @@ import WarrenProto
     var waiting = service
     waiting.waitingFor = ["db"]
     #expect(
-      ServiceRow(service: waiting).cells[1] == "0/2 (starts after db)" && waiting.waitingWords == "starts after db" && service.waitingWords.isEmpty)
+      ServiceRow(service: waiting).cells[1] == "0/2 (starts after db)" && waiting.waitingWords == "starts after db"
+        && service.waitingWords.isEmpty)
   }
 
   @Test func `What a list counts is in its objects, also when it is nothing`() throws {
     let json = try Output.render([service], rows: [row()], format: .json)
     #expect(json.contains("\"tally\": {\n      \"running\": 0,\n      \"desired\": 2\n    }"), "\(json)")
-    #expect(try Output.render([service], rows: [row()], format: .yaml).contains("tally:\n    running: 0\n    desired: 2\n"))
+    #expect(
+      try Output.render([service], rows: [row()], format: .yaml).contains("tally:\n    running: 0\n    desired: 2\n"))
   }
 
   @Test func `A node whose runtime cannot be used is degraded, and its tasks say why they wait`() {
-    var node = Warren_V1_Node.with { ($0.id, $0.state, $0.runtimeProblem) = ("edge-1", .ready, "containerd does not answer") }
-    #expect(NodeRow(node: node).cells[2] == "degraded" && NodeRow(node: node).cells.last == "containerd does not answer")
+    var node = Warren_V1_Node.with {
+      ($0.id, $0.state, $0.runtimeProblem) = ("edge-1", .ready, "containerd does not answer")
+    }
+    #expect(
+      NodeRow(node: node).cells[2] == "degraded" && NodeRow(node: node).cells.last == "containerd does not answer")
     func words(_ state: Warren_V1_TaskState, _ message: String = "") -> String? {
-      let task = Warren_V1_Task.with { ($0.id, $0.nodeID, $0.status.state, $0.status.message) = ("t", "edge-1", state, message) }
+      let task = Warren_V1_Task.with {
+        ($0.id, $0.nodeID, $0.status.state, $0.status.message) = ("t", "edge-1", state, message)
+      }
       return TaskRow.rows([task], nodes: [node]).first?.cells.last
     }
     #expect(words(.assigned) == "containerd does not answer" && words(.stopping) == "containerd does not answer")
@@ -62,11 +69,14 @@ import WarrenProto
   }
 
   @Test func `Following goes on where it was broken off`() {
-    func entry(_ task: String, _ nanos: Int32) -> Warren_V1_LogEntry { .with { ($0.taskID, $0.at) = (task, .init(seconds: 7, nanos: nanos)) } }
+    func entry(_ task: String, _ nanos: Int32) -> Warren_V1_LogEntry {
+      .with { ($0.taskID, $0.at) = (task, .init(seconds: 7, nanos: nanos)) }
+    }
     let position = LogPosition(isTail: false)
     let request = Warren_V1_ServiceLogsRequest.with { ($0.service, $0.follow, $0.tail) = ("web", true, 3) }
     #expect(position.resumed(request) == request)
-    #expect(position.advance(to: entry("a", 5)) && position.advance(to: entry("b", 2)) && position.advance(to: entry("a", 6)))
+    #expect(
+      position.advance(to: entry("a", 5)) && position.advance(to: entry("b", 2)) && position.advance(to: entry("a", 6)))
     #expect(position.advance(to: entry("a", 6)), "what is written at once has one time")
     let resumed = position.resumed(request)
     #expect(!resumed.hasTail && resumed.since == .init(seconds: 7, nanos: 2) && resumed.follow)
@@ -79,7 +89,8 @@ import WarrenProto
   }
 
   @Test func `An object without a schema has its fields in order`() throws {
-    let fields = Dictionary(uniqueKeysWithValues: "hgfedcba".map { (String($0), Google_Protobuf_Value(stringValue: "\"\($0)")) })
+    let fields = Dictionary(
+      uniqueKeysWithValues: "hgfedcba".map { (String($0), Google_Protobuf_Value(stringValue: "\"\($0)")) })
     let text = try Output.json(Google_Protobuf_Struct(fields: fields))
     #expect(text.hasPrefix(#"{"a":"\"a","b":"\"b","c":"#) && text.hasSuffix(#""h":"\"h"}"#), "\(text)")
   }
@@ -94,7 +105,9 @@ import WarrenProto
     #expect(NodeRow.emptyText == "No nodes found")
   }
 
-  @Test func `Quiet prints ids`() throws { #expect(try Output.render([service], rows: [row()], format: .table, quiet: true) == "abc\n") }
+  @Test func `Quiet prints ids`() throws {
+    #expect(try Output.render([service], rows: [row()], format: .table, quiet: true) == "abc\n")
+  }
 
   @Test func `JSON is the message in protobuf's form`() throws {
     #expect(
@@ -167,13 +180,17 @@ import WarrenProto
   }
 
   @Test func `Pretty JSON leaves strings alone`() {
-    #expect(PrettyJSON.format(#"{"a":"{,:\"}","b":[],"c":{}}"#) == "{\n  \"a\": \"{,:\\\"}\",\n  \"b\": [],\n  \"c\": {}\n}")
+    #expect(
+      PrettyJSON.format(#"{"a":"{,:\"}","b":[],"c":{}}"#) == "{\n  \"a\": \"{,:\\\"}\",\n  \"b\": [],\n  \"c\": {}\n}")
     // Each accent belongs to the quote before it, if one asks for characters.
-    #expect(PrettyJSON.format("{\"a\":\"\u{301}b, c\",\"d\":\"e\\\"\u{301} f\"}") == "{\n  \"a\": \"\u{301}b, c\",\n  \"d\": \"e\\\"\u{301} f\"\n}")
+    #expect(
+      PrettyJSON.format("{\"a\":\"\u{301}b, c\",\"d\":\"e\\\"\u{301} f\"}")
+        == "{\n  \"a\": \"\u{301}b, c\",\n  \"d\": \"e\\\"\u{301} f\"\n}")
   }
 
   @Test func `A table cuts nothing, aligns wide characters and lets no control character through`() {
-    let text = TextTable.render(header: ["NAME", "X"], rows: [["日本", "1"], [String(repeating: "n", count: 80), "a\nb\u{1B}[31m"]])
+    let text = TextTable.render(
+      header: ["NAME", "X"], rows: [["日本", "1"], [String(repeating: "n", count: 80), "a\nb\u{1B}[31m"]])
     let lines = text.split(separator: "\n")
     #expect(lines.count == 3)
     #expect(lines[1] == "日本" + String(repeating: " ", count: 79) + "1")
@@ -207,11 +224,15 @@ import WarrenProto
         .with { ($0.id, $0.suffrage, $0.healthy) = ("m1", .voter, true) },
         .with { ($0.id, $0.suffrage, $0.lastContact) = ("m2", .voter, .init(seconds: 12)) },
         .with { ($0.id, $0.suffrage, $0.lag) = ("m3", .learner, 2000) },
-        .with { ($0.id, $0.suffrage, $0.healthy, $0.lastContact, $0.lag) = ("m4", .learner, true, .init(nanos: 43_900_000), 2) },
+        .with {
+          ($0.id, $0.suffrage, $0.healthy, $0.lastContact, $0.lag) = ("m4", .learner, true, .init(nanos: 43_900_000), 2)
+        },
       ]
     }
     let text = ClusterInfo.text(info)
-    #expect(text.contains("    Status: no contact for 12s\n") && text.contains("    Status: no contact yet\n    Behind: 2000 entries\n"))
+    #expect(
+      text.contains("    Status: no contact for 12s\n")
+        && text.contains("    Status: no contact yet\n    Behind: 2000 entries\n"))
     #expect(text.contains("    Last Contact: 43 ms ago, 2 entries behind\n"))
     #expect(text.contains("Note: 2 voters tolerate no more failures than 1 do"))
   }
@@ -233,7 +254,9 @@ import WarrenProto
   @Test func `An event is one line`() {
     let event = Warren_V1_Event.with {
       $0.at = .init(seconds: 1_772_355_600)
-      ($0.kind, $0.action, $0.id, $0.name, $0.nodeID, $0.message) = (.task, "failed", "t1", "web.1", "edge-1", "exited\nwith 1")
+      ($0.kind, $0.action, $0.id, $0.name, $0.nodeID, $0.message) = (
+        .task, "failed", "t1", "web.1", "edge-1", "exited\nwith 1"
+      )
     }
     #expect(EventsCommand.text(event) == "2026-03-01T09:00:00Z task web.1 (t1) failed on edge-1: exited with 1\n")
   }

@@ -4,7 +4,8 @@ import Testing
 @testable import NodeDaemon
 
 @Suite struct ReadinessTests {
-  @Test(arguments: [WarrenError.Code.deadlineExceeded, .unauthenticated]) func waitsForManagersThatDoNotAnswerOrDoNotKnowIt(
+  @Test(arguments: [WarrenError.Code.deadlineExceeded, .unauthenticated])
+  func waitsForManagersThatDoNotAnswerOrDoNotKnowIt(
     _ code: WarrenError.Code
   ) async throws {
     var calls = 0

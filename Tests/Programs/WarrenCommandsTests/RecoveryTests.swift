@@ -7,18 +7,24 @@ import Testing
 @Suite struct RecoveryTests {
   private let quiet = ["--manager-only", "--metrics-addr", "off"]
 
-  private func founded() async throws -> ManagerProcess { try await ManagerProcess(["cluster", "init", "--node-id", "m1"] + quiet) }
+  private func founded() async throws -> ManagerProcess {
+    try await ManagerProcess(["cluster", "init", "--node-id", "m1"] + quiet)
+  }
 
   private func joined(_ id: String, to first: ManagerProcess, directory: String? = nil) async throws -> ManagerProcess {
-    let token = try await first.run("cluster", "join-token", "manager", "-q").output.trimmingCharacters(in: .whitespacesAndNewlines)
+    let token = try await first.run("cluster", "join-token", "manager", "-q").output.trimmingCharacters(
+      in: .whitespacesAndNewlines)
     return try await ManagerProcess(
-      ["manager", "join", "--leader", first.apiAddress, "--node-id", id] + quiet, directory: directory, environment: ["WARREN_TOKEN": token])
+      ["manager", "join", "--leader", first.apiAddress, "--node-id", id] + quiet, directory: directory,
+      environment: ["WARREN_TOKEN": token])
   }
 
   private func three() async throws -> [ManagerProcess] {
     let first = try await founded()
     let managers = [first, try await joined("m2", to: first), try await joined("m3", to: first)]
-    try await eventually("all vote") { try await first.run("cluster", "info").output.components(separatedBy: "Suffrage: Voter").count == 4 }
+    try await eventually("all vote") {
+      try await first.run("cluster", "info").output.components(separatedBy: "Suffrage: Voter").count == 4
+    }
     return managers
   }
 
@@ -30,7 +36,9 @@ import Testing
     place.sin_port = UInt16(address.split(separator: ":")[1])?.bigEndian ?? 0
     place.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
     return withUnsafePointer(to: &place) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { connect(socket, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0 }
+      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+        connect(socket, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0
+      }
     }
   }
 
@@ -46,16 +54,20 @@ import Testing
 
   private func restore(_ file: String, into directory: String, id: String = "m9") async throws -> WarrenProcess.Result {
     try await WarrenProcess.run(
-      ["cluster", "restore", file, "--data-dir", directory + "/data", "--socket", directory + "/s", "--node-id", id] + quiet)
+      ["cluster", "restore", file, "--data-dir", directory + "/data", "--socket", directory + "/s", "--node-id", id]
+        + quiet)
   }
 
   @Test func aBackupFromAnyManagerIsRestoredOnANewMachine() async throws {
     let managers = try await three()
     try await create("one", at: managers[0])
-    let token = try await managers[1].run("cluster", "join-token", "manager", "-q").output.trimmingCharacters(in: .whitespacesAndNewlines)
+    let token = try await managers[1].run("cluster", "join-token", "manager", "-q").output.trimmingCharacters(
+      in: .whitespacesAndNewlines)
     let file = managers[0].directory + "/backup"
     let result = try await managers[2].run("cluster", "backup", file)
-    #expect(result.code == 0 && result.output.contains("✓ Backup written") && result.output.contains("Made by: m3"), "\(result.errors)")
+    #expect(
+      result.code == 0 && result.output.contains("✓ Backup written") && result.output.contains("Made by: m3"),
+      "\(result.errors)")
     #expect(try FileManager.default.attributesOfItem(atPath: file)[.posixPermissions] as? Int == 0o600)
     let bytes = try Data(contentsOf: URL(fileURLWithPath: file))
     let again = try await managers[2].run("cluster", "backup", file)
@@ -90,7 +102,8 @@ import Testing
   @Test func theLastOfThreeGoesOnAndTheOthersAreFenced() async throws {
     let managers = try await three()
     try await create("before", at: managers[1])
-    let running = try await managers[0].run("cluster", "recover", "--data-dir", managers[0].directory + "/data", "--yes")
+    let running = try await managers[0].run(
+      "cluster", "recover", "--data-dir", managers[0].directory + "/data", "--yes")
     #expect(running.code != 0 && running.errors.contains("in use"), "\(running.errors)")
     for manager in managers.prefix(2) { _ = manager.stop(SIGKILL) }
     let alone = try await managers[2].run("cluster", "backup", managers[2].directory + "/alone", "--stale")
@@ -98,13 +111,16 @@ import Testing
     _ = managers[2].stop(SIGKILL)
     let data = managers[2].directory + "/data"
     let look = try await WarrenProcess.run(["cluster", "recover", "--data-dir", data])
-    #expect(look.code == 0 && look.output.contains("m1 (") && look.output.contains("Nothing was changed"), "\(look.output)\(look.errors)")
+    #expect(
+      look.code == 0 && look.output.contains("m1 (") && look.output.contains("Nothing was changed"),
+      "\(look.output)\(look.errors)")
 
     // One that answers is not given up by mistake.
     try managers[0].relaunch(["start"])
     try await eventually("it listens") { listens(managers[0].raftAddress) }
     let refused = try await WarrenProcess.run(["cluster", "recover", "--data-dir", data, "--yes"])
-    #expect(refused.code == 1 && refused.errors.contains("m1 (") && refused.errors.contains("answer"), "\(refused.errors)")
+    #expect(
+      refused.code == 1 && refused.errors.contains("m1 (") && refused.errors.contains("answer"), "\(refused.errors)")
     _ = managers[0].stop(SIGKILL)
     let done = try await WarrenProcess.run(["cluster", "recover", "--data-dir", data, "--yes"])
     #expect(done.code == 0 && done.output.contains("✓ Recovered: m3 is the only manager"), "\(done.errors)")
@@ -123,14 +139,18 @@ import Testing
       #expect(manager.end().code == 3, "systemd would start it again and again")
     }
     #expect(try await services(at: managers[2]) == ["after", "before"])
-    let fenced = try await WarrenProcess.run(["cluster", "recover", "--data-dir", managers[0].directory + "/data", "--yes"])
+    let fenced = try await WarrenProcess.run([
+      "cluster", "recover", "--data-dir", managers[0].directory + "/data", "--yes",
+    ])
     #expect(fenced.code == 3 && fenced.errors.contains("must not take part"), "\(fenced.errors)")
     let anew = try await WarrenProcess.run(["manager", "rejoin", "--data-dir", managers[1].directory + "/data"])
     #expect(anew.code == 3 && anew.errors.contains("must not take part"), "\(anew.errors)")
 
     // The machine is used again, under its old name.
     let rejoined = try await joined("m1", to: managers[2], directory: managers[0].directory)
-    try await eventually("it votes") { try await rejoined.run("cluster", "info").output.components(separatedBy: "Suffrage: Voter").count == 3 }
+    try await eventually("it votes") {
+      try await rejoined.run("cluster", "info").output.components(separatedBy: "Suffrage: Voter").count == 3
+    }
     #expect(try await services(at: rejoined) == ["after", "before"])
     #expect(FileManager.default.fileExists(atPath: managers[0].directory + "/data/raft.given-up-1/log.sqlite"))
     _ = rejoined.stop()
@@ -143,12 +163,14 @@ import Testing
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let good = directory + "/good"
     let made = try await manager.run("cluster", "backup", good, "-o", "json")
-    #expect(made.code == 0 && made.output.contains("\"nodeId\": \"m1\"") && !made.output.contains("sealingKeys"), "\(made)")
+    #expect(
+      made.code == 0 && made.output.contains("\"nodeId\": \"m1\"") && !made.output.contains("sealingKeys"), "\(made)")
     let bytes = try Data(contentsOf: URL(fileURLWithPath: good))
     var flipped = bytes
     flipped[bytes.count / 2] ^= 1
     for (number, (content, words)) in [
-      (Data("nonsense".utf8), "not a Warren"), (Data(), "not a Warren"), (bytes.dropLast(), "cut short"), (bytes.prefix(10), "cut short"),
+      (Data("nonsense".utf8), "not a Warren"), (Data(), "not a Warren"), (bytes.dropLast(), "cut short"),
+      (bytes.prefix(10), "cut short"),
       (flipped, "damaged"), (bytes + [0], "trailing data"),
     ].enumerated() {
       let file = directory + "/\(number)"
@@ -156,7 +178,8 @@ import Testing
       let result = try await restore(file, into: directory)
       #expect(result.code == 1 || result.code == 2, "\(result.code)")
       #expect(
-        result.errors.contains(words) && result.errors.hasPrefix("error: ") && !result.errors.dropLast().contains("\n"), "\(words): \(result.errors)")
+        result.errors.contains(words) && result.errors.hasPrefix("error: ") && !result.errors.dropLast().contains("\n"),
+        "\(words): \(result.errors)")
       #expect(!FileManager.default.fileExists(atPath: directory + "/data"))
     }
     #expect(try await restore(directory + "/none", into: directory).code == 3)
@@ -182,7 +205,11 @@ import Testing
     for delay in stride(from: 0, through: 60_000, by: 4000) {
       let directory = try temporaryDirectory()
       defer { try? FileManager.default.removeItem(atPath: directory) }
-      let arguments = ["cluster", "restore", file, "--data-dir", directory + "/data", "--socket", directory + "/s", "--node-id", "m9"] + quiet
+      let arguments =
+        [
+          "cluster", "restore", file, "--data-dir", directory + "/data", "--socket", directory + "/s", "--node-id",
+          "m9",
+        ] + quiet
       let process = try WarrenProcess.start(arguments)
       usleep(UInt32(delay))
       process.send(SIGKILL)
@@ -199,7 +226,9 @@ import Testing
   @Test func aManagerThatFindsNobodyIsToldOfOne() async throws {
     let managers = try await three()
     let addresses = managers.map { _ in ("127.0.0.1:\(unusedPort())", "127.0.0.1:\(unusedPort())") }
-    func verb(_ number: Int, _ words: [String]) -> [String] { words + ["--api-addr", addresses[number].0, "--bind-addr", addresses[number].1] }
+    func verb(_ number: Int, _ words: [String]) -> [String] {
+      words + ["--api-addr", addresses[number].0, "--bind-addr", addresses[number].1]
+    }
     _ = managers[2].stop(SIGKILL)
     // While it is off the others move, one after the other; and so does it.
     for number in 0..<2 {

@@ -19,7 +19,8 @@ import Testing
     init(_ answer: Answer, of own: NodeIdentity.Role = .worker) throws {
       let authority = try CertificateAuthority.create(cluster: "c1", now: .now)
       @Sendable func issue(_ role: NodeIdentity.Role, _ key: P256.Signing.PrivateKey) throws -> NodeCredentials {
-        let chain = try authority.issue(try NodeIdentity(cluster: "c1", node: "n1", role: role), for: key.publicKey, now: .now)
+        let chain = try authority.issue(
+          try NodeIdentity(cluster: "c1", node: "n1", role: role), for: key.publicKey, now: .now)
         return try NodeCredentials(chain: chain, key: key, trust: authority.trust)
       }
       let own = try issue(own, P256.Signing.PrivateKey())
@@ -36,7 +37,9 @@ import Testing
         case .silence: throw WarrenError(.unavailable, "")
         }
       }
-      watch = RoleWatch(identity: own.identity, doubts: Doubts(), renewal: renewal, credentials: credentials, agent: nil, logger: logger)
+      watch = RoleWatch(
+        identity: own.identity, doubts: Doubts(), renewal: renewal, credentials: credentials, agent: nil, logger: logger
+      )
     }
   }
 
@@ -51,7 +54,9 @@ import Testing
       (.role(.worker), .asBefore), (.role(.manager), .becomes(.manager)), (.removed, .removed), (.silence, .asBefore),
     ]
     for (answer, verdict) in cases { #expect(try await Case(answer).watch.look() == verdict) }
-    #expect(try await Case(.otherMember, of: .manager).watch.look() == .becomes(.manager), "demoted and promoted again meanwhile")
+    #expect(
+      try await Case(.otherMember, of: .manager).watch.look() == .becomes(.manager),
+      "demoted and promoted again meanwhile")
   }
 
   @Test func itAsksOnce() async throws {

@@ -9,9 +9,13 @@ import WarrenProto
 @Suite struct SafeTextTests {
   private static let texts = ["a\u{1B}[31m", "a\u{9B}31m", "a\u{202E}b", "a\u{2066}b\nc", "a\u{7F}\r"]
 
-  private func isSafe(_ text: String) -> Bool { text.unicodeScalars.allSatisfy { $0 == "\n" || (0x20..<0x7F).contains($0.value) } }
+  private func isSafe(_ text: String) -> Bool {
+    text.unicodeScalars.allSatisfy { $0 == "\n" || (0x20..<0x7F).contains($0.value) }
+  }
 
-  @Test(arguments: texts, OutputFormat.allCases) func noFormatPrintsControlCharacters(_ text: String, _ format: OutputFormat) throws {
+  @Test(arguments: texts, OutputFormat.allCases) func noFormatPrintsControlCharacters(
+    _ text: String, _ format: OutputFormat
+  ) throws {
     let node = Warren_V1_Node.with { ($0.id, $0.message, $0.labels) = (text, text, [text: text]) }
     #expect(isSafe(try Output.render(node, text: text, format: format)))
     #expect(isSafe(try Output.render([node], rows: [NodeRow(node: node)], format: format)))

@@ -26,9 +26,12 @@ import Testing
 
   @Test(arguments: [
     ["--secret", ""], ["--secret", "a/b"], ["--secret", "a,b"], ["--secret", "a,mode=9"], ["--secret", "a,mode=4755"],
-    ["--secret", "a,uid=-1"], ["--secret", "a,target=../../etc/x"], ["--secret", "a,target="], ["--secret", "a,uid=1,uid=2"],
-    ["--secret", "a", "--secret", "b,target=a"], ["--config", "a,target=/x", "--mount", "/y:/x"], ["--config", "a,target=/"],
-    ["--secret-env", "A"], ["--secret-env", "=a"], ["--secret-env", "A B=a"], ["--secret-env", "A=a", "--secret-env", "A=b"],
+    ["--secret", "a,uid=-1"], ["--secret", "a,target=../../etc/x"], ["--secret", "a,target="],
+    ["--secret", "a,uid=1,uid=2"],
+    ["--secret", "a", "--secret", "b,target=a"], ["--config", "a,target=/x", "--mount", "/y:/x"],
+    ["--config", "a,target=/"],
+    ["--secret-env", "A"], ["--secret-env", "=a"], ["--secret-env", "A B=a"],
+    ["--secret-env", "A=a", "--secret-env", "A=b"],
   ]) func invalidReferencesAreRefused(_ arguments: [String]) {
     #expect(throws: (any Error).self) { try created(arguments) }
   }
@@ -41,7 +44,8 @@ import Testing
   @Test func anUpdateRemovesBySecretNameAndReplacesByTarget() throws {
     var spec = try created(["--secret", "a", "--secret", "b,target=x", "--secret-env", "A=a"])
     let arguments = ["--secret-rm", "a", "--secret-add", "c,target=x", "--secret-env-rm", "A"]
-    try #require(try WarrenCommand.parseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate).applyFields(to: &spec)
+    try #require(try WarrenCommand.parseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate).applyFields(
+      to: &spec)
     #expect(spec.task.container.secrets.map(\.name) == ["c"] && spec.task.container.secretEnv.isEmpty)
   }
 

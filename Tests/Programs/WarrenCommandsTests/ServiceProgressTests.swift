@@ -10,7 +10,8 @@ import WarrenProto
   private let now = Google_Protobuf_Timestamp(seconds: 1000)
 
   private func task(
-    _ id: String, slot: UInt32, _ state: Warren_V1_TaskState, attempt: UInt32 = 0, since: Int64 = 999, wanted: Bool = true,
+    _ id: String, slot: UInt32, _ state: Warren_V1_TaskState, attempt: UInt32 = 0, since: Int64 = 999,
+    wanted: Bool = true,
     revision: UInt64 = 1, _ message: String = ""
   )
     -> Warren_V1_WatchTasksResponse
@@ -25,7 +26,9 @@ import WarrenProto
     }
   }
 
-  private func progress(_ goal: ServiceProgress.Goal, _ changes: [Warren_V1_WatchTasksResponse], synced: Bool = true) -> ServiceProgress {
+  private func progress(_ goal: ServiceProgress.Goal, _ changes: [Warren_V1_WatchTasksResponse], synced: Bool = true)
+    -> ServiceProgress
+  {
     var progress = ServiceProgress(name: "web", goal: goal)
     for change in changes { _ = progress.apply(change, now: now) }
     if synced { _ = progress.apply(.with { $0.kind = .synced }, now: now) }
@@ -37,7 +40,9 @@ import WarrenProto
     #expect(progress(.running(replicas: 2), both).isConverged(now: now))
     #expect(!progress(.running(replicas: 2), both, synced: false).isConverged(now: now))
     #expect(!progress(.running(replicas: 3), both).isConverged(now: now))
-    #expect(!progress(.running(replicas: 2), [task("a", slot: 1, .running), task("b", slot: 2, .preparing)]).isConverged(now: now))
+    #expect(
+      !progress(.running(replicas: 2), [task("a", slot: 1, .running), task("b", slot: 2, .preparing)]).isConverged(
+        now: now))
   }
 
   @Test func `Without tasks it says what it starts after`() {
@@ -45,19 +50,31 @@ import WarrenProto
     #expect(waiting.lacksReason && !waiting.isConverged(now: now))
     waiting.waitingFor = ["db", "cache"]
     #expect(waiting.reasons(now: now) == ["starts after db, cache"])
-    #expect(!progress(.running(replicas: 0), []).lacksReason && !progress(.running(replicas: 1), [task("a", slot: 1, .pending)]).lacksReason)
+    #expect(
+      !progress(.running(replicas: 0), []).lacksReason
+        && !progress(.running(replicas: 1), [task("a", slot: 1, .pending)]).lacksReason)
   }
 
   @Test func `Two tasks in one slot do not make two replicas`() {
-    #expect(!progress(.running(replicas: 2), [task("a", slot: 1, .running), task("b", slot: 1, .running)]).isConverged(now: now))
+    #expect(
+      !progress(.running(replicas: 2), [task("a", slot: 1, .running), task("b", slot: 1, .running)]).isConverged(
+        now: now))
   }
 
   @Test func `Scaling down is done when what is too many has stopped`() {
-    #expect(!progress(.running(replicas: 1), [task("a", slot: 1, .running), task("b", slot: 2, .running, wanted: false)]).isConverged(now: now))
-    #expect(progress(.running(replicas: 1), [task("a", slot: 1, .running), task("b", slot: 2, .shutdown, wanted: false)]).isConverged(now: now))
-    #expect(progress(.running(replicas: 1), [task("b", slot: 2, .running)]).isConverged(now: now), "the managers choose which slot stays")
+    #expect(
+      !progress(.running(replicas: 1), [task("a", slot: 1, .running), task("b", slot: 2, .running, wanted: false)])
+        .isConverged(now: now))
+    #expect(
+      progress(.running(replicas: 1), [task("a", slot: 1, .running), task("b", slot: 2, .shutdown, wanted: false)])
+        .isConverged(now: now))
+    #expect(
+      progress(.running(replicas: 1), [task("b", slot: 2, .running)]).isConverged(now: now),
+      "the managers choose which slot stays")
     let before = [task("a", slot: 1, .failed), task("b", slot: 2, .running)]
-    #expect(!progress(.running(replicas: 1), before).isConverged(now: now) && progress(.running(replicas: 1), before).givenUp(now: now) == nil)
+    #expect(
+      !progress(.running(replicas: 1), before).isConverged(now: now)
+        && progress(.running(replicas: 1), before).givenUp(now: now) == nil)
     #expect(!progress(.running(replicas: 0), [task("a", slot: 1, .running)]).isConverged(now: now))
     #expect(progress(.running(replicas: 0), []).isConverged(now: now))
   }
@@ -67,20 +84,26 @@ import WarrenProto
       let new = task("new", slot: 1, state, revision: 2)
       let paused = progress(.running(replicas: 2), [new, task("a", slot: 1, .running), task("b", slot: 2, .running)])
       #expect(paused.isConverged(now: now) && paused.givenUp(now: now) == nil && paused.reasons(now: now).isEmpty)
-      #expect(!progress(.running(replicas: 2), [new, task("b", slot: 2, .running)]).isConverged(now: now), "another slot's does not count")
+      #expect(
+        !progress(.running(replicas: 2), [new, task("b", slot: 2, .running)]).isConverged(now: now),
+        "another slot's does not count")
     }
   }
 
   @Test func `A container that was restarted counts after a while only`() {
-    #expect(!progress(.running(replicas: 1), [task("a", slot: 1, .running, attempt: 2, since: 999)]).isConverged(now: now))
-    #expect(progress(.running(replicas: 1), [task("a", slot: 1, .running, attempt: 2, since: 990)]).isConverged(now: now))
+    #expect(
+      !progress(.running(replicas: 1), [task("a", slot: 1, .running, attempt: 2, since: 999)]).isConverged(now: now))
+    #expect(
+      progress(.running(replicas: 1), [task("a", slot: 1, .running, attempt: 2, since: 990)]).isConverged(now: now))
     let ahead = progress(.running(replicas: 1), [task("a", slot: 1, .running, attempt: 2, since: 5000)])
     #expect(!ahead.isConverged(now: now))
     #expect(ahead.isConverged(now: Google_Protobuf_Timestamp(seconds: 1005)), "a node whose clock is ahead")
   }
 
   @Test func `A container is looked at until it has run for a moment, counted from when it started`() {
-    func left(_ changes: [Warren_V1_WatchTasksResponse]) -> Duration { progress(.running(replicas: changes.count), changes).settling(now: now) }
+    func left(_ changes: [Warren_V1_WatchTasksResponse]) -> Duration {
+      progress(.running(replicas: changes.count), changes).settling(now: now)
+    }
     #expect(left([task("a", slot: 1, .running, since: 1000), task("b", slot: 2, .running)]) == .milliseconds(30))
     #expect(left([task("a", slot: 1, .running, since: 5000)]) == .milliseconds(30), "a node whose clock is ahead")
     let ahead = progress(.running(replicas: 1), [task("a", slot: 1, .running, since: 5000)])
@@ -115,7 +138,8 @@ import WarrenProto
 
   @Test func `The same reason is told once, and only changes are reported`() {
     let reason = "1 node: not enough memory"
-    var waiting = progress(.running(replicas: 2), [task("a", slot: 1, .pending, reason), task("b", slot: 2, .pending, reason)])
+    var waiting = progress(
+      .running(replicas: 2), [task("a", slot: 1, .pending, reason), task("b", slot: 2, .pending, reason)])
     #expect(waiting.reasons(now: now) == ["web.1 pending: \(reason)"])
     #expect(waiting.apply(task("a", slot: 1, .pending, reason), now: now) == nil)
     #expect(waiting.apply(task("a", slot: 1, .preparing), now: now)?.id == "a")
@@ -153,7 +177,9 @@ import WarrenProto
   }
 
   @Test func `A drain is waited for until its deadline, and for as long as tasks may take to stop`() {
-    let tasks = ([10, 1800] as [Int64]).map { seconds in Warren_V1_Task.with { $0.spec.container.stopGrace = .init(seconds: seconds) } }
+    let tasks = ([10, 1800] as [Int64]).map { seconds in
+      Warren_V1_Task.with { $0.spec.container.stopGrace = .init(seconds: seconds) }
+    }
     #expect(NodeDrain.patience(.seconds(3600), tasks) >= .seconds(5400))
     #expect(NodeDrain.patience(.seconds(300), []) == .seconds(600))
   }

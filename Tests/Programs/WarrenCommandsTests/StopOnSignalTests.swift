@@ -15,9 +15,11 @@ import Testing
       try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
       // As after a stop that has drained the node.
       try Data().write(to: URL(filePath: "\(directory)/\(StopOnSignal.markName)"))
-      let configuration = try DaemonConfiguration(nodeID: "n1", dataDirectory: directory, settings: DaemonSettings(), hostname: "h")
+      let configuration = try DaemonConfiguration(
+        nodeID: "n1", dataDirectory: directory, settings: DaemonSettings(), hostname: "h")
       let (looks, look) = AsyncStream.makeStream(of: Void.self)
-      let stop = await StopOnSignal(configuration, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }) { _ in
+      let stop = await StopOnSignal(configuration, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }) {
+        _ in
         look.yield()
         // Not to be cancelled, as getaddrinfo(3).
         await withUnsafeContinuation { (_: UnsafeContinuation<Void, Never>) in }

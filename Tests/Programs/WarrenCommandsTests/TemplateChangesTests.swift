@@ -8,7 +8,8 @@ import Testing
 
 struct TemplateChangesTests {
   private func spec() -> ServiceSpec {
-    var spec = ServiceSpec(name: "web", mode: .replicated(replicas: 2), task: TaskSpec(container: ContainerSpec(image: "web:1")))
+    var spec = ServiceSpec(
+      name: "web", mode: .replicated(replicas: 2), task: TaskSpec(container: ContainerSpec(image: "web:1")))
     spec.task.container.env = ["A=1", "B=2"]
     spec.task.container.mounts = [Mount(kind: .bind, source: "/a", target: "/data")]
     spec.task.ports = [PublishedPort(hostPort: 8080, containerPort: 80)]
@@ -19,7 +20,8 @@ struct TemplateChangesTests {
 
   private func changed(_ arguments: String...) throws -> ServiceSpec {
     var spec = spec()
-    let command = try #require(try WarrenCommand.parseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate)
+    let command = try #require(
+      try WarrenCommand.parseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate)
     try command.applyFields(to: &spec)
     return spec
   }
@@ -28,20 +30,26 @@ struct TemplateChangesTests {
 
   @Test func theStrategyStaysUntilAnotherIsGiven() throws {
     #expect(try changed("--strategy", "canary").update.strategy == .canary(weights: [10]))
-    #expect(try changed("--strategy", "canary", "--canary-weight", "10,50%").update.strategy == .canary(weights: [10, 50]))
+    #expect(
+      try changed("--strategy", "canary", "--canary-weight", "10,50%").update.strategy == .canary(weights: [10, 50]))
     #expect(try changed("--strategy", "blue-green").update.strategy == .blueGreen(keep: .seconds(300)))
-    #expect(try changed("--strategy", "blue-green", "--blue-green-keep", "0s").update.strategy == .blueGreen(keep: .zero))
+    #expect(
+      try changed("--strategy", "blue-green", "--blue-green-keep", "0s").update.strategy == .blueGreen(keep: .zero))
     #expect(throws: WarrenError.self) { try changed("--canary-weight", "10") }
     #expect(throws: WarrenError.self) { try changed("--strategy", "canary", "--blue-green-keep", "1m") }
     for weights in ["", "0", "100", "x", "10,,20"] {
-      #expect(throws: (any Error).self, "\(weights)") { try changed("--strategy", "canary", "--canary-weight", weights) }
+      #expect(throws: (any Error).self, "\(weights)") {
+        try changed("--strategy", "canary", "--canary-weight", weights)
+      }
     }
     var spec = spec()
     spec.update.strategy = .canary(weights: [20])
-    let update = try #require(try WarrenCommand.parseAsRoot(["service", "update", "web", "--strategy", "canary"]) as? ServiceUpdate)
+    let update = try #require(
+      try WarrenCommand.parseAsRoot(["service", "update", "web", "--strategy", "canary"]) as? ServiceUpdate)
     try update.applyFields(to: &spec)
     #expect(spec.update.strategy == .canary(weights: [20]))
-    let next = try #require(try WarrenCommand.parseAsRoot(["service", "update", "web", "--canary-weight", "30"]) as? ServiceUpdate)
+    let next = try #require(
+      try WarrenCommand.parseAsRoot(["service", "update", "web", "--canary-weight", "30"]) as? ServiceUpdate)
     try next.applyFields(to: &spec)
     #expect(spec.update.strategy == .canary(weights: [30]))
   }
@@ -51,7 +59,10 @@ struct TemplateChangesTests {
     #expect(try changed("--env-rm", "A").task.container.env == ["B=2"])
     #expect(try changed("--image", "web:2").task.container.image == "web:2")
     #expect(try changed("--", "sh", "-c", "x").task.container.args == ["sh", "-c", "x"])
-    #expect(try changed("--publish-rm", "8080:80", "--publish-add", "9090:80").task.ports == [PublishedPort(hostPort: 9090, containerPort: 80)])
+    #expect(
+      try changed("--publish-rm", "8080:80", "--publish-add", "9090:80").task.ports == [
+        PublishedPort(hostPort: 9090, containerPort: 80)
+      ])
     #expect(try changed("--mount-add", "/b:/data").task.container.mounts.map(\.source) == ["/b"])
     #expect(try changed("--constraint-rm", "node.labels.zone==a").task.placement.constraints == [])
     #expect(try changed("--label-rm", "team", "--label-add", "a=b").labels == ["a": "b"])
@@ -62,16 +73,19 @@ struct TemplateChangesTests {
 
   @Test func privilegesCanBeGivenAndTakenBack() throws {
     var spec = try changed(
-      "--read-only", "--init", "--cap-add", "NET_ADMIN", "--cap-drop", "CHOWN", "--device-add", "/dev/null:/dev/x", "--ulimit-add",
+      "--read-only", "--init", "--cap-add", "NET_ADMIN", "--cap-drop", "CHOWN", "--device-add", "/dev/null:/dev/x",
+      "--ulimit-add",
       "nofile=9")
     func update(_ arguments: String...) throws {
-      try #require(try WarrenCommand.parseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate).applyFields(to: &spec)
+      try #require(try WarrenCommand.parseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate)
+        .applyFields(to: &spec)
     }
     try update("--cap-drop", "net_admin", "--ulimit-add", "nofile=20")
     #expect(spec.task.container.capAdd == [] && spec.task.container.capDrop == ["CHOWN", "NET_ADMIN"])
     #expect(spec.task.container.ulimits == [Ulimit(name: "nofile", soft: 20, hard: 20)])
     try update(
-      "--no-read-only", "--no-init", "--cap-drop-rm", "chown", "--cap-drop-rm", "NET_ADMIN", "--device-rm", "/dev/x", "--ulimit-rm",
+      "--no-read-only", "--no-init", "--cap-drop-rm", "chown", "--cap-drop-rm", "NET_ADMIN", "--device-rm", "/dev/x",
+      "--ulimit-rm",
       "nofile")
     #expect(spec == self.spec())
   }
@@ -79,20 +93,25 @@ struct TemplateChangesTests {
   @Test func policiesAreChanged() throws {
     let spec = try changed(
       "--update-parallelism", "25%", "--update-delay", "10s", "--update-order", "stop-first", "--update-monitor", "0s",
-      "--update-failure-action", "rollback", "--update-max-failure-ratio", "0.5", "--rollback-parallelism", "0", "--rollback-failure-action",
+      "--update-failure-action", "rollback", "--update-max-failure-ratio", "0.5", "--rollback-parallelism", "0",
+      "--rollback-failure-action",
       "continue")
-    #expect(spec.update.parallelism == .percent(25) && spec.update.delay == .seconds(10) && spec.update.order == .stopFirst)
-    #expect(spec.update.monitor == .zero && spec.update.failureAction == .rollback && spec.update.maxFailureRatio == 0.5)
+    #expect(
+      spec.update.parallelism == .percent(25) && spec.update.delay == .seconds(10) && spec.update.order == .stopFirst)
+    #expect(
+      spec.update.monitor == .zero && spec.update.failureAction == .rollback && spec.update.maxFailureRatio == 0.5)
     #expect(spec.rollback.parallelism == .slots(0) && spec.rollback.failureAction == .proceed)
     #expect(spec.task == self.spec().task)
   }
 
   @Test(arguments: [
-    ["--env-rm", "X"], ["--label-rm", "X"], ["--publish-rm", "1:2"], ["--mount-rm", "/x"], ["--constraint-rm", "node.labels.zone==b"],
+    ["--env-rm", "X"], ["--label-rm", "X"], ["--publish-rm", "1:2"], ["--mount-rm", "/x"],
+    ["--constraint-rm", "node.labels.zone==b"],
   ])
   func whatIsNotThereCannotBeRemoved(_ arguments: [String]) throws {
     var spec = spec()
-    let command = try #require(try WarrenCommand.parseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate)
+    let command = try #require(
+      try WarrenCommand.parseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate)
     #expect(throws: WarrenError.self) { try command.applyFields(to: &spec) }
   }
 
@@ -102,8 +121,10 @@ struct TemplateChangesTests {
 
   @Test(
     arguments: [
-      { $0.update.parallelism = .slots(-1) }, { $0.update.monitor = .seconds(-1) }, { $0.update.delay = .seconds(90_000) },
-      { $0.update.maxFailureRatio = 1.1 }, { $0.update.maxFailureRatio = .nan }, { $0.rollback.failureAction = .rollback },
+      { $0.update.parallelism = .slots(-1) }, { $0.update.monitor = .seconds(-1) },
+      { $0.update.delay = .seconds(90_000) },
+      { $0.update.maxFailureRatio = 1.1 }, { $0.update.maxFailureRatio = .nan },
+      { $0.rollback.failureAction = .rollback },
     ] as [@Sendable (inout ServiceSpec) -> Void])
   func policiesThatCannotBeAreRefused(_ change: @Sendable (inout ServiceSpec) -> Void) {
     var spec = spec()
@@ -129,7 +150,8 @@ struct TemplateChangesTests {
 
         """)
     #expect(
-      try RolloutPlan(of: service, to: service.spec, force: false).text(tasks: [task]) == "Nothing of web changes.\nNo task would be replaced.\n")
+      try RolloutPlan(of: service, to: service.spec, force: false).text(tasks: [task])
+        == "Nothing of web changes.\nNo task would be replaced.\n")
     #expect(try RolloutPlan(of: service, to: service.spec, force: true).text(tasks: [task]).contains("revision 1 → 2"))
   }
 }

@@ -15,13 +15,18 @@ struct WarrenProcess {
       let folders = [Bundle.main.bundleURL, Bundle.main.executableURL?.deletingLastPathComponent()].compactMap { $0 }
       let found = (folders + folders.map { $0.deletingLastPathComponent() }).map { $0.appendingPathComponent("warren") }
         .first { FileManager.default.isExecutableFile(atPath: $0.path) }
-      let built = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../../.build/debug/warren").standardized
-      return try #require(found ?? (FileManager.default.isExecutableFile(atPath: built.path) ? built : nil), "the warren binary is not built")
+      let built = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent(
+        "../../../.build/debug/warren"
+      ).standardized
+      return try #require(
+        found ?? (FileManager.default.isExecutableFile(atPath: built.path) ? built : nil),
+        "the warren binary is not built")
     }
   }
 
   static func start(_ arguments: [String], environment: [String: String] = [:]) throws -> ChildProcess {
-    try ChildProcess(binary.path, arguments, environment: ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin"].merging(environment) { $1 })
+    try ChildProcess(
+      binary.path, arguments, environment: ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin"].merging(environment) { $1 })
   }
 
   static func run(_ arguments: [String], environment: [String: String] = [:]) async throws -> Result {
@@ -44,25 +49,33 @@ final class ManagerProcess {
 
   /// Returns once the daemon says that it serves.
   init(
-    _ verb: [String] = ["cluster", "init", "--manager-only", "--node-id", "n1", "--metrics-addr", "off"], directory: String? = nil,
+    _ verb: [String] = ["cluster", "init", "--manager-only", "--node-id", "n1", "--metrics-addr", "off"],
+    directory: String? = nil,
     environment: [String: String] = [:]
   ) async throws {
     let directory = try directory ?? temporaryDirectory()
     self.directory = directory
-    (process, greeting) = try await Self.launch(verb + ["--api-addr", apiAddress, "--bind-addr", raftAddress], directory, environment)
+    (process, greeting) = try await Self.launch(
+      verb + ["--api-addr", apiAddress, "--bind-addr", raftAddress], directory, environment)
   }
 
-  private static func launch(_ verb: [String], _ directory: String, _ environment: [String: String] = [:]) async throws -> (ChildProcess, String) {
+  private static func launch(_ verb: [String], _ directory: String, _ environment: [String: String] = [:]) async throws
+    -> (ChildProcess, String)
+  {
     let process = try WarrenProcess.start(verb + place(directory), environment: environment)
     let greeting = try await onOwnThread {
       var text = ""
-      while !text.contains("Next steps"), case let bytes = process.output.read(), !bytes.isEmpty { text += String(decoding: bytes, as: UTF8.self) }
+      while !text.contains("Next steps"), case let bytes = process.output.read(), !bytes.isEmpty {
+        text += String(decoding: bytes, as: UTF8.self)
+      }
       return text
     }
     return (process, greeting)
   }
 
-  private static func place(_ directory: String) -> [String] { ["--data-dir", directory + "/data", "--socket", directory + "/s"] }
+  private static func place(_ directory: String) -> [String] {
+    ["--data-dir", directory + "/data", "--socket", directory + "/s"]
+  }
 
   func run(_ arguments: String...) async throws -> WarrenProcess.Result {
     try await WarrenProcess.run(arguments, environment: ["WARREN_SOCKET": socket])

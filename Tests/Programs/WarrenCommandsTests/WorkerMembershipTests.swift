@@ -35,7 +35,8 @@ import Testing
     ) async throws -> NodeCredentials {
       joins.withLockedValue { $0.append((node, managers, key.rawRepresentation)) }
       let identity = try NodeIdentity(cluster: id, node: node.id, role: .worker)
-      return try NodeCredentials(chain: try authority.issue(identity, for: key.publicKey, now: .now), key: key, trust: authority.trust)
+      return try NodeCredentials(
+        chain: try authority.issue(identity, for: key.publicKey, now: .now), key: key, trust: authority.trust)
     }
   }
 
@@ -47,8 +48,10 @@ import Testing
 
   /// Each with a bridge of its own: tests run side by side.
   private static func options(_ path: String, _ more: String...) throws -> DaemonInvocation {
-    try NodeOptions.parse(["--data-dir", path, "--bridge", "wt\(abs(path.hashValue) % 1_000_000)", "--cni-subnet", "10.251.0.0/24"] + more)
-      .invocation
+    try NodeOptions.parse(
+      ["--data-dir", path, "--bridge", "wt\(abs(path.hashValue) % 1_000_000)", "--cni-subnet", "10.251.0.0/24"] + more
+    )
+    .invocation
   }
 
   private static func open(
@@ -69,16 +72,21 @@ import Testing
       let cluster = try Cluster("c1")
       do {
         let first = try await Self.open(
-          try Self.options(path, "--node-id", "w1", "--label", "zone=a", "--cpu", "1.5", "--memory", "512MiB"), managers: ["m1:8080"],
+          try Self.options(path, "--node-id", "w1", "--label", "zone=a", "--cpu", "1.5", "--memory", "512MiB"),
+          managers: ["m1:8080"],
           token: cluster.token, in: cluster)
         #expect(first.isNew && first.credentials.identity.node == "w1" && first.managers == ["m1:8080"])
         let asked = try #require(cluster.joins.withLockedValue { $0.first })
         #expect(asked.node.description.resources == Resources(nanoCPUs: 1_500_000_000, memoryBytes: 512 << 20))
-        #expect(asked.node.roles == [.worker] && asked.node.labels == ["zone": "a"] && asked.node.apiAddress.isEmpty && asked.managers == ["m1:8080"])
+        #expect(
+          asked.node.roles == [.worker] && asked.node.labels == ["zone": "a"] && asked.node.apiAddress.isEmpty
+            && asked.managers == ["m1:8080"])
       }
       let second = try await Self.open(try Self.options(path), in: cluster)
       #expect(!second.isNew && second.credentials.identity.node == "w1" && second.managers == ["m1:8080"])
-      #expect(second.configuration.labels == ["zone": "a"] && second.configuration.runsContainers && !second.configuration.isManager)
+      #expect(
+        second.configuration.labels == ["zone": "a"] && second.configuration.runsContainers
+          && !second.configuration.isManager)
       #expect(cluster.joins.withLockedValue { $0.count } == 1)
       let busy = await Self.refusal { _ = try await Self.open(try Self.options(path), in: cluster) }
       #expect(busy?.code == .failedPrecondition)
@@ -88,10 +96,16 @@ import Testing
   @Test func isRefusedAnotherNodesOrClustersDirectory() async throws {
     try await Self.withDirectory { path in
       let (cluster, other) = (try Cluster("c1"), try Cluster("c2"))
-      _ = try await Self.open(try Self.options(path, "--node-id", "w1"), managers: ["m1:8080"], token: cluster.token, in: cluster)
-      let wrongNode = await Self.refusal { _ = try await Self.open(try Self.options(path, "--node-id", "w2"), in: cluster) }
-      #expect(wrongNode?.code == .failedPrecondition && wrongNode?.message.contains("belongs to node w1, not w2") == true)
-      let wrongCluster = await Self.refusal { _ = try await Self.open(try Self.options(path), managers: ["x:1"], token: other.token, in: other) }
+      _ = try await Self.open(
+        try Self.options(path, "--node-id", "w1"), managers: ["m1:8080"], token: cluster.token, in: cluster)
+      let wrongNode = await Self.refusal {
+        _ = try await Self.open(try Self.options(path, "--node-id", "w2"), in: cluster)
+      }
+      #expect(
+        wrongNode?.code == .failedPrecondition && wrongNode?.message.contains("belongs to node w1, not w2") == true)
+      let wrongCluster = await Self.refusal {
+        _ = try await Self.open(try Self.options(path), managers: ["x:1"], token: other.token, in: other)
+      }
       #expect(wrongCluster?.code == .failedPrecondition && wrongCluster?.message.contains("c1") == true)
       #expect(throws: WarrenError.self) { try DataDirectory(path).refuseWorker() }
     }
@@ -101,7 +115,8 @@ import Testing
     try await Self.withDirectory { path in
       let (cluster, later) = (try Cluster("c1"), try Cluster("c1"))
       do {
-        let first = try await Self.open(try Self.options(path, "--node-id", "w1"), managers: ["m1:8080"], token: cluster.token, in: cluster)
+        let first = try await Self.open(
+          try Self.options(path, "--node-id", "w1"), managers: ["m1:8080"], token: cluster.token, in: cluster)
         let renewed = try await later.join(try first.configuration.node(), [], later.token, P256.Signing.PrivateKey())
         let security = SecurityDirectory(dataDirectory: path)
         try security.keep(renewed, sealedWith: try security.sealingKeys())
@@ -117,7 +132,9 @@ import Testing
       let cluster = try Cluster("c1")
       let nothing = await Self.refusal { _ = try await Self.open(try Self.options(path), in: cluster) }
       #expect(nothing?.code == .invalidArgument && nothing?.message.contains("--manager") == true)
-      let noToken = await Self.refusal { _ = try await Self.open(try Self.options(path), managers: ["m1:8080"], in: cluster) }
+      let noToken = await Self.refusal {
+        _ = try await Self.open(try Self.options(path), managers: ["m1:8080"], in: cluster)
+      }
       #expect(noToken?.code == .invalidArgument && noToken?.message.contains("--token") == true)
       #expect(!FileManager.default.fileExists(atPath: path), "nothing is made for it")
     }
@@ -127,7 +144,8 @@ import Testing
     try await Self.withDirectory { path in
       let cluster = try Cluster("c1")
       try DataDirectory(path).prepare()
-      _ = try LogDatabase.create(dataDirectory: path, identity: LogIdentity(clusterID: "c1", nodeID: "n1"), logger: Self.logger)
+      _ = try LogDatabase.create(
+        dataDirectory: path, identity: LogIdentity(clusterID: "c1", nodeID: "n1"), logger: Self.logger)
       let refusal = await Self.refusal {
         _ = try await Self.open(try Self.options(path), managers: ["m1:8080"], token: cluster.token, in: cluster)
       }
@@ -156,13 +174,16 @@ import Testing
     }
   }
 
-  @Test(arguments: [nil, .notTakenIn] as [WarrenError.Reason?]) func onlyWhoMayHaveBeenTakenInKeepsItsKey(_ reason: WarrenError.Reason?) async throws
-  {
+  @Test(arguments: [nil, .notTakenIn] as [WarrenError.Reason?]) func onlyWhoMayHaveBeenTakenInKeepsItsKey(
+    _ reason: WarrenError.Reason?
+  ) async throws {
     try await Self.withDirectory { path in
       let cluster = try Cluster("c1")
       let refusal = await Self.refusal {
         _ = try await DataDirectory(path).emptied {
-          try await WorkerMembership.open(try Self.options(path), managers: ["m1:8080"], token: cluster.token, logger: Self.logger) { _, _, _, _ in
+          try await WorkerMembership.open(
+            try Self.options(path), managers: ["m1:8080"], token: cluster.token, logger: Self.logger
+          ) { _, _, _, _ in
             throw WarrenError(.unavailable, "nobody answers", reason: reason)
           }
         }
@@ -183,7 +204,9 @@ import Testing
       }
       #expect(refusal?.message == "nobody answers")
       let joined = try await Self.open(try Self.options(path), managers: ["m2:8080"], token: cluster.token, in: cluster)
-      #expect(joined.managers == ["m2:8080"] && joined.configuration.labels.isEmpty, "what the first attempt was told is forgotten")
+      #expect(
+        joined.managers == ["m2:8080"] && joined.configuration.labels.isEmpty,
+        "what the first attempt was told is forgotten")
     }
   }
 
@@ -203,8 +226,12 @@ import Testing
       try "\u{FEFF}\(cluster.token.text)\r\n".data(using: encoding)?.write(to: URL(filePath: path + "/marked"))
       #expect(try TokenOptions.parse(["--token-file", path + "/marked"]).secret(environment: nowhere) == cluster.token)
     }
-    #expect(throws: WarrenError.self) { try TokenOptions.parse(["--token-file", path + "/none"]).secret(environment: nowhere) }
-    let nonsense = try #require(throws: WarrenError.self) { try TokenOptions.parse(["--token", "sesame"]).secret(environment: nowhere) }
+    #expect(throws: WarrenError.self) {
+      try TokenOptions.parse(["--token-file", path + "/none"]).secret(environment: nowhere)
+    }
+    let nonsense = try #require(throws: WarrenError.self) {
+      try TokenOptions.parse(["--token", "sesame"]).secret(environment: nowhere)
+    }
     #expect(nonsense.code == .invalidArgument && !nonsense.message.contains("sesame"))
   }
 }

@@ -5,7 +5,9 @@ import Testing
 /// Histories of known verdict. Times are positions on one counter; `nil` as the return means the outcome is unknown.
 @Suite struct LinearizabilityCheckerTests {
   private func put(_ value: UInt64, _ invoked: Int, _ returned: Int?, key: Int = 0) -> Operation {
-    Operation(client: Int(value), key: key, action: .put(value), invoked: invoked, returned: returned, result: returned.map { _ in value })
+    Operation(
+      client: Int(value), key: key, action: .put(value), invoked: invoked, returned: returned,
+      result: returned.map { _ in value })
   }
 
   private func get(_ result: UInt64, _ invoked: Int, _ returned: Int, key: Int = 0) -> Operation {
@@ -28,7 +30,9 @@ import Testing
 
   @Test func anEmptyHistoryHolds() { #expect(holds([])) }
 
-  @Test func oneAfterTheOtherHolds() { #expect(holds([get(0, 0, 1), put(1, 2, 3), get(1, 4, 5), put(2, 6, 7), get(2, 8, 9)])) }
+  @Test func oneAfterTheOtherHolds() {
+    #expect(holds([get(0, 0, 1), put(1, 2, 3), get(1, 4, 5), put(2, 6, 7), get(2, 8, 9)]))
+  }
 
   @Test func aStaleReadFails() { #expect(!holds([put(1, 0, 1), put(2, 2, 3), get(1, 4, 5)])) }
 
@@ -69,9 +73,12 @@ import Testing
     let second = Operation.adding(2, to: first)
     #expect(holds([add(1, 0, 1, result: first), add(2, 2, 3, result: second), get(second, 4, 5)]))
     #expect(holds([add(1, 0, 9), add(2, 1, 8, result: second), get(second, 10, 11)]))
-    #expect(!holds([add(1, 0, 1, result: first), add(2, 2, nil), get(Operation.adding(2, to: second), 4, 5)]), "applied twice")
+    #expect(
+      !holds([add(1, 0, 1, result: first), add(2, 2, nil), get(Operation.adding(2, to: second), 4, 5)]), "applied twice"
+    )
     #expect(!holds([add(1, 0, 1), put(2, 2, 3), get(Operation.adding(1, to: 2), 4, 5)]), "applied in the wrong order")
-    #expect(!holds([add(1, 0, 1, result: first), add(2, 2, 3, result: second), get(first, 4, 5)]), "acknowledged and lost")
+    #expect(
+      !holds([add(1, 0, 1, result: first), add(2, 2, 3, result: second), get(first, 4, 5)]), "acknowledged and lost")
   }
 
   @Test func keysAreJudgedAlone() {
@@ -83,7 +90,8 @@ import Testing
     #expect(holds([put(1, 0, 1), Operation(client: 9, key: 0, action: .get, invoked: 2)]))
   }
 
-  /// Histories made by a register that takes effect inside each call hold; with one answer of a read exchanged for an older one they do not.
+  /// Histories made by a register that takes effect inside each call hold; with one answer of a read exchanged for an
+  /// older one they do not.
   @Test(arguments: 0..<100) func madeHistories(seed: UInt64) {
     var random = SimulationRandom(seed: seed)
     var history: [Operation] = []
@@ -114,6 +122,8 @@ import Testing
 
     let last = Operation(client: 50, key: 0, action: .get, invoked: 1000, returned: 1001, result: value)
     #expect(holds(history + [last]))
-    #expect(!holds(history + [last, Operation(client: 51, key: 0, action: .get, invoked: 1002, returned: 1003, result: 424242)]))
+    #expect(
+      !holds(
+        history + [last, Operation(client: 51, key: 0, action: .get, invoked: 1002, returned: 1003, result: 424242)]))
   }
 }

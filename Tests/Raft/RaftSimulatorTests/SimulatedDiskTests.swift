@@ -4,7 +4,9 @@ import SimulationEngine
 import Testing
 
 @Suite struct SimulatedDiskTests {
-  private func entries(_ range: ClosedRange<UInt64>, term: UInt64) -> [Entry] { range.map { Entry(term: term, index: $0) } }
+  private func entries(_ range: ClosedRange<UInt64>, term: UInt64) -> [Entry] {
+    range.map { Entry(term: term, index: $0) }
+  }
 
   @Test func whatWasSyncedSurvivesACrash() {
     let disk = SimulatedDisk()

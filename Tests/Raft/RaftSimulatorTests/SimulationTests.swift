@@ -1,7 +1,8 @@
 import RaftSimulator
 import Testing
 
-/// Whole runs, few of them: thousands, and the proof that bugs are found, are `scripts/sim.sh`'s business, in an optimised build.
+/// Whole runs, few of them: thousands, and the proof that bugs are found, are `scripts/sim.sh`'s business, in an
+/// optimised build.
 @Suite struct SimulationTests {
   @Test(arguments: 1...20) func aRunKeepsEveryPromise(seed: UInt64) throws {
     let simulation = Simulation(seed: seed)

@@ -6,7 +6,8 @@ import Testing
 struct CRC32CTests {
   @Test(
     arguments: [
-      (Array("123456789".utf8), 0xe306_9283), ([UInt8](repeating: 0, count: 32), 0x8a91_36aa), ([UInt8](repeating: 0xff, count: 32), 0x62a8_ab43),
+      (Array("123456789".utf8), 0xe306_9283), ([UInt8](repeating: 0, count: 32), 0x8a91_36aa),
+      ([UInt8](repeating: 0xff, count: 32), 0x62a8_ab43),
       (Array(0..<32), 0x46dd_794e),
     ] as [([UInt8], UInt32)])
   func vectors(_ bytes: [UInt8], _ expected: UInt32) {

@@ -40,7 +40,9 @@ struct LogDamageTests {
     for _ in 0..<25 {
       let image = try scratch.crashImage(mark: 50)
       let file = Bool.random(using: &generator) ? image.location.database : image.location.writeAheadLog
-      try image.patch(file) { bytes in bytes[Int.random(in: 0..<bytes.count, using: &generator)] ^= 1 << UInt8.random(in: 0..<8, using: &generator) }
+      try image.patch(file) { bytes in
+        bytes[Int.random(in: 0..<bytes.count, using: &generator)] ^= 1 << UInt8.random(in: 0..<8, using: &generator)
+      }
       do {
         let found = try readAll(image)
         #expect(found.snapshot == expected.0)
@@ -149,7 +151,9 @@ struct LogDamageTests {
     for number in [own.inode, lost] { checksum.update(number) }
     let mark =
       [Array("warrenm1".utf8)]
-      + [own.inode, lost, UInt64(checksum.value)].map { number in (0..<8).map { UInt8(truncatingIfNeeded: number >> ($0 * 8)) } }
+      + [own.inode, lost, UInt64(checksum.value)].map { number in
+        (0..<8).map { UInt8(truncatingIfNeeded: number >> ($0 * 8)) }
+      }
     try FileSystem.write(mark.flatMap { $0 }, to: scratch.location.mark)
     expectDamage(scratch, "entry \(lost) was acknowledged")
   }
@@ -181,7 +185,8 @@ struct LogDamageTests {
   @Test func unknownFormatIsRefused() throws {
     let (scratch, log) = try original()
     try log.queue.write {
-      try $0.execute(sql: "UPDATE metadata SET format = 3, checksum = ?", arguments: [Int64(scratch.identity.checksum(format: 3))])
+      try $0.execute(
+        sql: "UPDATE metadata SET format = 3, checksum = ?", arguments: [Int64(scratch.identity.checksum(format: 3))])
     }
     try log.close()
     let error = #expect(throws: WarrenError.self) { try scratch.open() }
@@ -193,7 +198,8 @@ struct LogDamageTests {
     let scratch = ScratchLog()
     try FileSystem.makeDirectories(scratch.location.directory)
     try FileSystem.write(
-      Array("not a database at all, but long enough to be taken for one, says the header check of SQLite".utf8), to: scratch.location.database)
+      Array("not a database at all, but long enough to be taken for one, says the header check of SQLite".utf8),
+      to: scratch.location.database)
     expectDamage(scratch, "SQLite cannot read it")
   }
 }

@@ -39,7 +39,8 @@ struct LogDatabaseTests {
       let attributes = try FileManager.default.attributesOfItem(atPath: scratch.location.directory + "/" + name)
       #expect(attributes[.posixPermissions] as? Int == 0o600, "\(name)")
     }
-    #expect(try FileManager.default.attributesOfItem(atPath: scratch.location.directory)[.posixPermissions] as? Int == 0o700)
+    #expect(
+      try FileManager.default.attributesOfItem(atPath: scratch.location.directory)[.posixPermissions] as? Int == 0o700)
   }
 
   @Test func refusesEntriesThatDoNotFollow() throws {
@@ -123,7 +124,9 @@ struct LogDatabaseTests {
     func files() throws -> [String: Data] {
       let names = try FileManager.default.contentsOfDirectory(atPath: scratch.location.directory)
       return Dictionary(
-        uniqueKeysWithValues: names.map { ($0, FileManager.default.contents(atPath: scratch.location.directory + "/" + $0) ?? Data()) })
+        uniqueKeysWithValues: names.map {
+          ($0, FileManager.default.contents(atPath: scratch.location.directory + "/" + $0) ?? Data())
+        })
     }
     let before = try files()
     _ = try log.everything()

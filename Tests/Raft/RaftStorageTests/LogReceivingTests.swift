@@ -97,7 +97,9 @@ struct LogReceivingTests {
     try log.append(entries(1...20))
     _ = try log.receiveSnapshot(info)
     try store(0..<3, log)
-    var error = #expect(throws: WarrenError.self) { try log.installSnapshot(info, hardState: HardState(term: 3, commit: 50)) }
+    var error = #expect(throws: WarrenError.self) {
+      try log.installSnapshot(info, hardState: HardState(term: 3, commit: 50))
+    }
     #expect(error?.code == .dataLoss)
     #expect(log.lastIndex == 20 && log.snapshot.index == 0)
 
@@ -105,7 +107,9 @@ struct LogReceivingTests {
     #expect(next == 0, "received anew")
     try store(0..<4, log)
     try log.queue.write { try $0.execute(sql: "UPDATE snapshot_chunks SET data = x'00' WHERE number = 1") }
-    error = #expect(throws: WarrenError.self) { try log.installSnapshot(info, hardState: HardState(term: 3, commit: 50)) }
+    error = #expect(throws: WarrenError.self) {
+      try log.installSnapshot(info, hardState: HardState(term: 3, commit: 50))
+    }
     #expect(error?.code == .dataLoss)
     next = try log.receiveSnapshot(info)
     #expect(next == 0)

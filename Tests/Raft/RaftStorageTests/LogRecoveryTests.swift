@@ -22,7 +22,8 @@ struct LogRecoveryTests {
     let recovery = LogRecovery(dataDirectory: scratch.directory)
     let report = try recovery.inspect()
     #expect(report.identity == scratch.identity)
-    #expect((report.snapshotIndex, report.lastIntactIndex, report.lastKnownIndex, report.lostEntries) == (10, 24, 30, 6))
+    #expect(
+      (report.snapshotIndex, report.lastIntactIndex, report.lastKnownIndex, report.lostEntries) == (10, 24, 30, 6))
     #expect(report.damage?.contains("entry 25") == true)
     // Looking changes nothing.
     #expect(throws: WarrenError.self) { try scratch.open().everything() }
@@ -60,11 +61,13 @@ struct LogRecoveryTests {
   @Test func interruptedRecoveryIsNotTakenForAnEmptyDirectory() throws {
     let scratch = try damaged("UPDATE entries SET data = x'00' WHERE \"index\" = 25")
     try LogSchema.build(
-      in: scratch.location.unfinished, identity: scratch.identity, snapshot: LogSnapshotInfo(index: 0, term: 0, configuration: founders, size: 0)
+      in: scratch.location.unfinished, identity: scratch.identity,
+      snapshot: LogSnapshotInfo(index: 0, term: 0, configuration: founders, size: 0)
     ) { _ in }
     try FileManager.default.moveItem(atPath: scratch.location.directory, toPath: scratch.location.setAside(1))
     #expect(LogDatabase.exists(dataDirectory: scratch.directory))
-    #expect(#expect(throws: WarrenError.self) { try scratch.open() }?.message.contains("warren cluster recover") == true)
+    #expect(
+      #expect(throws: WarrenError.self) { try scratch.open() }?.message.contains("warren cluster recover") == true)
     _ = try LogRecovery(dataDirectory: scratch.directory).recover()
     #expect(try scratch.open().everything() == entries(11...24))
   }
@@ -85,6 +88,8 @@ struct LogRecoveryTests {
     let scratch = ScratchLog()
     let log = try scratch.create()
     defer { withExtendedLifetime(log) {} }
-    #expect(#expect(throws: WarrenError.self) { try LogRecovery(dataDirectory: scratch.directory).inspect() }?.code == .failedPrecondition)
+    #expect(
+      #expect(throws: WarrenError.self) { try LogRecovery(dataDirectory: scratch.directory).inspect() }?.code
+        == .failedPrecondition)
   }
 }

@@ -11,7 +11,8 @@ import Testing
 
   private func amongOthers() throws -> ScratchLog {
     let scratch = ScratchLog()
-    let log = try LogDatabase.create(dataDirectory: scratch.directory, identity: scratch.identity, founders: [1, 2, 7], logger: scratch.logger)
+    let log = try LogDatabase.create(
+      dataDirectory: scratch.directory, identity: scratch.identity, founders: [1, 2, 7], logger: scratch.logger)
     try log.write([LogWrite(hardState: HardState(term: 4, vote: 2, commit: 0), entries: entries(1...30))])
     try log.close()
     return scratch
@@ -26,7 +27,9 @@ import Testing
   private func expectNew(_ scratch: ScratchLog) throws {
     let log = try scratch.open()
     #expect(log.identity.memberID == 1000 && log.identity.clusterID == scratch.identity.clusterID)
-    #expect(log.snapshot.configuration == ConfigurationState(voters: [1000]) && log.snapshot.index == 35 && log.lastIndex == 35)
+    #expect(
+      log.snapshot.configuration == ConfigurationState(voters: [1000]) && log.snapshot.index == 35
+        && log.lastIndex == 35)
     #expect(log.hardState.vote == .none && log.hardState.term == log.snapshot.term)
     #expect(try log.readSnapshot()?.data == state)
     try log.close()
@@ -37,7 +40,8 @@ import Testing
     let recovery = LogRecovery(dataDirectory: scratch.directory)
     let aside = try recovery.refound { content in
       #expect(content.entries == entries(1...30) && content.snapshot == nil && content.report.isAmongOthers)
-      #expect(content.term == 4 && content.lastTerm == 1, "that it has heard of a newer leader does not make its log newer")
+      #expect(
+        content.term == 4 && content.lastTerm == 1, "that it has heard of a newer leader does not make its log newer")
       return beginning(scratch, content)
     }
     #expect(FileManager.default.fileExists(atPath: aside + "/log.sqlite"))
@@ -78,6 +82,8 @@ import Testing
     #expect(!LogDatabase.exists(dataDirectory: scratch.directory))
     try LogDatabase.found(beginning, dataDirectory: scratch.directory)
     try expectNew(scratch)
-    #expect(#expect(throws: WarrenError.self) { try LogDatabase.found(beginning, dataDirectory: scratch.directory) }?.code == .alreadyExists)
+    #expect(
+      #expect(throws: WarrenError.self) { try LogDatabase.found(beginning, dataDirectory: scratch.directory) }?.code
+        == .alreadyExists)
   }
 }

@@ -11,15 +11,21 @@ struct LogRejoinTests {
   private let scratch = ScratchLog()
 
   private func make() throws -> LogDatabase {
-    let log = try LogDatabase.create(dataDirectory: scratch.directory, identity: scratch.identity, founders: [5, 6, 7], logger: scratch.logger)
+    let log = try LogDatabase.create(
+      dataDirectory: scratch.directory, identity: scratch.identity, founders: [5, 6, 7], logger: scratch.logger)
     try log.write([LogWrite(hardState: HardState(term: 3, vote: 7, commit: 8), entries: entries(1...10))])
     return log
   }
 
-  private func identity(_ member: UInt64) -> LogIdentity { LogIdentity(clusterID: "cluster-1", nodeID: "node-1", memberID: member) }
+  private func identity(_ member: UInt64) -> LogIdentity {
+    LogIdentity(clusterID: "cluster-1", nodeID: "node-1", memberID: member)
+  }
 
   /// Whatever is wrong with the old one, be it that nothing of it can be read.
-  @Test(arguments: [nil, "UPDATE entries SET data = x'00' WHERE \"index\" = 5", "DELETE FROM metadata", "UPDATE hard_state SET vote = 5"])
+  @Test(arguments: [
+    nil, "UPDATE entries SET data = x'00' WHERE \"index\" = 5", "DELETE FROM metadata",
+    "UPDATE hard_state SET vote = 5",
+  ])
   func beginsEmptyAndKeepsTheOldFiles(_ sql: String?) throws {
     let log = try make()
     if let sql { try log.queue.write { try $0.execute(sql: sql) } }
@@ -55,7 +61,9 @@ struct LogRejoinTests {
 
   @Test func notTheOnlyManager() throws {
     try scratch.create().close()
-    let error = #expect(throws: WarrenError.self) { try LogRecovery(dataDirectory: scratch.directory).rejoin(as: identity(9)) }
+    let error = #expect(throws: WarrenError.self) {
+      try LogRecovery(dataDirectory: scratch.directory).rejoin(as: identity(9))
+    }
     #expect(error?.code == .failedPrecondition)
     #expect(error?.message.contains("warren cluster recover") == true)
   }
@@ -63,7 +71,8 @@ struct LogRejoinTests {
   @Test func interruptedItIsRefusedAndRunAgain() throws {
     try make().close()
     try LogSchema.build(
-      in: scratch.location.unfinished, identity: identity(9), snapshot: LogSnapshotInfo(index: 0, term: 0, configuration: .init(), size: 0)
+      in: scratch.location.unfinished, identity: identity(9),
+      snapshot: LogSnapshotInfo(index: 0, term: 0, configuration: .init(), size: 0)
     ) { _ in }
     try FileManager.default.moveItem(atPath: scratch.location.directory, toPath: scratch.location.setAside(1))
     #expect(#expect(throws: WarrenError.self) { try scratch.open() }?.code == .dataLoss)
@@ -82,10 +91,12 @@ struct LogRejoinTests {
     #expect(#expect(throws: WarrenError.self) { try recovery.recover() }?.code == .failedPrecondition)
     let error = #expect(throws: WarrenError.self) { try scratch.open().everything() }
     #expect(error?.code == .dataLoss)
-    #expect(error?.message.contains("rejoin as a new member") == true && error?.message.contains("restore a copy") == false)
+    #expect(
+      error?.message.contains("rejoin as a new member") == true && error?.message.contains("restore a copy") == false)
   }
 
-  /// Nobody can tell how old a copy is. Power failures are no copies: the mark is of the very file, and on the disk since that was made.
+  /// Nobody can tell how old a copy is. Power failures are no copies: the mark is of the very file, and on the disk
+  /// since that was made.
   @Test func aCopyOfItIsRefused() throws {
     let log = try make()
     defer { withExtendedLifetime(log) {} }

@@ -7,7 +7,9 @@ import Testing
 
 /// What a log in a cluster meets beyond one that only grows.
 struct LogReplacementTests {
-  private func entry(_ index: LogIndex, term: Term) -> Entry { Entry(term: term, index: index, data: [UInt8(term), UInt8(index)]) }
+  private func entry(_ index: LogIndex, term: Term) -> Entry {
+    Entry(term: term, index: index, data: [UInt8(term), UInt8(index)])
+  }
 
   @Test func entriesTakeThePlaceOfOthersAndOfWhatFollowedThem() throws {
     let scratch = ScratchLog()
@@ -22,13 +24,15 @@ struct LogReplacementTests {
     #expect(try scratch.open().everything() == expected)
   }
 
-  /// The mark says that six entries were acknowledged; that they were given up must be known even if only the database survived.
+  /// The mark says that six entries were acknowledged; that they were given up must be known even if only the database
+  /// survived.
   @Test func aLogThatBecameShorterIsNotTakenForDamaged() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     try log.append((1...6).map { entry($0, term: 1) })
     try log.append([entry(3, term: 2)])
-    let mark = try #require(try AcknowledgedMark(path: scratch.location.mark, of: FileSystem.identity(of: scratch.location.database)).index)
+    let mark = try #require(
+      try AcknowledgedMark(path: scratch.location.mark, of: FileSystem.identity(of: scratch.location.database)).index)
     #expect(mark == 3)
     try log.close()
     #expect(try scratch.open().lastIndex == 3)
@@ -36,7 +40,9 @@ struct LogReplacementTests {
 
   @Test func whatWasCommittedIsNeverReplaced() throws {
     let log = try ScratchLog().create()
-    try log.write([LogWrite(hardState: HardState(term: 1, vote: 7, commit: 4), entries: (1...6).map { entry($0, term: 1) })])
+    try log.write([
+      LogWrite(hardState: HardState(term: 1, vote: 7, commit: 4), entries: (1...6).map { entry($0, term: 1) })
+    ])
     let error = #expect(throws: WarrenError.self) { try log.append([entry(4, term: 2)]) }
     #expect(error?.code == .internalError)
     #expect(try log.everything().count == 6)
@@ -60,7 +66,9 @@ struct LogReplacementTests {
   @Test func aLogShorterThanItsCommitIndexIsDamaged() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
-    try log.write([LogWrite(hardState: HardState(term: 1, vote: 7, commit: 5), entries: (1...6).map { entry($0, term: 1) })])
+    try log.write([
+      LogWrite(hardState: HardState(term: 1, vote: 7, commit: 5), entries: (1...6).map { entry($0, term: 1) })
+    ])
     try log.queue.write { try $0.execute(sql: "DELETE FROM entries WHERE \"index\" > 4") }
     try log.close()
     try FileSystem.write([], to: scratch.location.mark)
@@ -73,7 +81,8 @@ struct LogReplacementTests {
     let scratch = ScratchLog()
     let log = try scratch.create()
     try log.append((1...6).map { entry($0, term: 1) })
-    let configuration = ConfigurationState(voters: [7, 8, 9], votersOutgoing: [7], learners: [11], learnersNext: [], autoLeave: true)
+    let configuration = ConfigurationState(
+      voters: [7, 8, 9], votersOutgoing: [7], learners: [11], learnersNext: [], autoLeave: true)
     let info = LogSnapshotInfo(index: 4, term: 3, configuration: configuration, size: 3)
     try log.writeSnapshotChunk(0, [1, 2, 3], of: info)
     try log.installSnapshot(info, hardState: HardState(term: 3, vote: 0, commit: 4))
@@ -120,11 +129,14 @@ struct LogReplacementTests {
   @Test func configurationsSurviveTheirBytes() {
     let states = [
       ConfigurationState(), founders,
-      ConfigurationState(voters: [1, 2, 300], votersOutgoing: [1, 2], learners: [4], learnersNext: [2], autoLeave: true),
+      ConfigurationState(
+        voters: [1, 2, 300], votersOutgoing: [1, 2], learners: [4], learnersNext: [2], autoLeave: true),
     ]
     for state in states {
       #expect(ConfigurationState(bytes: state.bytes) == state)
-      for length in 0..<state.bytes.count { #expect(ConfigurationState(bytes: Array(state.bytes.prefix(length))) == nil) }
+      for length in 0..<state.bytes.count {
+        #expect(ConfigurationState(bytes: Array(state.bytes.prefix(length))) == nil)
+      }
     }
   }
 }

@@ -16,15 +16,19 @@ final class ScratchLog {
 
   var location: LogLocation { LogLocation(dataDirectory: directory) }
 
-  func create() throws -> LogDatabase { try LogDatabase.create(dataDirectory: directory, identity: identity, logger: logger) }
+  func create() throws -> LogDatabase {
+    try LogDatabase.create(dataDirectory: directory, identity: identity, logger: logger)
+  }
   func open() throws -> LogDatabase { try LogDatabase.open(dataDirectory: directory, logger: logger) }
 
-  /// What a power loss now would leave: the files as they are, copied to a directory of their own, with a mark that counts there.
+  /// What a power loss now would leave: the files as they are, copied to a directory of their own, with a mark that
+  /// counts there.
   func crashImage(mark: UInt64?) throws -> ScratchLog {
     let image = ScratchLog()
     try FileManager.default.createDirectory(atPath: image.location.directory, withIntermediateDirectories: true)
     for path in [location.database, location.writeAheadLog] where FileManager.default.fileExists(atPath: path) {
-      try FileManager.default.copyItem(atPath: path, toPath: image.location.directory + path.dropFirst(location.directory.count))
+      try FileManager.default.copyItem(
+        atPath: path, toPath: image.location.directory + path.dropFirst(location.directory.count))
     }
     if let mark { try image.setMark(mark) }
     return image
@@ -76,7 +80,9 @@ extension [UInt8] {
 }
 
 func entries(_ range: ClosedRange<UInt64>, size: Int = 100) -> [Entry] {
-  range.map { index in Entry(term: 1, index: index, data: (0..<size).map { UInt8(truncatingIfNeeded: Int(index) &* 31 &+ $0) }) }
+  range.map { index in
+    Entry(term: 1, index: index, data: (0..<size).map { UInt8(truncatingIfNeeded: Int(index) &* 31 &+ $0) })
+  }
 }
 
 /// SplitMix64: the same numbers for the same seed, everywhere.

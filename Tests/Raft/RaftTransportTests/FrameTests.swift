@@ -41,8 +41,12 @@ import Testing
       let wire = Warren_Raft_V1_Kind(rawValue: Int(kind.rawValue))
       #expect(wire.map { "\($0)" } == "\(kind)")
     }
-    for refusal in Refusal.allCases { #expect(Warren_Raft_V1_Refusal(rawValue: refusal.rawValue).map { "\($0)" } == "\(refusal)") }
-    for purpose in Purpose.allCases { #expect(Warren_Raft_V1_Purpose(rawValue: purpose.rawValue).map { "\($0)" } == "\(purpose)") }
+    for refusal in Refusal.allCases {
+      #expect(Warren_Raft_V1_Refusal(rawValue: refusal.rawValue).map { "\($0)" } == "\(refusal)")
+    }
+    for purpose in Purpose.allCases {
+      #expect(Warren_Raft_V1_Purpose(rawValue: purpose.rawValue).map { "\($0)" } == "\(purpose)")
+    }
   }
 
   @Test func framesAreFoundHoweverTheirBytesArrive() throws {

@@ -12,11 +12,16 @@ import Testing
   @Test func strangersWithGarbage() async throws {
     let authority = try TestAuthority()
     for security in [nil, authority] {
-      let members = [try await TestMember.listen(1, security) { $0.handshake = .seconds(1) }, try await TestMember.listen(2, security)]
+      let members = [
+        try await TestMember.listen(1, security) { $0.handshake = .seconds(1) },
+        try await TestMember.listen(2, security),
+      ]
       try await TestMember.with(members) { members in
         TestMember.introduce(members)
         var random = RandomFrames(seed: 21)
-        for _ in 0..<100 { try await RawClient.send(ByteBuffer(bytes: random.bytes(3000)), to: members[0].transport.address) }
+        for _ in 0..<100 {
+          try await RawClient.send(ByteBuffer(bytes: random.bytes(3000)), to: members[0].transport.address)
+        }
         try await members[1].reach(members[0])
         #expect(members[0].user[\.received].allSatisfy { $0.from == 2 })
       }
@@ -58,11 +63,13 @@ import Testing
       var bytes = ByteBuffer()
       try Frame.hello(Hello(cluster: "cluster", from: 3, to: 1, purpose: .control)).write(to: &bytes)
       let refused = [
-        Message(.heartbeat, to: 1, from: 4, term: 1), Message(.heartbeat, to: 2, from: 3, term: 1), Message(.append, to: 1, from: 3, term: 1),
+        Message(.heartbeat, to: 1, from: 4, term: 1), Message(.heartbeat, to: 2, from: 3, term: 1),
+        Message(.append, to: 1, from: 3, term: 1),
         Message(.readIndex, to: 1, from: 9), Message(.snapshot, to: 1, from: 3, term: 1),
       ]
       let taken = [
-        Message(.heartbeat, to: 1, from: 3, term: 1), Message(.readIndex, to: 1, from: 4), Message(.transferLeader, to: 1, from: 4),
+        Message(.heartbeat, to: 1, from: 3, term: 1), Message(.readIndex, to: 1, from: 4),
+        Message(.transferLeader, to: 1, from: 4),
         Message(.readIndex, to: 1, from: 1),
       ]
       for message in refused + taken { try Frame.message(message).write(to: &bytes) }

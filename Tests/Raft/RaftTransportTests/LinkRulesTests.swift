@@ -66,14 +66,22 @@ import Testing
 
   @Test func aMemberIsLostOnceWhenAllEndedAndNobodyAnswers() {
     #expect(losses([.failed, .failed, .failed, .failed]) == [], "it never was there")
-    #expect(losses([.connected, .ended(.byPeer), .failed, .failed, .failed, .failed]) == [5], "the third attempt, and not again")
-    #expect(losses([.connected, .connected, .ended(.byPeer), .failed, .failed, .failed, .ended(.byPeer)]) == [7], "one was left")
+    #expect(
+      losses([.connected, .ended(.byPeer), .failed, .failed, .failed, .failed]) == [5],
+      "the third attempt, and not again")
+    #expect(
+      losses([.connected, .connected, .ended(.byPeer), .failed, .failed, .failed, .ended(.byPeer)]) == [7],
+      "one was left")
     let death: [Event] = [.connected, .ended(.byPeer), .failed, .failed, .failed]
     #expect(losses(death + death) == [5, 10])
   }
 
   @Test func anAnswerIsLife() {
-    #expect(losses([.connected, .ended(.byPeer), .failed, .failed, .answered, .failed, .failed, .connected, .failed, .failed, .failed]) == [])
+    #expect(
+      losses([
+        .connected, .ended(.byPeer), .failed, .failed, .answered, .failed, .failed, .connected, .failed, .failed,
+        .failed,
+      ]) == [])
   }
 
   @Test func silenceIsNoLoss() {
@@ -85,7 +93,8 @@ import Testing
   @Test func queuesHoldToTheirLimits() {
     var queue = SendQueue(limit: .init(messages: 10, bytes: 5000))
     let small = Message(.heartbeat, to: 2, from: 1, term: 1)
-    let large = Message(.append, to: 2, from: 1, term: 1, entries: [Entry(term: 1, index: 1, data: Array(repeating: 1, count: 6000))])
+    let large = Message(
+      .append, to: 2, from: 1, term: 1, entries: [Entry(term: 1, index: 1, data: Array(repeating: 1, count: 6000))])
     let early = queue.add(small)
     #expect(!early, "there is no connection")
     queue.isOpen = true
@@ -106,7 +115,9 @@ import Testing
     #expect(Purpose(of: Message(.propose)) == .bulk)
     #expect(Purpose(of: Message(.snapshot)) == .snapshot)
     #expect(Purpose(of: Message(.storageApplyResponse)) == nil)
-    for kind: Message.Kind in [.heartbeat, .heartbeatResponse, .vote, .preVote, .appendResponse, .timeoutNow, .readIndex, .transferLeader] {
+    for kind: Message.Kind in [
+      .heartbeat, .heartbeatResponse, .vote, .preVote, .appendResponse, .timeoutNow, .readIndex, .transferLeader,
+    ] {
       #expect(Purpose(of: Message(kind)) == .control)
     }
   }

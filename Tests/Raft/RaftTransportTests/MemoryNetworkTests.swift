@@ -13,7 +13,10 @@ import Testing
     let firstTransport: MemoryTransport
     let secondTransport: MemoryTransport
 
-    init(seed: UInt64 = 1, faults: MemoryNetwork.Faults = .init(), offer: SnapshotOffer? = nil, second: RecordingUser = RecordingUser()) {
+    init(
+      seed: UInt64 = 1, faults: MemoryNetwork.Faults = .init(), offer: SnapshotOffer? = nil,
+      second: RecordingUser = RecordingUser()
+    ) {
       network = MemoryNetwork(seed: seed, faults: faults)
       first = RecordingUser(offer: offer)
       self.second = second
@@ -79,7 +82,8 @@ import Testing
 
   @Test func carriesSnapshotsAndGoesOnAfterACut() async throws {
     let offer = SnapshotOffer(metadata: SnapshotMetadata(index: 9, term: 2), size: 1000, chunkSize: 100)
-    let message = Message(.snapshot, to: 2, from: 1, term: 2, snapshot: Snapshot(metadata: SnapshotMetadata(index: 8, term: 2)))
+    let message = Message(
+      .snapshot, to: 2, from: 1, term: 2, snapshot: Snapshot(metadata: SnapshotMetadata(index: 8, term: 2)))
     let second = RecordingUser { if $0 == 4 { throw CancellationError() } }
     let pair = Pair(offer: offer, second: second)
     pair.firstTransport.send([message])

@@ -18,18 +18,22 @@ import Testing
 
   @Test func anotherCluster() async throws {
     let authority = try TestAuthority()
-    try await refused("raft.transport.refused cluster", authority, stranger: { try await TestMember.listen(2, authority, cluster: "another") })
+    try await refused(
+      "raft.transport.refused cluster", authority,
+      stranger: { try await TestMember.listen(2, authority, cluster: "another") })
   }
 
   @Test func anotherMembersCertificate() async throws {
     let authority = try TestAuthority()
     try await refused(
-      "raft.transport.refused certificate", authority, stranger: { try await TestMember.listen(2, authority, certificateFor: 3) })
+      "raft.transport.refused certificate", authority,
+      stranger: { try await TestMember.listen(2, authority, certificateFor: 3) })
   }
 
   @Test func unknownMember() async throws {
     let authority = try TestAuthority()
-    try await refused("raft.transport.refused sender", authority, stranger: { try await TestMember.listen(9, authority) })
+    try await refused(
+      "raft.transport.refused sender", authority, stranger: { try await TestMember.listen(9, authority) })
   }
 
   @Test func wrongReceiver() async throws {
@@ -51,10 +55,15 @@ import Testing
       var configuration = TLSConfiguration.makeClientConfiguration()
       configuration.certificateVerification = .none
       (configuration.minimumTLSVersion, configuration.maximumTLSVersion) = (.tlsv12, version)
-      let (context, failure, address) = (try NIOSSLContext(configuration: configuration), Failure(), member.transport.address)
-      let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).channelInitializer { channel in
+      let (context, failure, address) = (
+        try NIOSSLContext(configuration: configuration), Failure(), member.transport.address
+      )
+      let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).channelInitializer {
+        channel in
         channel.eventLoop.makeCompletedFuture {
-          try channel.pipeline.syncOperations.addHandlers([try NIOSSLClientHandler(context: context, serverHostname: nil), failure])
+          try channel.pipeline.syncOperations.addHandlers([
+            try NIOSSLClientHandler(context: context, serverHostname: nil), failure,
+          ])
         }
       }.connect(host: address.host, port: address.port).get()
       try await channel.closeFuture.get()
@@ -69,15 +78,23 @@ import Testing
     let second = try await TestMember.listen(2, authority)
     let address = first.transport.address
     func connect(from source: String) async throws -> any Channel {
-      try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).bind(to: try SocketAddress(ipAddress: source, port: 0))
-        .connect(host: address.host, port: address.port).get()
+      try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).bind(
+        to: try SocketAddress(ipAddress: source, port: 0)
+      )
+      .connect(host: address.host, port: address.port).get()
     }
     try await TestMember.with([first]) { _ in
       TestMember.introduce([first, second])
-      let silent = [try await connect(from: "127.0.0.2"), try await connect(from: "127.0.0.2"), try await connect(from: "127.0.0.2")]
+      let silent = [
+        try await connect(from: "127.0.0.2"), try await connect(from: "127.0.0.2"),
+        try await connect(from: "127.0.0.2"),
+      ]
       try await eventually("the first makes room for the third of its source") { !silent[0].isActive }
       try await second.reach(first)
-      let more = [try await connect(from: "127.0.0.3"), try await connect(from: "127.0.0.4"), try await connect(from: "127.0.0.5")]
+      let more = [
+        try await connect(from: "127.0.0.3"), try await connect(from: "127.0.0.4"),
+        try await connect(from: "127.0.0.5"),
+      ]
       try await eventually("the first makes room for the fifth in all") { !silent[1].isActive }
       #expect((silent + more).count { $0.isActive } == 4)
       await second.transport.stop()
@@ -95,7 +112,8 @@ import Testing
     let isRevoked = NIOLockedValueBox(false)
     var certificates = try authority.certificates(for: 1)
     certificates.member = { isRevoked.withLockedValue { $0 } ? nil : TestAuthority.member(of: $0) }
-    let first = try await TestMember.listen(1, authority, configure: { [certificates] in $0.security = .mutualTLS(certificates) })
+    let first = try await TestMember.listen(
+      1, authority, configure: { [certificates] in $0.security = .mutualTLS(certificates) })
     let second = try await TestMember.listen(2, authority)
     try await TestMember.with([first, second]) { members in
       TestMember.introduce(members)
@@ -107,7 +125,9 @@ import Testing
       isRevoked.withLockedValue { $0 = true }
       first.transport.cutUntrusted()
       // Both ways: the one that it made, and the one that was made to it.
-      try await eventually("it comes again, and is refused") { second.logged("raft.transport.refusedByPeer certificate") }
+      try await eventually("it comes again, and is refused") {
+        second.logged("raft.transport.refusedByPeer certificate")
+      }
       try await eventually("it is not gone to") { first.logged("raft.transport.refused its certificate") }
     }
   }
@@ -130,7 +150,9 @@ import Testing
     }
   }
 
-  private func refused(_ event: String, _ authority: TestAuthority? = nil, stranger: () async throws -> TestMember) async throws {
+  private func refused(_ event: String, _ authority: TestAuthority? = nil, stranger: () async throws -> TestMember)
+    async throws
+  {
     let authority = try authority ?? TestAuthority()
     let first = try await TestMember.listen(1, authority)
     let third = try await TestMember.listen(3, authority)

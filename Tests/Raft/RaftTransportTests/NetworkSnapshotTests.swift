@@ -5,8 +5,10 @@ import TestKit
 import Testing
 
 @Suite struct NetworkSnapshotTests {
-  private static let metadata = SnapshotMetadata(index: 900, term: 7, configuration: ConfigurationState(voters: [1, 2]))
-  private static let message = Message(.snapshot, to: 2, from: 1, term: 7, snapshot: Snapshot(metadata: SnapshotMetadata(index: 800, term: 6)))
+  private static let metadata = SnapshotMetadata(
+    index: 900, term: 7, configuration: ConfigurationState(voters: [1, 2]))
+  private static let message = Message(
+    .snapshot, to: 2, from: 1, term: 7, snapshot: Snapshot(metadata: SnapshotMetadata(index: 800, term: 6)))
 
   @Test func fiftyMegabytesWithFourChunksUnderWay() async throws {
     let receiver = RecordingUser()
@@ -17,7 +19,8 @@ import Testing
       first.transport.send([Self.message])
       try await eventually("it is sent") { sender[\.sent] == [true] }
       #expect(receiver[\.stores] == 191)
-      #expect(receiver[\.stored].count == 191 && receiver[\.stored].values.allSatisfy { $0.isEmpty }, "all chunks are right")
+      #expect(
+        receiver[\.stored].count == 191 && receiver[\.stored].values.allSatisfy { $0.isEmpty }, "all chunks are right")
       var installed = Self.message
       installed.snapshot = Snapshot(metadata: Self.metadata)
       #expect(receiver[\.installed] == [installed])
@@ -101,10 +104,14 @@ import Testing
     #expect(receiver[\.installed].isEmpty)
   }
 
-  private static func withPair(_ sender: RecordingUser, _ receiver: RecordingUser, _ body: (TestMember, TestMember) async throws -> Void) async throws
-  {
+  private static func withPair(
+    _ sender: RecordingUser, _ receiver: RecordingUser, _ body: (TestMember, TestMember) async throws -> Void
+  ) async throws {
     let authority = try TestAuthority()
-    let members = [try await TestMember.listen(1, authority, user: sender), try await TestMember.listen(2, authority, user: receiver)]
+    let members = [
+      try await TestMember.listen(1, authority, user: sender),
+      try await TestMember.listen(2, authority, user: receiver),
+    ]
     try await TestMember.with(members) { members in
       TestMember.introduce(members)
       try await body(members[0], members[1])

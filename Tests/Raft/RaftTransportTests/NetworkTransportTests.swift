@@ -41,7 +41,9 @@ import Testing
       try await first.reach(second)
       let payload = [UInt8](repeating: 7, count: 1 << 20)
       first.transport.send(
-        (0..<60).map { Message(.append, to: 2, from: 1, term: 1, index: $0, entries: [Entry(term: 1, index: $0 + 1, data: payload)]) })
+        (0..<60).map {
+          Message(.append, to: 2, from: 1, term: 1, index: $0, entries: [Entry(term: 1, index: $0 + 1, data: payload)])
+        })
       first.transport.send([Message(.timeoutNow, to: 2, from: 1, term: 1)])
       try await eventually("all arrive") { second.user[\.received].count { !$0.entries.isEmpty } == 60 }
       let received = second.user[\.received].filter { $0.kind == .timeoutNow || !$0.entries.isEmpty }
@@ -55,7 +57,8 @@ import Testing
     // Its own thread: other tests share the rest.
     let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     let members = [
-      try await TestMember.listen(1, authority) { $0.bulk = .init(messages: 8, bytes: 8 << 20) }, try await TestMember.listen(2, authority),
+      try await TestMember.listen(1, authority) { $0.bulk = .init(messages: 8, bytes: 8 << 20) },
+      try await TestMember.listen(2, authority),
     ]
     try await TestMember.with(members) { members in
       TestMember.introduce(members)
@@ -65,7 +68,9 @@ import Testing
       group.next().execute { blocker.wait() }
       let payload = [UInt8](repeating: 7, count: 1 << 20)
       try await eventually("the queue is full") {
-        members[0].transport.send([Message(.append, to: 2, from: 1, term: 1, entries: [Entry(term: 1, index: 1, data: payload)])])
+        members[0].transport.send([
+          Message(.append, to: 2, from: 1, term: 1, entries: [Entry(term: 1, index: 1, data: payload)])
+        ])
         return members[0].user[\.unreachable][2] != nil
       }
       #expect(members[0].user[\.lost].isEmpty, "silence is not death")

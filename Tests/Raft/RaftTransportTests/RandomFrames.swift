@@ -17,7 +17,8 @@ struct RandomFrames {
         Hello(
           version: .random(in: 0...9, using: &dice), cluster: ClusterID("c\(number())"), from: member(), to: member(),
           purpose: one(of: Purpose.allCases),
-          address: Bool.random(using: &dice) ? nil : HostPort(host: "h\(number())", port: .random(in: 1...65535, using: &dice))))
+          address: Bool.random(using: &dice)
+            ? nil : HostPort(host: "h\(number())", port: .random(in: 1...65535, using: &dice))))
     case 1: .welcome(Bool.random(using: &dice) ? nil : one(of: Refusal.allCases))
     case 2: offer()
     case 3: .answer(firstChunk: Bool.random(using: &dice) ? nil : Int.random(in: 0...1000, using: &dice))
@@ -48,10 +49,14 @@ struct RandomFrames {
   private mutating func offer() -> Frame {
     func members() -> MemberSet { MemberSet((0..<Int.random(in: 0...5, using: &dice)).map { _ in member() }) }
     let configuration = ConfigurationState(
-      voters: members(), votersOutgoing: members(), learners: members(), learnersNext: members(), autoLeave: .random(using: &dice))
+      voters: members(), votersOutgoing: members(), learners: members(), learnersNext: members(),
+      autoLeave: .random(using: &dice))
     let metadata = SnapshotMetadata(index: number(), term: number(), configuration: configuration)
-    let offer = SnapshotOffer(metadata: metadata, size: .random(in: 0...1_000_000, using: &dice), chunkSize: .random(in: 1...100_000, using: &dice))
-    return .offer(Message(.snapshot, to: member(), from: member(), term: number(), snapshot: Snapshot(metadata: metadata)), offer)
+    let offer = SnapshotOffer(
+      metadata: metadata, size: .random(in: 0...1_000_000, using: &dice),
+      chunkSize: .random(in: 1...100_000, using: &dice))
+    return .offer(
+      Message(.snapshot, to: member(), from: member(), term: number(), snapshot: Snapshot(metadata: metadata)), offer)
   }
 
   private mutating func member() -> MemberID { MemberID(rawValue: number()) }
@@ -59,7 +64,11 @@ struct RandomFrames {
   /// Of any length in bits.
   private mutating func number() -> UInt64 { dice.next() >> UInt64.random(in: 2...63, using: &dice) }
 
-  mutating func bytes(_ limit: Int) -> [UInt8] { (0..<Int.random(in: 0...limit, using: &dice)).map { _ in UInt8.random(in: 0...255, using: &dice) } }
+  mutating func bytes(_ limit: Int) -> [UInt8] {
+    (0..<Int.random(in: 0...limit, using: &dice)).map { _ in UInt8.random(in: 0...255, using: &dice) }
+  }
 
-  private mutating func one<Value>(of values: [Value]) -> Value { values[Int.random(in: 0..<values.count, using: &dice)] }
+  private mutating func one<Value>(of values: [Value]) -> Value {
+    values[Int.random(in: 0..<values.count, using: &dice)]
+  }
 }

@@ -27,7 +27,8 @@ final class RecordingUser: RaftTransportUser {
   private let willStore: @Sendable (Int) async throws -> Void
 
   init(
-    offer: SnapshotOffer? = nil, wants: Bool = true, willStore: @escaping @Sendable (Int) async throws -> Void = { _ in },
+    offer: SnapshotOffer? = nil, wants: Bool = true,
+    willStore: @escaping @Sendable (Int) async throws -> Void = { _ in },
     stored: @escaping @Sendable () -> Int = { 0 }
   ) {
     self.offer = offer
@@ -36,7 +37,9 @@ final class RecordingUser: RaftTransportUser {
     self.willStore = willStore
   }
 
-  subscript<Value>(_ path: any KeyPath<State, Value> & Sendable) -> Value { state.withLockedValue { $0[keyPath: path] } }
+  subscript<Value>(_ path: any KeyPath<State, Value> & Sendable) -> Value {
+    state.withLockedValue { $0[keyPath: path] }
+  }
 
   func receive(_ messages: [Message]) { state.withLockedValue { $0.received += messages } }
   func unreachable(_ member: MemberID) { state.withLockedValue { $0.unreachable[member, default: 0] += 1 } }
@@ -72,9 +75,12 @@ final class RecordingUser: RaftTransportUser {
     }
   }
 
-  func receiveSnapshot(_ message: Message, _ offer: SnapshotOffer) async throws { state.withLockedValue { $0.installed.append(message) } }
+  func receiveSnapshot(_ message: Message, _ offer: SnapshotOffer) async throws {
+    state.withLockedValue { $0.installed.append(message) }
+  }
 
   private static func chunk(_ number: Int, of offer: SnapshotOffer) -> [UInt8] {
-    [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: min(offer.chunkSize, offer.size - number * offer.chunkSize))
+    [UInt8](
+      repeating: UInt8(truncatingIfNeeded: number), count: min(offer.chunkSize, offer.size - number * offer.chunkSize))
   }
 }

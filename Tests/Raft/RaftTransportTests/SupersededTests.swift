@@ -12,7 +12,8 @@ import Testing
   }
 
   private func member(
-    _ id: MemberID, _ authority: TestAuthority, founder: UInt64 = 0, cluster: ClusterID = "cluster", isManager: Bool = true, _ ears: Ears = Ears()
+    _ id: MemberID, _ authority: TestAuthority, founder: UInt64 = 0, cluster: ClusterID = "cluster",
+    isManager: Bool = true, _ ears: Ears = Ears()
   ) async throws -> TestMember {
     try await TestMember.listen(
       id, authority, cluster: cluster,

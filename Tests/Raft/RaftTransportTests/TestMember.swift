@@ -16,13 +16,16 @@ struct TestMember: Sendable {
   let events: NIOLockedValueBox<[String]>
 
   static func listen(
-    _ id: MemberID, _ authority: TestAuthority?, port: Int = 0, cluster: ClusterID = "cluster", certificateFor: MemberID? = nil,
-    user: RecordingUser = RecordingUser(), on loop: (any EventLoop)? = nil, limits change: (inout TransportLimits) -> Void = { _ in },
+    _ id: MemberID, _ authority: TestAuthority?, port: Int = 0, cluster: ClusterID = "cluster",
+    certificateFor: MemberID? = nil,
+    user: RecordingUser = RecordingUser(), on loop: (any EventLoop)? = nil,
+    limits change: (inout TransportLimits) -> Void = { _ in },
     configure: (inout TransportConfiguration) -> Void = { _ in }
   ) async throws -> TestMember {
     var configuration = TransportConfiguration(
       cluster: cluster, member: id, listen: HostPort(host: "127.0.0.1", port: port),
-      security: try authority.map { .mutualTLS(try $0.certificates(for: certificateFor ?? id)) } ?? .plaintextForTestsOnLoopback)
+      security: try authority.map { .mutualTLS(try $0.certificates(for: certificateFor ?? id)) }
+        ?? .plaintextForTestsOnLoopback)
     // A machine with other work may take long for a handshake; what tests look for does not depend on it.
     configuration.limits.handshake = .seconds(120)
     configuration.limits.hurriedHandshake = .seconds(120)
@@ -69,8 +72,12 @@ struct TestMember: Sendable {
   func reach(_ other: TestMember) async throws {
     let before = other.user[\.received.count]
     try await eventually("\(id) reaches \(other.id)") {
-      transport.send([Message(.heartbeat, to: other.id, from: id, term: 1), Message(.append, to: other.id, from: id, term: 1)])
-      return Set(other.user[\.received].dropFirst(before).filter { $0.from == id }.map(\.kind)).isSuperset(of: [.heartbeat, .append])
+      transport.send([
+        Message(.heartbeat, to: other.id, from: id, term: 1), Message(.append, to: other.id, from: id, term: 1),
+      ])
+      return Set(other.user[\.received].dropFirst(before).filter { $0.from == id }.map(\.kind)).isSuperset(of: [
+        .heartbeat, .append,
+      ])
     }
   }
 

@@ -5,7 +5,9 @@ import Testing
 @Suite struct FaultPlanTests {
   private let minute = 60_000
 
-  private func plans() -> [(seed: UInt64, plan: FaultPlan)] { (0..<200).map { ($0, FaultPlan(seed: $0, milliseconds: minute)) } }
+  private func plans() -> [(seed: UInt64, plan: FaultPlan)] {
+    (0..<200).map { ($0, FaultPlan(seed: $0, milliseconds: minute)) }
+  }
 
   @Test func aSeedRepeatsItsPlan() {
     #expect(FaultPlan(seed: 7, milliseconds: minute).steps == FaultPlan(seed: 7, milliseconds: minute).steps)
@@ -33,10 +35,13 @@ import Testing
   @Test func aMinuteHasFaultsOfManagersWorkersAndMembership() {
     for (seed, plan) in plans() {
       let targets = plan.steps.filter(\.begins).map(\.target)
-      #expect(targets.count { ["h1", "h2", "h3", FaultPlan.Machines.leader, "managers"].contains($0) } >= 5, "seed \(seed)")
+      #expect(
+        targets.count { ["h1", "h2", "h3", FaultPlan.Machines.leader, "managers"].contains($0) } >= 5, "seed \(seed)")
       #expect(targets.count { ["h4", "h5"].contains($0) } >= 4, "seed \(seed)")
       let guest = plan.steps.filter { $0.target == "h6" }.map(\.kind)
-      #expect(guest.count == 2 && [.joinManager, .joinWorker].contains(guest[0]) && [.leave, .remove].contains(guest[1]), "seed \(seed)")
+      #expect(
+        guest.count == 2 && [.joinManager, .joinWorker].contains(guest[0]) && [.leave, .remove].contains(guest[1]),
+        "seed \(seed)")
     }
     #expect(Set(plans().flatMap { $0.plan.steps.map(\.kind) }) == Set(FaultKind.allCases))
   }
@@ -53,7 +58,9 @@ import Testing
         let managers = now.filter { !["h4", "h5"].contains($0.target) }
         #expect(!now.contains { $0.target == step.target }, "seed \(seed): \(step)")
         if step.kind == .restartAll { #expect(managers.isEmpty, "seed \(seed): \(step)") }
-        if !["h4", "h5"].contains(step.target) { #expect(!managers.contains { $0.kind == .restartAll }, "seed \(seed): \(step)") }
+        if !["h4", "h5"].contains(step.target) {
+          #expect(!managers.contains { $0.kind == .restartAll }, "seed \(seed): \(step)")
+        }
         now.append(step)
       }
     }

@@ -9,11 +9,13 @@ import Testing
     private var moment = 0
 
     mutating func call(
-      _ action: History.Action, seen: [UInt64]? = nil, answered: Bool = true, _ service: String = "s", _ register: History.Register = .marks
+      _ action: History.Action, seen: [UInt64]? = nil, answered: Bool = true, _ service: String = "s",
+      _ register: History.Register = .marks
     ) {
       history.calls.append(
         History.Call(
-          client: 1, managers: ["h1"], service: service, register: register, action: action, invoked: moment, returned: answered ? moment + 1 : nil,
+          client: 1, managers: ["h1"], service: service, register: register, action: action, invoked: moment,
+          returned: answered ? moment + 1 : nil,
           seen: seen, began: Int64(moment), ended: Int64(moment + 1), error: answered ? nil : "no manager answers"))
       moment += 2
     }
@@ -158,7 +160,9 @@ import Testing
   }
 
   @Test func twoLeadersOfOneTermAreFound() {
-    func log(_ terms: Int...) -> String { terms.map { "2026-01-01T00:00:00.000Z notice leadership.begun term=\($0)\n" }.joined() }
+    func log(_ terms: Int...) -> String {
+      terms.map { "2026-01-01T00:00:00.000Z notice leadership.begun term=\($0)\n" }.joined()
+    }
     #expect(Oracle.leaders(["h1": log(1, 3), "h2": log(2, 4)]).isEmpty)
     #expect(Oracle.leaders(["h1": log(1, 3), "h2": log(2, 3)]).map(\.evidence) == ["term=3: h1, h2"])
   }
@@ -184,12 +188,15 @@ import Testing
   @Test func containerdMustHaveExactlyWhatTheStoreSays() {
     var history = History()
     history.placements = [.init(node: "h4", container: "a")]
-    func evidence(_ found: String...) -> [String] { Oracle.inventory(history, nodes: ["h4", "h5"], found: found).map(\.evidence) }
+    func evidence(_ found: String...) -> [String] {
+      Oracle.inventory(history, nodes: ["h4", "h5"], found: found).map(\.evidence)
+    }
     #expect(evidence("h4 container a", "h4 task a", "h4 snapshot a-files") == [])
     #expect(evidence("h4 container a", "h4 task a") == ["missing: h4 snapshot a-files"])
     let extra = evidence("h4 container a", "h4 task a", "h4 snapshot a-files", "h5 container b")
     #expect(extra == ["unexpected: h5 container b"])
-    #expect(Oracle.inventory(history, nodes: ["h5"], found: []).map(\.evidence) == ["on a node that was not looked at: h4 a"])
+    #expect(
+      Oracle.inventory(history, nodes: ["h5"], found: []).map(\.evidence) == ["on a node that was not looked at: h4 a"])
   }
 
   @Test func leftoversAreFound() {

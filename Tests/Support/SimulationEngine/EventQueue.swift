@@ -49,7 +49,9 @@ package struct EventQueue<Event> {
       heap[0] = last
       siftDown()
     }
-    guard let event = slots[first.slot].take() else { preconditionFailure("an event was scheduled once and taken twice") }
+    guard let event = slots[first.slot].take() else {
+      preconditionFailure("an event was scheduled once and taken twice")
+    }
     free.append(first.slot)
     return (first.time, event)
   }
@@ -68,7 +70,9 @@ package struct EventQueue<Event> {
     var parent = 0
     while true {
       var smallest = parent
-      for child in (2 * parent + 1)...(2 * parent + 2) where child < heap.count && heap[child] < heap[smallest] { smallest = child }
+      for child in (2 * parent + 1)...(2 * parent + 2) where child < heap.count && heap[child] < heap[smallest] {
+        smallest = child
+      }
       guard smallest != parent else { return }
       heap.swapAt(parent, smallest)
       parent = smallest

@@ -9,7 +9,8 @@ package struct SimulationProgram<Run: SimulatedRun> {
     self.replay = replay
   }
 
-  /// - Returns: the exit code: 1 when a run broke a property, after the seed and the trace of the first such run were printed.
+  /// - Returns: the exit code: 1 when a run broke a property, after the seed and the trace of the first such run were
+  ///   printed.
   package func run(_ arguments: some Sequence<String>) async -> Int32 {
     guard let options = SimulationOptions(arguments) else {
       print(SimulationOptions.usage(of: name))
@@ -33,7 +34,8 @@ package struct SimulationProgram<Run: SimulatedRun> {
       for job in 0..<UInt64(options.jobs) {
         group.addTask {
           var tally = SimulationTally<Run>()
-          for offset in stride(from: job, to: options.runs, by: UInt64.Stride(options.jobs)) where tally.failures.isEmpty {
+          for offset in stride(from: job, to: options.runs, by: UInt64.Stride(options.jobs))
+          where tally.failures.isEmpty {
             tally.run(seed: options.seed + offset)
           }
           return tally

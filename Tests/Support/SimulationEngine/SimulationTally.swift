@@ -15,7 +15,9 @@ struct SimulationTally<Run: SimulatedRun>: Sendable {
 
   mutating func run(seed: UInt64) {
     let run = Run(seed: seed, traceLines: 0)
-    do throws(Run.Broken) { try run.run() } catch { failures.append(Failure(seed: seed, property: error.property.rawValue)) }
+    do throws(Run.Broken) { try run.run() } catch {
+      failures.append(Failure(seed: seed, property: error.property.rawValue))
+    }
     runs += 1
     events += run.events
     figure += run.figure
@@ -33,10 +35,17 @@ struct SimulationTally<Run: SimulatedRun>: Sendable {
   }
 
   func report(seconds: Double) -> String {
-    var lines = ["\(runs) runs, \(events) events, \(figure) \(Run.figureName), \(failures.count) violations, \(Int(seconds.rounded())) s"]
+    var lines = [
+      "\(runs) runs, \(events) events, \(figure) \(Run.figureName), \(failures.count) violations, \(Int(seconds.rounded())) s"
+    ]
     for happening in Run.Happening.allCases { lines.append("  \(counts[happening]) \(happening.rawValue)") }
-    if !undecided.isEmpty { lines.append("too wide to be judged as a whole: seeds \(undecided.sorted().map(String.init).joined(separator: ", "))") }
-    for failure in failures.sorted(by: { $0.seed < $1.seed }) { lines.append("seed \(failure.seed) breaks \(failure.property)") }
+    if !undecided.isEmpty {
+      lines.append(
+        "too wide to be judged as a whole: seeds \(undecided.sorted().map(String.init).joined(separator: ", "))")
+    }
+    for failure in failures.sorted(by: { $0.seed < $1.seed }) {
+      lines.append("seed \(failure.seed) breaks \(failure.property)")
+    }
     return lines.joined(separator: "\n")
   }
 }

@@ -1,4 +1,5 @@
-/// The last things that happened, in words, for whoever has to understand a failure. Off in a soak: a seed is replayed to read it.
+/// The last things that happened, in words, for whoever has to understand a failure. Off in a soak: a seed is replayed
+/// to read it.
 package struct Trace {
   package let isOn: Bool
   private var lines: [String] = []

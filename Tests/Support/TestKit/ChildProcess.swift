@@ -5,8 +5,8 @@ import Synchronization
 
 /// A program that a test starts, which ends with the test.
 ///
-/// Foundation's `Process` lets a program inherit what another thread opens at the same time. A daemon that one test leaves running then
-/// holds the pipes of another, which waits for their end as long as the daemon runs.
+/// Foundation's `Process` lets a program inherit what another thread opens at the same time. A daemon that one test
+/// leaves running then holds the pipes of another, which waits for their end as long as the daemon runs.
 package final class ChildProcess: Sendable {
   /// How it ended.
   package enum Exit: Equatable, Sendable {

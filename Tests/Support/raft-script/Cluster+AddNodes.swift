@@ -7,17 +7,22 @@ extension Cluster {
     let count = try ScriptNotation.count(word)
     let options = try Self.options(directive)
     let snapshot = try Self.snapshot(directive)
-    for _ in 0..<min(count, 100) { add(try Self.member(MemberID(rawValue: UInt64(members.count + 1)), options, snapshot)) }
+    for _ in 0..<min(count, 100) {
+      add(try Self.member(MemberID(rawValue: UInt64(members.count + 1)), options, snapshot))
+    }
   }
 
-  private static func member(_ id: MemberID, _ template: RaftOptions, _ snapshot: Snapshot?) throws(ScriptError) -> ScriptMember {
+  private static func member(_ id: MemberID, _ template: RaftOptions, _ snapshot: Snapshot?) throws(ScriptError)
+    -> ScriptMember
+  {
     var options = template
     options.id = id
     let machine = snapshot ?? Snapshot(metadata: SnapshotMetadata())
     let base = LogPosition(term: machine.metadata.term, index: machine.metadata.index)
     do throws(RaftError) {
       let node = try RawNode(
-        options: options, configuration: machine.metadata.configuration, stable: StableLog(base: base, snapshot: snapshot),
+        options: options, configuration: machine.metadata.configuration,
+        stable: StableLog(base: base, snapshot: snapshot),
         applied: base.index, random: SplitMix64(seed: id.rawValue))
       return ScriptMember(node: node, options: options, machine: machine)
     } catch {
@@ -37,7 +42,8 @@ extension Cluster {
     let index = try ScriptNotation.index(text)
     guard index > 1 else { throw ScriptError("index must be specified as > 1 due to bootstrap") }
     let configuration = ConfigurationState(voters: voters, learners: learners)
-    return Snapshot(metadata: SnapshotMetadata(index: index, term: 1, configuration: configuration), data: Array(content.utf8))
+    return Snapshot(
+      metadata: SnapshotMetadata(index: index, term: 1, configuration: configuration), data: Array(content.utf8))
   }
 
   /// As in the scenarios of etcd-io/raft: no limits and no safeguards unless asked for.

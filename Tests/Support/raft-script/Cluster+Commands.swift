@@ -5,7 +5,8 @@ extension Cluster {
   mutating func perform(_ directive: Directive) throws(ScriptError) {
     switch directive.command {
     case "add-nodes": try addNodes(directive)
-    case "campaign", "forget-leader", "propose", "propose-conf-change", "read-index", "transfer-leadership", "report-unreachable",
+    case "campaign", "forget-leader", "propose", "propose-conf-change", "read-index", "transfer-leadership",
+      "report-unreachable",
       "report-snapshot":
       try request(directive)
     case "tick-election", "tick-heartbeat", "set-randomized-election-timeout": try time(directive)
@@ -56,7 +57,9 @@ extension Cluster {
       try change(try id(directive, 0)) { member throws(RaftError) in try member.node.propose([data]) }
     case "propose-conf-change":
       let (proposed, isSingle) = try configurationChange(directive)
-      try change(try id(directive, 0)) { member throws(RaftError) in try member.node.propose(proposed, asSingle: isSingle) }
+      try change(try id(directive, 0)) { member throws(RaftError) in
+        try member.node.propose(proposed, asSingle: isSingle)
+      }
     case "read-index":
       let context = Array(try word(directive, 1).utf8)
       try change(try id(directive, 0)) { $0.node.readIndex(context: context) }
@@ -72,13 +75,18 @@ extension Cluster {
     }
   }
 
-  private func configurationChange(_ directive: Directive) throws(ScriptError) -> (ConfigurationChange, isSingle: Bool) {
-    let transitions: [String: ConfigurationChange.Transition] = ["auto": .auto, "implicit": .jointImplicit, "explicit": .jointExplicit]
+  private func configurationChange(_ directive: Directive) throws(ScriptError) -> (ConfigurationChange, isSingle: Bool)
+  {
+    let transitions: [String: ConfigurationChange.Transition] = [
+      "auto": .auto, "implicit": .jointImplicit, "explicit": .jointExplicit,
+    ]
     let name = directive.values("transition").last ?? "auto"
     guard let transition = transitions[name] else { throw ScriptError("unknown transition \(name)") }
     let isSingle = try ScriptNotation.flag(directive.values("v1").last ?? "false")
     let steps = try ScriptNotation.steps(directive.input)
-    if isSingle, steps.count != 1 || transition != .auto { throw ScriptError("v1 conf change can only have one operation and no transition") }
+    if isSingle, steps.count != 1 || transition != .auto {
+      throw ScriptError("v1 conf change can only have one operation and no transition")
+    }
     return (ConfigurationChange(steps, transition: transition), isSingle)
   }
 
@@ -89,7 +97,8 @@ extension Cluster {
       return try change(id) { $0.node.setElectionTimeout(ticks) }
     }
     try change(id) { member in
-      for _ in 0..<(directive.command == "tick-election" ? member.options.electionTicks : member.options.heartbeatTicks) { member.node.tick() }
+      for _ in 0..<(directive.command == "tick-election" ? member.options.electionTicks : member.options.heartbeatTicks)
+      { member.node.tick() }
     }
   }
 
@@ -99,7 +108,9 @@ extension Cluster {
     let kind: Message.Kind? = if let name = directive.values("type").last { try ScriptNotation.kind(name) } else { nil }
     let receivers = try ids(directive)
     let losers = try ScriptNotation.members(directive.values("drop"))
-    for id in losers where receivers.contains(id) { throw ScriptError("messages to \(id) cannot be both delivered and dropped") }
+    for id in losers where receivers.contains(id) {
+      throw ScriptError("messages to \(id) cannot be both delivered and dropped")
+    }
     var count = 0
     for argument in directive.arguments {
       if argument.values.isEmpty { count += try deliver(to: try ScriptNotation.member(argument.key), kind: kind) }
@@ -122,7 +133,8 @@ extension Cluster {
   private mutating func sendSnapshot(_ directive: Directive) throws(ScriptError) {
     let source = members[try position(try id(directive, 0))]
     let target = try id(directive, 1)
-    let message = Message(.snapshot, to: target, from: source.id, term: source.node.hardState.term, snapshot: source.machine)
+    let message = Message(
+      .snapshot, to: target, from: source.id, term: source.node.hardState.term, snapshot: source.machine)
     send(message)
     trace.append("  \(message.text)")
   }
@@ -131,7 +143,8 @@ extension Cluster {
 
   private mutating func show(_ directive: Directive) throws(ScriptError) {
     switch directive.command {
-    case "raft-state": trace += members.map { "\($0.id) \(ScriptNotation.name($0.node.softState.role)) term \($0.node.hardState.term)" }
+    case "raft-state":
+      trace += members.map { "\($0.id) \(ScriptNotation.name($0.node.softState.role)) term \($0.node.hardState.term)" }
     case "raft-log":
       let stable = members[try position(try id(directive, 0))].node.log.stable
       trace += stable.slice(stable.firstIndex..<(stable.lastIndex + 1)).map(\.text)

@@ -1,6 +1,7 @@
 import Raft
 
-/// The nodes of a scenario, numbered from 1, and the messages between them. Nothing happens here unless a directive says so.
+/// The nodes of a scenario, numbered from 1, and the messages between them. Nothing happens here unless a directive
+/// says so.
 struct Cluster: Sendable {
   private(set) var members: [ScriptMember] = []
   /// Sent and not delivered yet, in the order they were sent.
@@ -89,7 +90,9 @@ struct Cluster: Sendable {
         trace.append("dropped \(message.text)")
         continue
       }
-      trace.append("\(id) receives \(ScriptNotation.name(message.kind)) from \(message.kind.isLocal ? "itself" : message.from.description)")
+      trace.append(
+        "\(id) receives \(ScriptNotation.name(message.kind)) from \(message.kind.isLocal ? "itself" : message.from.description)"
+      )
       let position = try position(id)
       do throws(RaftError) {
         try members[position].node.step(message)

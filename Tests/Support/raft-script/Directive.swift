@@ -1,4 +1,5 @@
-/// One command of a script: a name, arguments `key` or `key=value` or `key=(value,value)`, and changes of the membership.
+/// One command of a script: a name, arguments `key` or `key=value` or `key=(value,value)`, and changes of the
+/// membership.
 package struct Directive: Sendable, Equatable {
   package struct Argument: Sendable, Equatable {
     package var key: String
@@ -44,8 +45,8 @@ extension Directive {
     }
   }
 
-  /// Reads one line of the readable form. For commands that change the membership the changes stand among the arguments:
-  /// `propose-conf-change 1 v4 r1 transition=explicit`.
+  /// Reads one line of the readable form. For commands that change the membership the changes stand among the
+  /// arguments: `propose-conf-change 1 v4 r1 transition=explicit`.
   package init(line: String) throws(ScriptError) {
     var words = try Self.words(line)[...]
     guard let command = words.popFirst() else { throw ScriptError("an empty line is no directive") }

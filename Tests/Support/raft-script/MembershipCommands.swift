@@ -42,7 +42,8 @@ extension ConfigurationState {
   var json: [String: JSONValue] {
     func list(_ members: MemberSet) -> JSONValue { .array(members.map { .number($0.rawValue) }) }
     return [
-      "voters": list(voters), "votersOutgoing": list(votersOutgoing), "learners": list(learners), "learnersNext": list(learnersNext),
+      "voters": list(voters), "votersOutgoing": list(votersOutgoing), "learners": list(learners),
+      "learnersNext": list(learnersNext),
       "autoLeave": .bool(autoLeave),
     ]
   }

@@ -4,7 +4,8 @@ extension Message {
   /// In the form of the recorded vectors: without what is zero.
   var json: JSONValue {
     var json: [String: JSONValue] = [
-      "type": .string(ScriptNotation.name(kind)), "from": .number(sender), "to": .number(to.rawValue), "term": .number(term),
+      "type": .string(ScriptNotation.name(kind)), "from": .number(sender), "to": .number(to.rawValue),
+      "term": .number(term),
     ]
     if logTerm != 0 { json["logTerm"] = .number(logTerm) }
     if index != 0 { json["index"] = .number(index) }

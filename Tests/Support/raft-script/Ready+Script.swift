@@ -6,7 +6,8 @@ extension Ready {
   func text(of id: MemberID, writesAtOnce: Bool) -> [String] {
     var parts: [String] = []
     if let softState {
-      parts.append("is \(ScriptNotation.name(softState.role))\(softState.leader == .none ? "" : ", leader \(softState.leader)")")
+      parts.append(
+        "is \(ScriptNotation.name(softState.role))\(softState.leader == .none ? "" : ", leader \(softState.leader)")")
     }
     if hardState != nil || snapshot != nil || !entries.isEmpty { parts.append(writtenText) }
     if !committedEntries.isEmpty { parts.append("applies \(committedEntries.map(\.text).joined(separator: ", "))") }
@@ -20,7 +21,8 @@ extension Ready {
   var writtenText: String {
     var parts: [String] = []
     if let hardState {
-      parts.append("term \(hardState.term)\(hardState.vote == .none ? "" : " vote \(hardState.vote)") commit \(hardState.commit)")
+      parts.append(
+        "term \(hardState.term)\(hardState.vote == .none ? "" : " vote \(hardState.vote)") commit \(hardState.commit)")
     }
     if let metadata = snapshot?.metadata { parts.append("snapshot \(metadata.term)/\(metadata.index)") }
     if !entries.isEmpty { parts.append(entries.map(\.text).joined(separator: ", ")) }

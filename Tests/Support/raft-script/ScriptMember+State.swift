@@ -23,7 +23,8 @@ extension ScriptMember {
     json["smIndex"] = .number(machine.metadata.index)
     json["transferee"] = .number(node.transferee.rawValue)
     if node.isLeader {
-      json["progress"] = .object(Dictionary(uniqueKeysWithValues: node.progress.map { ($0.member.description, $0.progress.json) }))
+      json["progress"] = .object(
+        Dictionary(uniqueKeysWithValues: node.progress.map { ($0.member.description, $0.progress.json) }))
     }
     return .object(json)
   }

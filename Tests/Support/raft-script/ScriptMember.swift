@@ -73,7 +73,8 @@ struct ScriptMember: Sendable {
     recovered.commit = max(recovered.commit, applied.index)
     do throws(RaftError) {
       node = try RawNode(
-        options: options, hardState: recovered, configuration: applied.configuration, stable: node.log.stable, applied: applied.index,
+        options: options, hardState: recovered, configuration: applied.configuration, stable: node.log.stable,
+        applied: applied.index,
         random: random)
     } catch {
       throw ScriptError(error)

@@ -25,7 +25,9 @@ enum ScriptNotation {
   }
 
   static func flag(_ text: String) throws(ScriptError) -> Bool {
-    guard let flag = ["true": true, "false": false][text] else { throw ScriptError("\(text) is neither true nor false") }
+    guard let flag = ["true": true, "false": false][text] else {
+      throw ScriptError("\(text) is neither true nor false")
+    }
     return flag
   }
 
@@ -33,7 +35,8 @@ enum ScriptNotation {
   static func steps(_ text: String) throws(ScriptError) -> [ConfigurationChange.Step] {
     var steps: [ConfigurationChange.Step] = []
     for word in text.split(separator: " ") {
-      guard let kind = letters.first(where: { $0.letter == word.first })?.kind, let number = UInt64(word.dropFirst()) else {
+      guard let kind = letters.first(where: { $0.letter == word.first })?.kind, let number = UInt64(word.dropFirst())
+      else {
         throw ScriptError("\(word) is no change: v1, l1, r1 or u1 is one")
       }
       steps.append(ConfigurationChange.Step(kind, MemberID(rawValue: number)))
@@ -42,7 +45,8 @@ enum ScriptNotation {
   }
 
   static func text(_ steps: [ConfigurationChange.Step]) -> String {
-    steps.map { step in "\(letters.first { $0.kind == step.kind }?.letter ?? "?")\(step.member)" }.joined(separator: " ")
+    steps.map { step in "\(letters.first { $0.kind == step.kind }?.letter ?? "?")\(step.member)" }.joined(
+      separator: " ")
   }
 
   private static let letters: [(letter: Character, kind: ConfigurationChange.Step.Kind)] = [
@@ -72,7 +76,9 @@ enum ScriptNotation {
   }
 
   static func kind(_ name: String) throws(ScriptError) -> Message.Kind {
-    guard let kind = Message.Kind.allCases.first(where: { Self.name($0) == name }) else { throw ScriptError("unknown message type \(name)") }
+    guard let kind = Message.Kind.allCases.first(where: { Self.name($0) == name }) else {
+      throw ScriptError("unknown message type \(name)")
+    }
     return kind
   }
 

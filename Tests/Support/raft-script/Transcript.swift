@@ -1,13 +1,14 @@
 /// A readable script run to its end: its own lines, and below each command what happened, indented by two spaces.
 ///
-/// Running a transcript gives the same transcript again: indented lines are what happened last time and are left out. Between
-/// `log-level none` and another `log-level` only errors are shown.
+/// Running a transcript gives the same transcript again: indented lines are what happened last time and are left out.
+/// Between `log-level none` and another `log-level` only errors are shown.
 package enum Transcript {
   package static func run(_ script: String) -> String {
     var session = Session()
     var isQuiet = false
     var lines: [String] = []
-    for line in script.split(separator: "\n", omittingEmptySubsequences: false).dropLast(script.hasSuffix("\n") ? 1 : 0) {
+    for line in script.split(separator: "\n", omittingEmptySubsequences: false).dropLast(script.hasSuffix("\n") ? 1 : 0)
+    {
       if line.hasPrefix("  ") { continue }
       lines.append(String(line))
       if line.isEmpty || line.hasPrefix("#") { continue }

@@ -4,7 +4,9 @@ import SimulationEngine
 
 @main struct RolloutSim {
   static func main() async {
-    exit(await SimulationProgram<RolloutSimulation>("rollout-sim", replay: "make rollouts").run(CommandLine.arguments.dropFirst()))
+    exit(
+      await SimulationProgram<RolloutSimulation>("rollout-sim", replay: "make rollouts").run(
+        CommandLine.arguments.dropFirst()))
   }
 }
 

@@ -2,8 +2,8 @@ import SimulationEngine
 
 /// Which faults happen when: all of it follows from the seed. At the end nothing is wrong any more.
 ///
-/// Managers and workers have a lane each. A manager's fault may begin before the one before it is over, on another manager: then there is no
-/// quorum for a while. One worker is never touched: what runs there must not notice anything.
+/// Managers and workers have a lane each. A manager's fault may begin before the one before it is over, on another
+/// manager: then there is no quorum for a while. One worker is never touched: what runs there must not notice anything.
 struct FaultPlan: Sendable {
   /// What faults happen to; the first `managers` are the cluster's.
   struct Machines: Sendable {

@@ -2,8 +2,8 @@ import RaftSimulator
 
 /// What clients asked and were told in one round, in the order in which the calls began; what the oracle judges.
 struct History: Codable, Sendable {
-  /// A register is a service: its marks (a label to which each change adds a mark of its own), or its number of replicas plus one. Nothing
-  /// and 0 are a service that is not there.
+  /// A register is a service: its marks (a label to which each change adds a mark of its own), or its number of
+  /// replicas plus one. Nothing and 0 are a service that is not there.
   enum Register: String, Codable, Sendable { case marks, replicas }
 
   enum Action: Codable, Sendable, Equatable {
@@ -38,7 +38,9 @@ struct History: Codable, Sendable {
     var node: String
     var container: String
 
-    static func < (left: Placement, right: Placement) -> Bool { (left.node, left.container) < (right.node, right.container) }
+    static func < (left: Placement, right: Placement) -> Bool {
+      (left.node, left.container) < (right.node, right.container)
+    }
   }
 
   var calls: [Call] = []
@@ -70,7 +72,8 @@ struct History: Codable, Sendable {
         case .replicas: seen.first ?? 0
         }
       }
-      return Operation(client: call.client, key: key, action: action, invoked: call.invoked, returned: call.returned, result: result)
+      return Operation(
+        client: call.client, key: key, action: action, invoked: call.invoked, returned: call.returned, result: result)
     }
   }
 }

@@ -4,16 +4,23 @@ import RaftSimulator
 import SimulationEngine
 import WarrenAPI
 
-/// Clients for as long as faults happen; then waits until everything is as it should be, and reads everything from every manager.
+/// Clients for as long as faults happen; then waits until everything is as it should be, and reads everything from
+/// every manager.
 struct Load: AsyncParsableCommand {
-  static let configuration = CommandConfiguration(abstract: "Call managers while faults happen, and write down what was asked and answered.")
+  static let configuration = CommandConfiguration(
+    abstract: "Call managers while faults happen, and write down what was asked and answered.")
 
   @Option(help: "Decides what is asked.") var seed: UInt64
-  @Option(help: "A file that appears when clients are to stop, and says when the last fault ended, in milliseconds since 1970.") var until: String
+  @Option(
+    help:
+      "A file that appears when clients are to stop, and says when the last fault ended, in milliseconds since 1970.")
+  var until: String
   @Option(help: "The directory with the managers' sockets, NAME.sock.") var sockets: String
   @Option(help: "Names of the managers.") var managers = FaultPlan.Machines().managers
   @Option(help: "How many clients add marks; one more scales services that run containers.") var clients = 6
-  @Option(help: "Seconds within which everything is as it should be after the last fault, the clients' last calls included.") var bound = 90
+  @Option(
+    help: "Seconds within which everything is as it should be after the last fault, the clients' last calls included.")
+  var bound = 90
   @Option(help: "File for the history.") var out: String
 
   func run() async throws {
@@ -23,10 +30,13 @@ struct Load: AsyncParsableCommand {
     try data.write(to: URL(filePath: out))
     let history = recorder.history
     let answered = history.calls.count { $0.returned != nil }
-    print("\(history.calls.count) calls, \(answered) answered, \(history.settledAfter.map { "settled after \($0) ms" } ?? "not settled")")
+    print(
+      "\(history.calls.count) calls, \(answered) answered, \(history.settledAfter.map { "settled after \($0) ms" } ?? "not settled")"
+    )
   }
 
-  private func connected(_ names: ArraySlice<String>, _ made: [Manager], _ body: ([Manager]) async -> Void) async throws {
+  private func connected(_ names: ArraySlice<String>, _ made: [Manager], _ body: ([Manager]) async -> Void) async throws
+  {
     guard let name = names.first else { return await body(made) }
     try await WarrenClient.connected(to: "\(sockets)/\(name).sock") { client in
       try await connected(names.dropFirst(), made + [Manager(name: name, client: client)], body)
@@ -39,14 +49,18 @@ struct Load: AsyncParsableCommand {
       for number in 0...clients {
         let home = number % managers.count
         var client = LoadClient(
-          number: number, managers: Array(managers[home...] + managers[..<home]), recorder: recorder, scales: number == clients,
+          number: number, managers: Array(managers[home...] + managers[..<home]), recorder: recorder,
+          scales: number == clients,
           random: random.fork())
         group.addTask { await client.run(until: until) }
       }
     }
     let settling = Settling(managers: managers)
-    let healed = (try? String(contentsOf: URL(filePath: until), encoding: .utf8)).flatMap { Double($0.filter(\.isNumber)) }
-    let outcome = await settling.wait(since: healed.map { Date(timeIntervalSince1970: $0 / 1000) } ?? .now, for: .seconds(bound))
+    let healed = (try? String(contentsOf: URL(filePath: until), encoding: .utf8)).flatMap {
+      Double($0.filter(\.isNumber))
+    }
+    let outcome = await settling.wait(
+      since: healed.map { Date(timeIntervalSince1970: $0 / 1000) } ?? .now, for: .seconds(bound))
     recorder.change {
       $0.settledAfter = outcome.milliseconds
       $0.missing = outcome.missing

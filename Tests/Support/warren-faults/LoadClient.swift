@@ -5,8 +5,9 @@ import SimulationEngine
 import WarrenAPI
 import WarrenProto
 
-/// One caller: creates services, adds marks to them or scales them, reads them and deletes them, one call after the other. Its home manager
-/// is asked first; when that gives no answer, often another one is asked the same with the same request id.
+/// One caller: creates services, adds marks to them or scales them, reads them and deletes them, one call after the
+/// other. Its home manager is asked first; when that gives no answer, often another one is asked the same with the same
+/// request id.
 struct LoadClient: Sendable {
   let number: Int
   /// Its home first.
@@ -115,7 +116,9 @@ struct LoadClient: Sendable {
     let call = recorder.begin(client: number, service, register, .read)
     recorder.asks(call, manager.name)
     do {
-      let found = try await manager.client.call { try await $0.getService(.with { $0.id = service }, options: Manager.options) }.service
+      let found = try await manager.client.call {
+        try await $0.getService(.with { $0.id = service }, options: Manager.options)
+      }.service
       recorder.end(call, seen: found.value(register))
       return found.deleting ? nil : found
     } catch let error as WarrenError where error.code == .notFound {
@@ -151,7 +154,8 @@ struct LoadClient: Sendable {
   }
 
   private mutating func change(
-    _ service: String, _ register: History.Register, _ action: History.Action, _ body: (WarrenClient) async throws -> Void
+    _ service: String, _ register: History.Register, _ action: History.Action,
+    _ body: (WarrenClient) async throws -> Void
   ) async {
     let call = recorder.begin(client: number, service, register, action)
     for (attempt, manager) in managers.enumerated() {
@@ -161,7 +165,9 @@ struct LoadClient: Sendable {
         return recorder.end(call)
       } catch let error as WarrenError where error.reason == .deletedSince {
         return recorder.end(call)
-      } catch let error as WarrenError where attempt > 0 && [.conflict, .notFound, .failedPrecondition].contains(error.code) {
+      } catch let error as WarrenError
+        where attempt > 0 && [.conflict, .notFound, .failedPrecondition].contains(error.code)
+      {
         // The manager before may have made the change; somebody else has made another since, or deleted the service.
         return recorder.lose(call, "\(error)")
       } catch let error as WarrenError where error.code == .conflict {

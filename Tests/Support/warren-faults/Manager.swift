@@ -15,7 +15,9 @@ struct Manager: Sendable {
   }
 
   /// All of `next`, page after page.
-  static func pages<Item>(_ next: (Warren_V1_Page) async throws -> (items: [Item], token: String)) async throws -> [Item] {
+  static func pages<Item>(_ next: (Warren_V1_Page) async throws -> (items: [Item], token: String)) async throws
+    -> [Item]
+  {
     var page = Warren_V1_Page()
     var items: [Item] = []
     repeat {

@@ -1,17 +1,24 @@
 import RaftSimulator
 
-/// Judges what was seen in a run. Each promise is a function of what was written down, so that a kept directory can be judged again.
+/// Judges what was seen in a run. Each promise is a function of what was written down, so that a kept directory can be
+/// judged again.
 enum Oracle {
-  /// Every acknowledged change is there, exactly once, for every read that began after it; and each read shows what could be there.
+  /// Every acknowledged change is there, exactly once, for every read that began after it; and each read shows what
+  /// could be there.
   static func linearizability(_ history: History) -> [Violation] {
     do {
       let undecided = try LinearizabilityChecker.check(history.operations)
-      return undecided == 0 ? [] : [Violation(promise: "histories are linearizable", evidence: "\(undecided) services could not be decided")]
+      return undecided == 0
+        ? []
+        : [Violation(promise: "histories are linearizable", evidence: "\(undecided) services could not be decided")]
     } catch {
       let names = history.calls.reduce(into: [String]()) { if !$0.contains($1.service) { $0.append($1.service) } }
       let service = names[error.key]
       let lines = history.calls.filter { $0.service == service }.map(line)
-      return [Violation(promise: "histories are linearizable", evidence: "service \(service):\n\(lines.joined(separator: "\n"))")]
+      return [
+        Violation(
+          promise: "histories are linearizable", evidence: "service \(service):\n\(lines.joined(separator: "\n"))")
+      ]
     }
   }
 
@@ -29,11 +36,17 @@ enum Oracle {
 
   static func answers(_ history: History) -> [Violation] {
     history.unexpected.isEmpty
-      ? [] : [Violation(promise: "calls fail only for want of a manager", evidence: history.unexpected.joined(separator: "\n"))]
+      ? []
+      : [
+        Violation(
+          promise: "calls fail only for want of a manager", evidence: history.unexpected.joined(separator: "\n"))
+      ]
   }
 
   static func settling(_ history: History) -> [Violation] {
-    history.settledAfter != nil ? [] : [Violation(promise: "what was asked for is reached in time after the last fault", evidence: history.missing)]
+    history.settledAfter != nil
+      ? []
+      : [Violation(promise: "what was asked for is reached in time after the last fault", evidence: history.missing)]
   }
 
   /// - Parameter acknowledged: names of services whose creation by the command line succeeded.
@@ -42,7 +55,9 @@ enum Oracle {
       let listed = history.services[manager, default: []]
       let counts = acknowledged.map { name in (name, listed.count { $0 == name }) }
       return counts.filter { $0.1 != 1 }.map {
-        Violation(promise: "what the command line acknowledged is there once", evidence: "\(manager) lists \($0.0) \($0.1) times")
+        Violation(
+          promise: "what the command line acknowledged is there once",
+          evidence: "\(manager) lists \($0.0) \($0.1) times")
       }
     }
   }
@@ -53,32 +68,43 @@ enum Oracle {
     for (manager, log) in logs {
       for line in log.split(separator: "\n") {
         let words = line.split(separator: " ")
-        guard words.contains("leadership.begun"), let term = words.first(where: { $0.hasPrefix("term=") }) else { continue }
+        guard words.contains("leadership.begun"), let term = words.first(where: { $0.hasPrefix("term=") }) else {
+          continue
+        }
         leaders[String(term), default: []].insert(manager)
       }
     }
     return leaders.sorted { $0.key < $1.key }.filter { $0.value.count > 1 }.map {
-      Violation(promise: "one manager leads in a term", evidence: "\($0.key): \($0.value.sorted().joined(separator: ", "))")
+      Violation(
+        promise: "one manager leads in a term", evidence: "\($0.key): \($0.value.sorted().joined(separator: ", "))")
     }
   }
 
-  /// A fault ends a daemon with SIGKILL. Only the one that joins and goes may also exit: when it is not taken in, and when it has gone.
-  /// - Parameter logs: each machine's log by its name, with a line `ended with STATUS` for each end; above 128 a status is that of a signal.
+  /// A fault ends a daemon with SIGKILL. Only the one that joins and goes may also exit: when it is not taken in, and
+  /// when it has gone.
+  /// - Parameter logs: each machine's log by its name, with a line `ended with STATUS` for each end; above 128 a status
+  ///   is that of a signal.
   static func endings(_ logs: [String: String], spare: String) -> [Violation] {
     let killed = 128 + 9
     return logs.sorted { $0.key < $1.key }.flatMap { machine, log in
       let lines = log.split(separator: "\n")
       return lines.indices.compactMap { index -> Violation? in
-        guard lines[index].hasPrefix("ended with "), let status = Int(lines[index].trimmingPrefix("ended with ")) else { return nil }
+        guard lines[index].hasPrefix("ended with "), let status = Int(lines[index].trimmingPrefix("ended with ")) else {
+          return nil
+        }
         if status == killed || (machine == spare && status < 128) { return nil }
-        return Violation(promise: "no daemon ends by itself", evidence: "\(machine):\n\(lines[...index].suffix(10).joined(separator: "\n"))")
+        return Violation(
+          promise: "no daemon ends by itself",
+          evidence: "\(machine):\n\(lines[...index].suffix(10).joined(separator: "\n"))")
       }
     }
   }
 
   /// - Parameters: containers on machines that no fault touched, `NAME PROCESS`.
   static func untouched(before: [String], after: [String]) -> [Violation] {
-    if before.isEmpty { return [Violation(promise: "containers that no fault touched run on", evidence: "none was running before")] }
+    if before.isEmpty {
+      return [Violation(promise: "containers that no fault touched run on", evidence: "none was running before")]
+    }
     let lost = before.filter { !after.contains($0) }
     if lost.isEmpty { return [] }
     return [
@@ -99,14 +125,18 @@ enum Oracle {
     }
     let missing = wanted.filter { !found.contains($0) }.map { "missing: \($0)" }
     let more = found.filter { !wanted.contains($0) }.map { "unexpected: \($0)" }
-    let foreign = history.placements.filter { !nodes.contains($0.node) }.map { "on a node that was not looked at: \($0.node) \($0.container)" }
+    let foreign = history.placements.filter { !nodes.contains($0.node) }.map {
+      "on a node that was not looked at: \($0.node) \($0.container)"
+    }
     let wrong = (missing + more + foreign).sorted()
-    return wrong.isEmpty ? [] : [Violation(promise: "containerd has what the store says", evidence: wrong.joined(separator: "\n"))]
+    return wrong.isEmpty
+      ? [] : [Violation(promise: "containerd has what the store says", evidence: wrong.joined(separator: "\n"))]
   }
 
   /// - Parameter left: a line for each thing that is there although no service is.
   static func leftovers(_ left: [String]) -> [Violation] {
-    left.isEmpty ? [] : [Violation(promise: "nothing is left of deleted services", evidence: left.joined(separator: "\n"))]
+    left.isEmpty
+      ? [] : [Violation(promise: "nothing is left of deleted services", evidence: left.joined(separator: "\n"))]
   }
 
   /// At most a fifth more than before.
@@ -118,7 +148,9 @@ enum Oracle {
       if new.kibibytes <= old.kibibytes * 6 / 5, new.descriptors <= old.descriptors * 6 / 5 { return nil }
       return Violation(
         promise: "memory and descriptors are given back",
-        evidence: "\(name): \(old.kibibytes) KiB and \(old.descriptors) descriptors before, \(new.kibibytes) KiB and \(new.descriptors) after")
+        evidence:
+          "\(name): \(old.kibibytes) KiB and \(old.descriptors) descriptors before, \(new.kibibytes) KiB and \(new.descriptors) after"
+      )
     }
   }
 

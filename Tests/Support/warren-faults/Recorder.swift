@@ -23,7 +23,9 @@ final class Recorder: Sendable {
   var history: History { state.withLock { $0.history } }
   var current: [(name: String, register: History.Register)] { Self.sorted(state.withLock { $0.current }) }
   /// All that there ever were.
-  var all: [(name: String, register: History.Register)] { Self.sorted(state.withLock { $0.current.merging($0.retired) { one, _ in one } }) }
+  var all: [(name: String, register: History.Register)] {
+    Self.sorted(state.withLock { $0.current.merging($0.retired) { one, _ in one } })
+  }
 
   private static func sorted(_ services: [String: History.Register]) -> [(name: String, register: History.Register)] {
     services.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
@@ -57,14 +59,17 @@ final class Recorder: Sendable {
     return state.withLock {
       $0.moment += 1
       $0.history.calls.append(
-        History.Call(client: client, managers: [], service: service, register: register, action: action, invoked: $0.moment, began: now))
+        History.Call(
+          client: client, managers: [], service: service, register: register, action: action, invoked: $0.moment,
+          began: now))
       return $0.history.calls.count - 1
     }
   }
 
   func asks(_ call: Int, _ manager: String) { state.withLock { $0.history.calls[call].managers.append(manager) } }
 
-  /// The call was answered. `action` is what the answer made of it: a change of something that is not there is a read that found nothing.
+  /// The call was answered. `action` is what the answer made of it: a change of something that is not there is a read
+  /// that found nothing.
   func end(_ call: Int, as action: History.Action? = nil, seen: [UInt64]? = nil) {
     let now = Self.milliseconds
     state.withLock {
@@ -85,7 +90,9 @@ final class Recorder: Sendable {
     }
   }
 
-  func note(unexpected: String) { state.withLock { $0.history.unexpected.append("\(Self.milliseconds) \(unexpected)") } }
+  func note(unexpected: String) {
+    state.withLock { $0.history.unexpected.append("\(Self.milliseconds) \(unexpected)") }
+  }
   func change(_ body: @Sendable (inout History) -> Void) { state.withLock { body(&$0.history) } }
 
   static var milliseconds: Int64 {

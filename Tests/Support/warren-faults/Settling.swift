@@ -42,22 +42,29 @@ struct Settling: Sendable {
       let info = try await manager.info()
       leaders.insert(info.leaderID)
       for server in info.servers where server.suffrage != .voter || !server.healthy {
-        throw Missing(description: "\(manager.name) says that manager \(server.id) is \(server.suffrage), healthy: \(server.healthy)")
+        throw Missing(
+          description:
+            "\(manager.name) says that manager \(server.id) is \(server.suffrage), healthy: \(server.healthy)")
       }
     }
     if leaders.count != 1 { throw Missing(description: "managers name several leaders: \(leaders.sorted())") }
     for node in try await managers[0].nodes() where node.state != .ready {
       throw Missing(description: "node \(node.id) is \(node.state): \(node.message)")
     }
-    for service in try await managers[0].services() where service.deleting || service.tally.running != service.tally.desired {
-      let state = service.deleting ? "is still being deleted" : "runs \(service.tally.running) of \(service.tally.desired)"
+    for service in try await managers[0].services()
+    where service.deleting || service.tally.running != service.tally.desired {
+      let state =
+        service.deleting ? "is still being deleted" : "runs \(service.tally.running) of \(service.tally.desired)"
       throw Missing(description: "service \(service.spec.name) \(state)")
     }
     let done: [Warren_V1_TaskState] = [.complete, .failed, .rejected, .shutdown, .orphaned]
     return try await managers[0].tasks().compactMap { task in
       if done.contains(task.status.state) { return nil }
       guard task.desiredState == .running, task.status.state == .running else {
-        throw Missing(description: "task \(task.id) of \(task.serviceName) on \(task.nodeID) is \(task.status.state), wanted \(task.desiredState)")
+        throw Missing(
+          description:
+            "task \(task.id) of \(task.serviceName) on \(task.nodeID) is \(task.status.state), wanted \(task.desiredState)"
+        )
       }
       return History.Placement(node: task.nodeID, container: task.status.containerID)
     }

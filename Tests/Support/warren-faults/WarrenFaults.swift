@@ -1,6 +1,7 @@
 import ArgumentParser
 
-/// The parts of the fault suite that `run.sh` puts together: what happens when, what is asked meanwhile, and whether all promises were kept.
+/// The parts of the fault suite that `run.sh` puts together: what happens when, what is asked meanwhile, and whether
+/// all promises were kept.
 @main
 struct WarrenFaults: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -20,7 +20,9 @@ import Testing
     #expect(query.name == "web" && query.problem == nil)
     let header: [UInt8] = [0xab, 0xcd, 0x85, 0x80, 0, 1, 0, 1, 0, 0, 0, 0]
     let answer: [UInt8] = [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 5, 0, 4, 10, 79, 0, 1]
-    #expect(query.reply(.noError, records: [.address(IPv4Address("10.79.0.1")!)]) == header + Self.query("WeB")[12...] + answer)
+    #expect(
+      query.reply(.noError, records: [.address(IPv4Address("10.79.0.1")!)]) == header + Self.query("WeB")[12...]
+        + answer)
   }
 
   @Test func aTruncatedReplyHasAsManyRecordsAsFit() throws {
@@ -48,7 +50,10 @@ import Testing
   @Test func anyInputGetsAValidReplyOrNone() {
     var zone = Zone()
     zone.range = try? IPv4Subnet("10.72.0.0/13")
-    let corpus = [Self.query("web"), Self.query("tasks", "web", edns: (1232, 0)), Self.query("5", "1", "72", "10", "in-addr", "arpa")]
+    let corpus = [
+      Self.query("web"), Self.query("tasks", "web", edns: (1232, 0)),
+      Self.query("5", "1", "72", "10", "in-addr", "arpa"),
+    ]
     for bytes in Fuzzer(corpus: corpus) {
       guard let query = DNSQuery(bytes) else { continue }
       _ = zone.answer(query.name, type: query.type, from: IPv4Address(rawValue: 1))
@@ -59,7 +64,9 @@ import Testing
 
   @Test func theNodesServersAreReadAsTheCLibraryDoes() {
     #expect(
-      Forwarder.servers(in: "# x\r\nnameserver\t127.0.0.53 \r\n;nameserver 1.1.1.1\nnameserver fe80::1%eth0") == ["127.0.0.53", "fe80::1%eth0"])
+      Forwarder.servers(in: "# x\r\nnameserver\t127.0.0.53 \r\n;nameserver 1.1.1.1\nnameserver fe80::1%eth0") == [
+        "127.0.0.53", "fe80::1%eth0",
+      ])
     #expect(Forwarder.servers(in: "") == ["127.0.0.1"])
   }
 }

@@ -8,13 +8,16 @@ import Testing
 
   private static func address(_ last: UInt8) -> IPv4Address { IPv4Address(bytes: [10, 72, 1, last]) }
 
-  private static func service(_ name: String, _ last: UInt8, in networks: [NetworkAttachment], tasks: [(last: UInt8, slot: String, rank: Int)])
+  private static func service(
+    _ name: String, _ last: UInt8, in networks: [NetworkAttachment], tasks: [(last: UInt8, slot: String, rank: Int)]
+  )
     -> ZoneService
   {
     var service = ZoneService()
     (service.name, service.virtualIP, service.networks) = (name, address(last), networks)
     service.tasks = tasks.map {
-      var task = ZoneService.Task(address: address($0.last), label: $0.slot, hostname: "\(name)-\($0.slot)", networks: networks.map(\.name))
+      var task = ZoneService.Task(
+        address: address($0.last), label: $0.slot, hostname: "\(name)-\($0.slot)", networks: networks.map(\.name))
       (task.rank, task.isBackend, task.isInternal) = ($0.rank, $0.rank == 3, name == "db")
       return task
     }
@@ -29,7 +32,9 @@ import Testing
     zone.set("p", to: Self.service("proxy", 102, in: [.init(name: "front")], tasks: [(6, "1", 3)]))
   }
 
-  private func ask(_ name: String, type: UInt16 = 1, from last: UInt8) -> Zone.Answer { zone.answer(name, type: type, from: Self.address(last)) }
+  private func ask(_ name: String, type: UInt16 = 1, from last: UInt8) -> Zone.Answer {
+    zone.answer(name, type: type, from: Self.address(last))
+  }
   private func only(_ last: UInt8) -> Zone.Answer { .records([.address(Self.address(last))]) }
 
   @Test func namesOfAService() {
@@ -112,7 +117,9 @@ import Testing
     var web = Self.stackService
     web.isRoundRobin = true
     zone.set("w", to: web)
-    for _ in 0..<20 { #expect(ask("web", from: 7) == .records([.address(Self.address(7)), .address(Self.address(8))])) }
+    for _ in 0..<20 {
+      #expect(ask("web", from: 7) == .records([.address(Self.address(7)), .address(Self.address(8))]))
+    }
   }
 
   @Test mutating func aFixedAddressIsTheAnswerInItsNetwork() {

@@ -16,24 +16,37 @@ import Testing
     spec.labels = ["traefik.enable": "true", ServiceSpec.stackLabel: "shop"]
     spec.task.networks = [NetworkAttachment(name: "Proxy", aliases: [Self.hidden])]
     spec.task.ports = [PublishedPort(hostPort: 8088, containerPort: 80)]
-    (spec.task.container.env, spec.task.container.args, spec.task.container.entrypoint) = (["A=\(Self.hidden)"], [Self.hidden], [Self.hidden])
+    (spec.task.container.env, spec.task.container.args, spec.task.container.entrypoint) = (
+      ["A=\(Self.hidden)"], [Self.hidden], [Self.hidden]
+    )
     spec.task.container.mounts = [Mount(kind: .bind, source: "/\(Self.hidden)", target: "/\(Self.hidden)")]
     let secret = SecretReference(name: Self.hidden, target: Self.hidden)
-    (spec.task.container.secrets, spec.task.container.configs, spec.task.container.secretEnv) = ([secret], [secret], [secret])
+    (spec.task.container.secrets, spec.task.container.configs, spec.task.container.secretEnv) = (
+      [secret], [secret], [secret]
+    )
     spec.task.readiness = HealthCheck(.exec([Self.hidden]))
     service = ClusterService(id: "s1", spec: spec)
     service.virtualIP = IPv4Address("10.72.0.5")
     task = ClusterTask(id: "t1", serviceID: "s1", serviceName: spec.name, slot: 1, revision: 1, spec: spec.task)
-    (task.nodeID, task.address, task.status) = ("n1", IPv4Address("10.72.1.9"), TaskStatus(state: .running, message: Self.hidden))
+    (task.nodeID, task.address, task.status) = (
+      "n1", IPv4Address("10.72.1.9"), TaskStatus(state: .running, message: Self.hidden)
+    )
     task.status.exposedPorts = ["443/tcp"]
     (node.state, node.keys, node.apiAddress) = (.ready, [Self.hidden], "192.0.2.1:8080")
   }
 
-  private var catalog: Catalog { Catalog([.init(node), .init(ClusterNetwork(id: "w1", name: "proxy")), .init(service), .init(task)]) }
+  private var catalog: Catalog {
+    Catalog([.init(node), .init(ClusterNetwork(id: "w1", name: "proxy")), .init(service), .init(task)])
+  }
 
-  private func answer(_ path: String, _ query: [String: String] = [:], method: String = "GET", in catalog: Catalog?) -> (status: Int, body: Any) {
-    switch DockerRoutes(cluster: "c", node: "n1", version: "1").answer(method: method, path: path, query: query, catalog: catalog) {
-    case .json(let body): (200, (try? JSONSerialization.jsonObject(with: Data(DockerServer.json(body).utf8))) ?? "no JSON")
+  private func answer(_ path: String, _ query: [String: String] = [:], method: String = "GET", in catalog: Catalog?)
+    -> (status: Int, body: Any)
+  {
+    switch DockerRoutes(cluster: "c", node: "n1", version: "1").answer(
+      method: method, path: path, query: query, catalog: catalog)
+    {
+    case .json(let body):
+      (200, (try? JSONSerialization.jsonObject(with: Data(DockerServer.json(body).utf8))) ?? "no JSON")
     case .failure(let status, let message): (status, message)
     case .ping, .events, .logs, .statistics: (200, "")
     }
@@ -48,18 +61,24 @@ import Testing
   }
 
   private static let fields = [
-    ("/version", "ApiVersion", "1.44"), ("/info", "Swarm.NodeID", "n1"), ("/v1.24/networks", "1.Id", "w1"), ("/networks/proxy", "Scope", "swarm"),
+    ("/version", "ApiVersion", "1.44"), ("/info", "Swarm.NodeID", "n1"), ("/v1.24/networks", "1.Id", "w1"),
+    ("/networks/proxy", "Scope", "swarm"),
     ("/nodes", "0.Status.Addr", "192.0.2.1"), ("/nodes/n1", "Description.Hostname", "edge"),
-    ("/v1.54/services", "0.Spec.TaskTemplate.ContainerSpec.Image", "web:1"), ("/services", "0.ServiceStatus.RunningTasks", "1"),
-    ("/services/shop_web", "Endpoint.VirtualIPs.0.Addr", "10.72.0.5/32"), ("/services/s1", "Spec.EndpointSpec.Mode", "vip"),
+    ("/v1.54/services", "0.Spec.TaskTemplate.ContainerSpec.Image", "web:1"),
+    ("/services", "0.ServiceStatus.RunningTasks", "1"),
+    ("/services/shop_web", "Endpoint.VirtualIPs.0.Addr", "10.72.0.5/32"),
+    ("/services/s1", "Spec.EndpointSpec.Mode", "vip"),
     ("/tasks", "0.Status.State", "running"), ("/tasks", "0.NetworksAttachments.0.Network.ID", "w1"),
-    ("/tasks/t1", "NetworksAttachments.0.Addresses.0", "10.72.1.9/32"), ("/containers/json", "0.Names.0", "/shop_web.1.t1"),
-    ("/containers/json", "0.Ports.1.PrivatePort", "443"), ("/containers/t1/json", "NetworkSettings.Networks.proxy.IPAddress", "10.72.1.9"),
+    ("/tasks/t1", "NetworksAttachments.0.Addresses.0", "10.72.1.9/32"),
+    ("/containers/json", "0.Names.0", "/shop_web.1.t1"),
+    ("/containers/json", "0.Ports.1.PrivatePort", "443"),
+    ("/containers/t1/json", "NetworkSettings.Networks.proxy.IPAddress", "10.72.1.9"),
     ("/containers/shop_web.1.t1/json", "NetworkSettings.Ports.80/tcp.0.HostPort", "8088"),
     ("/containers/t1/json", "State.FinishedAt", "0001-01-01T00:00:00Z"),
   ]
 
-  @Test(arguments: fields) func `Each endpoint has what its clients read`(path: String, keys: String, expected: String) {
+  @Test(arguments: fields) func `Each endpoint has what its clients read`(path: String, keys: String, expected: String)
+  {
     #expect(value(path, keys) == expected)
   }
 
@@ -69,17 +88,25 @@ import Testing
   }
 
   @Test(arguments: [
-    (#"{"label": {"traefik.enable=true": true, "com.docker.stack.namespace": true}}"#, true), (#"{"label": ["traefik.enable=false"]}"#, false),
-    (#"{"service": {"s1": true, "s2": true}, "desired-state": {"running": true}}"#, true), (#"{"node": ["n2"]}"#, false),
-  ]) func `Filters select`(filters: String, isSelected: Bool) { #expect((value("/tasks", "0.ID", ["filters": filters]) != nil) == isSelected) }
+    (#"{"label": {"traefik.enable=true": true, "com.docker.stack.namespace": true}}"#, true),
+    (#"{"label": ["traefik.enable=false"]}"#, false),
+    (#"{"service": {"s1": true, "s2": true}, "desired-state": {"running": true}}"#, true),
+    (#"{"node": ["n2"]}"#, false),
+  ]) func `Filters select`(filters: String, isSelected: Bool) {
+    #expect((value("/tasks", "0.ID", ["filters": filters]) != nil) == isSelected)
+  }
 
   @Test func `Everything else is refused with a reason`() {
-    for path in ["/secrets", "/configs", "/containers/t1/top", "/images/json", "/"] { #expect(answer(path, in: catalog).status == 403) }
+    for path in ["/secrets", "/configs", "/containers/t1/top", "/images/json", "/"] {
+      #expect(answer(path, in: catalog).status == 403)
+    }
     #expect(
       answer("/services/create", method: "POST", in: catalog).body as? String
         == "Warren's Docker API is read-only; make changes with the warren command")
     #expect(answer("/services/other", in: catalog).status == 404)
-    for filters in ["[", #"{"colour": ["red"]}"#, #"{"id": 1}"#] { #expect(answer("/tasks", ["filters": filters], in: catalog).status == 400) }
+    for filters in ["[", #"{"colour": ["red"]}"#, #"{"id": 1}"#] {
+      #expect(answer("/tasks", ["filters": filters], in: catalog).status == 400)
+    }
   }
 
   @Test func `Without a catalog there is an error, never an empty list`() {
@@ -87,7 +114,9 @@ import Testing
     #expect(answer("/nodes/n1", in: Catalog([.init(task)])).status == 200, "a task still names it")
   }
 
-  @Test(arguments: ["standby", "stopping", "down"]) mutating func `Only a task that takes connections is running`(reason: String) {
+  @Test(arguments: ["standby", "stopping", "down"]) mutating func `Only a task that takes connections is running`(
+    reason: String
+  ) {
     let before = DockerDocuments(catalog: catalog)
     (task.status.isStandby, task.desiredState) = (reason == "standby", reason == "stopping" ? .shutdown : .running)
     node.state = reason == "down" ? .down : .ready
@@ -95,13 +124,17 @@ import Testing
     #expect(value("/containers/json", "0") == nil && value("/containers/json", "0.Id", ["all": "1"]) == "t1")
     let after = DockerDocuments(catalog: catalog)
     #expect(
-      (after.events(since: before, at: .epoch) + before.events(since: after, at: .epoch)).map { $0.body()["Action"] as? String } == ["die", "start"])
+      (after.events(since: before, at: .epoch) + before.events(since: after, at: .epoch)).map {
+        $0.body()["Action"] as? String
+      } == ["die", "start"])
   }
 
   @Test mutating func `A changed label is an event, and all replicas have it`() {
     let before = DockerDocuments(catalog: catalog)
     service.spec.labels["rule"] = "new"
-    #expect(DockerDocuments(catalog: catalog).events(since: before, at: .epoch).count == 1 && before.events(since: before, at: .epoch).isEmpty)
+    #expect(
+      DockerDocuments(catalog: catalog).events(since: before, at: .epoch).count == 1
+        && before.events(since: before, at: .epoch).isEmpty)
     #expect(value("/containers/t1/json", "Config.Labels.rule") == "new")
     #expect(before.labels(of: task)["com.docker.compose.service"] == "web")
   }

@@ -10,7 +10,8 @@ import Testing
   private let probe = NetworkProbe()
 
   private func ask(
-    _ port: UInt16, at addresses: [String] = ["127.0.0.1"], in namespace: String? = nil, timeout: Duration = .seconds(60)
+    _ port: UInt16, at addresses: [String] = ["127.0.0.1"], in namespace: String? = nil,
+    timeout: Duration = .seconds(60)
   ) async throws -> ProbeOutcome {
     try await probe.run(.tcp(port: port), in: namespace, at: addresses, timeout: timeout)
   }
@@ -40,7 +41,8 @@ import Testing
     try await TestServer.with(answer: "HTTP/1.1 200 OK\r\n\r\n") { server in
       let outcome = try await ask(server.port, at: ["127.0.0.77", "::1", "127.0.0.1"])
       #expect(outcome.output == "connection to 127.0.0.1:\(server.port) taken")
-      let http = try await probe.run(.http(port: server.port, path: "/"), in: nil, at: ["127.0.0.77", "127.0.0.1"], timeout: .seconds(60))
+      let http = try await probe.run(
+        .http(port: server.port, path: "/"), in: nil, at: ["127.0.0.77", "127.0.0.1"], timeout: .seconds(60))
       #expect(http.isSuccess)
     }
   }
@@ -54,13 +56,15 @@ import Testing
 
   @Test func theNextAddressIsNotTriedWhenOneAnswersBadly() async throws {
     try await TestServer.with(answer: "nonsense", then: .stay) { server in
-      let outcome = try await probe.run(.http(port: server.port, path: "/"), in: nil, at: ["127.0.0.1", "127.0.0.77"], timeout: .seconds(60))
+      let outcome = try await probe.run(
+        .http(port: server.port, path: "/"), in: nil, at: ["127.0.0.1", "127.0.0.77"], timeout: .seconds(60))
       #expect(outcome.output == "the answer from 127.0.0.1:\(server.port) is not HTTP")
     }
   }
 
   @Test func addressesAreLiterals() async throws {
-    #expect(try await ask(1, at: ["localhost"]) == ProbeOutcome(isSuccess: false, output: "localhost is not an IP address"))
+    #expect(
+      try await ask(1, at: ["localhost"]) == ProbeOutcome(isSuccess: false, output: "localhost is not an IP address"))
     #expect(try await ask(1, at: []) == ProbeOutcome(isSuccess: false, output: "no address to connect to"))
   }
 
@@ -76,7 +80,9 @@ import Testing
     try await TestNamespace.with("found") { namespace in
       // Nobody else is to listen there outside meanwhile.
       try await TestServer.withClosedPort { port in
-        try await TestServer.with(in: namespace.path, port: port, { [RawAnswer(Array("HTTP/1.1 200 OK\r\n\r\n".utf8), then: .close)] }) { server in
+        try await TestServer.with(
+          in: namespace.path, port: port, { [RawAnswer(Array("HTTP/1.1 200 OK\r\n\r\n".utf8), then: .close)] }
+        ) { server in
           let question = NetworkProbe.Question.http(port: server.port, path: "/")
           let inside = try await probe.run(question, in: namespace.path, at: ["127.0.0.1"], timeout: .seconds(60))
           let outside = try await probe.run(question, in: nil, at: ["127.0.0.1"], timeout: .seconds(60))
@@ -118,7 +124,9 @@ import Testing
   @Test func cancellationEndsTheWaitForAnAnswer() async throws {
     let (requests, heard) = AsyncStream.makeStream(of: String.self)
     try await TestServer.with({ [RawAnswer { heard.yield($0) }] }) { server in
-      let asking = Task { try await probe.run(.http(port: server.port, path: "/"), in: nil, at: ["127.0.0.1"], timeout: .seconds(3600)) }
+      let asking = Task {
+        try await probe.run(.http(port: server.port, path: "/"), in: nil, at: ["127.0.0.1"], timeout: .seconds(3600))
+      }
       for await _ in requests { break }
       asking.cancel()
       await #expect(throws: CancellationError.self) { try await asking.value }
@@ -148,7 +156,9 @@ import Testing
   /// Whether a socket to that port of 127.0.0.1 is in the state SYN_SENT.
   private static func isConnecting(to port: UInt16) -> Bool {
     // String(contentsOfFile:) reads the first page of it only.
-    let table = (try? FileHandle(forReadingAtPath: "/proc/self/net/tcp")?.readToEnd()).map { String(decoding: $0, as: UTF8.self) }
+    let table = (try? FileHandle(forReadingAtPath: "/proc/self/net/tcp")?.readToEnd()).map {
+      String(decoding: $0, as: UTF8.self)
+    }
     return (table ?? "").contains(String(format: " 0100007F:%04X 02 ", UInt32(port)))
   }
 }

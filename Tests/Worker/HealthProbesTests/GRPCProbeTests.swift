@@ -6,8 +6,11 @@ import Testing
 @testable import HealthProbes
 
 @Suite(.timeLimit(.minutes(10))) struct GRPCProbeTests {
-  private func ask(_ server: TestServer, service: String = "", timeout: Duration = .seconds(60)) async throws -> ProbeOutcome {
-    try await NetworkProbe().run(.grpc(port: server.port, service: service), in: nil, at: ["127.0.0.1"], timeout: timeout)
+  private func ask(_ server: TestServer, service: String = "", timeout: Duration = .seconds(60)) async throws
+    -> ProbeOutcome
+  {
+    try await NetworkProbe().run(
+      .grpc(port: server.port, service: service), in: nil, at: ["127.0.0.1"], timeout: timeout)
   }
 
   private func outcome(of script: HealthAnswer.Script) async throws -> ProbeOutcome {
@@ -18,7 +21,9 @@ import Testing
     #expect(try await outcome(of: .status(1)) == ProbeOutcome(isSuccess: true, output: "gRPC: SERVING"))
   }
 
-  @Test(arguments: [(0, "UNKNOWN"), (2, "NOT_SERVING"), (3, "SERVICE_UNKNOWN"), (9, "unknown health status 9")] as [(UInt8, String)])
+  @Test(
+    arguments: [(0, "UNKNOWN"), (2, "NOT_SERVING"), (3, "SERVICE_UNKNOWN"), (9, "unknown health status 9")]
+      as [(UInt8, String)])
   func allElseIsNot(_ status: UInt8, _ name: String) async throws {
     #expect(try await outcome(of: .status(status)) == ProbeOutcome(isSuccess: false, output: "gRPC: \(name)"))
   }
@@ -32,7 +37,8 @@ import Testing
       #expect(outcome.isSuccess)
       let (headers, message) = request.withLockedValue { $0 }
       let expected: HPACKHeaders = [
-        ":method": "POST", ":scheme": "http", ":path": "/grpc.health.v1.Health/Check", ":authority": "127.0.0.1:\(server.port)",
+        ":method": "POST", ":scheme": "http", ":path": "/grpc.health.v1.Health/Check",
+        ":authority": "127.0.0.1:\(server.port)",
         "content-type": "application/grpc", "te": "trailers", "user-agent": "warren-health",
       ]
       #expect(headers == expected)
@@ -48,7 +54,10 @@ import Testing
     (.failure("77"), "status 77"),
     (.failure("-1"), "status -1"),
     (.failure("x"), "status x"),
-    (.init(message: [0, 0, 0, 0, 0], trailers: ["grpc-status": "14", "grpc-message": "away"]), "status 14 (UNAVAILABLE): away"),
+    (
+      .init(message: [0, 0, 0, 0, 0], trailers: ["grpc-status": "14", "grpc-message": "away"]),
+      "status 14 (UNAVAILABLE): away"
+    ),
     (.init(headers: [":status": "404"], trailers: nil), "HTTP 404"),
     (.init(headers: [":status": "502"], message: [1], trailers: [:]), "HTTP 502"),
     (.init(trailers: nil), "the answer has no status"),
@@ -63,20 +72,29 @@ import Testing
     #expect(try await outcome(of: script) == ProbeOutcome(isSuccess: false, output: "gRPC: \(output)"))
   }
 
-  @Test(arguments: ["HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n", "SSH-2.0-OpenSSH_9.9\r\n", String(repeating: "\0", count: 90)])
+  @Test(arguments: [
+    "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n", "SSH-2.0-OpenSSH_9.9\r\n",
+    String(repeating: "\0", count: 90),
+  ])
   func garbageIsNotHTTP2(_ text: String) async throws {
     try await TestServer.with(answer: text, then: .stay) { server in
       let outcome = try await ask(server)
-      #expect(outcome == ProbeOutcome(isSuccess: false, output: "the answer from 127.0.0.1:\(server.port) is not HTTP/2"))
+      #expect(
+        outcome == ProbeOutcome(isSuccess: false, output: "the answer from 127.0.0.1:\(server.port) is not HTTP/2"))
     }
   }
 
   /// A SETTINGS frame, and then PINGs, or frames of a type that nobody knows.
-  @Test(arguments: ["\0\0\u{8}\u{6}\0\0\0\0\0warrens!", "\0\u{4}\0\u{60}\0\0\0\0\0" + String(repeating: "x", count: 1024)])
+  @Test(arguments: [
+    "\0\0\u{8}\u{6}\0\0\0\0\0warrens!", "\0\u{4}\0\u{60}\0\0\0\0\0" + String(repeating: "x", count: 1024),
+  ])
   func endlessFramesEnd(_ frame: String) async throws {
-    let outcome = try await TestServer.with(answer: "\0\0\0\u{4}\0\0\0\0\0", then: .repeating(frame)) { try await ask($0) }
+    let outcome = try await TestServer.with(answer: "\0\0\0\u{4}\0\0\0\0\0", then: .repeating(frame)) {
+      try await ask($0)
+    }
     #expect(!outcome.isSuccess)
-    #expect(outcome.output.contains("longer than 32 KiB") || outcome.output.contains("is not HTTP/2"), "\(outcome.output)")
+    #expect(
+      outcome.output.contains("longer than 32 KiB") || outcome.output.contains("is not HTTP/2"), "\(outcome.output)")
   }
 
   @Test(arguments: [

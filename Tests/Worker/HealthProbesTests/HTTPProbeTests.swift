@@ -5,11 +5,15 @@ import Testing
 @testable import HealthProbes
 
 @Suite(.timeLimit(.minutes(10))) struct HTTPProbeTests {
-  private func ask(_ server: TestServer, path: String = "/", timeout: Duration = .seconds(60)) async throws -> ProbeOutcome {
+  private func ask(_ server: TestServer, path: String = "/", timeout: Duration = .seconds(60)) async throws
+    -> ProbeOutcome
+  {
     try await NetworkProbe().run(.http(port: server.port, path: path), in: nil, at: ["127.0.0.1"], timeout: timeout)
   }
 
-  private func outcome(of answer: String, then end: RawAnswer.End = .close, timeout: Duration = .seconds(60)) async throws -> ProbeOutcome {
+  private func outcome(of answer: String, then end: RawAnswer.End = .close, timeout: Duration = .seconds(60))
+    async throws -> ProbeOutcome
+  {
     try await TestServer.with(answer: answer, then: end) { try await ask($0, timeout: timeout) }
   }
 
@@ -32,7 +36,9 @@ import Testing
       #expect(outcome.isSuccess)
       let text = request.withLockedValue { $0 }
       #expect(text.hasPrefix("GET /healthz?full=1 HTTP/1.1\r\n"))
-      for line in ["Host: 127.0.0.1:\(server.port)", "User-Agent: warren-health", "Connection: close"] { #expect(text.contains("\r\n\(line)\r\n")) }
+      for line in ["Host: 127.0.0.1:\(server.port)", "User-Agent: warren-health", "Connection: close"] {
+        #expect(text.contains("\r\n\(line)\r\n"))
+      }
     }
   }
 
@@ -60,10 +66,13 @@ import Testing
     #expect(!outcome.output.contains("\u{fffd}"))
   }
 
-  @Test(arguments: ["X: y\r\n", "x", String(repeating: "x", count: 5000)]) func endlessHeadersEnd(_ text: String) async throws {
+  @Test(arguments: ["X: y\r\n", "x", String(repeating: "x", count: 5000)]) func endlessHeadersEnd(_ text: String)
+    async throws
+  {
     let outcome = try await outcome(of: "HTTP/1.1 200 OK\r\nA: ", then: .repeating(text))
     #expect(!outcome.isSuccess)
-    #expect(outcome.output.contains("longer than 32 KiB") || outcome.output.contains("is not HTTP"), "\(outcome.output)")
+    #expect(
+      outcome.output.contains("longer than 32 KiB") || outcome.output.contains("is not HTTP"), "\(outcome.output)")
   }
 
   @Test func endlessInterimAnswersEnd() async throws {
@@ -72,7 +81,8 @@ import Testing
   }
 
   @Test(arguments: [
-    "SSH-2.0-OpenSSH_9.9\r\n", "\0\0\0\u{12}", "HTTP/x.y 200\r\n\r\n", "HTTP/1.1 2x0 OK\r\n\r\n", "HTTP/1.1 200 OK\r\nbad header\r\n\r\n",
+    "SSH-2.0-OpenSSH_9.9\r\n", "\0\0\0\u{12}", "HTTP/x.y 200\r\n\r\n", "HTTP/1.1 2x0 OK\r\n\r\n",
+    "HTTP/1.1 200 OK\r\nbad header\r\n\r\n",
   ])
   func garbageIsNotHTTP(_ text: String) async throws {
     try await TestServer.with(answer: text, then: .stay) { server in
@@ -84,7 +94,9 @@ import Testing
   @Test func aServerThatClosesIsUnwell() async throws {
     try await TestServer.with(answer: "") { server in
       let outcome = try await ask(server)
-      #expect(outcome == ProbeOutcome(isSuccess: false, output: "127.0.0.1:\(server.port) closed the connection without an answer"))
+      #expect(
+        outcome
+          == ProbeOutcome(isSuccess: false, output: "127.0.0.1:\(server.port) closed the connection without an answer"))
     }
   }
 
@@ -100,7 +112,9 @@ import Testing
   }
 
   @Test func silenceTakesTheTimeout() async throws {
-    #expect(try await outcome(of: "", then: .stay, timeout: .seconds(2)) == ProbeOutcome(isSuccess: false, output: "no answer within 2s"))
+    #expect(
+      try await outcome(of: "", then: .stay, timeout: .seconds(2))
+        == ProbeOutcome(isSuccess: false, output: "no answer within 2s"))
   }
 
   @Test func aSlowHeadTakesTheTimeout() async throws {
@@ -110,7 +124,8 @@ import Testing
 
   @Test func aSlowBodyTakesTheTimeoutAndTheStatusIsShown() async throws {
     // Long enough for the head to come on a busy machine.
-    let outcome = try await outcome(of: "HTTP/1.1 503 x\r\nContent-Length: 100\r\n\r\n", then: .stay, timeout: .seconds(10))
+    let outcome = try await outcome(
+      of: "HTTP/1.1 503 x\r\nContent-Length: 100\r\n\r\n", then: .stay, timeout: .seconds(10))
     #expect(outcome == ProbeOutcome(isSuccess: false, output: "HTTP 503, but not all of it within 10s"))
   }
 }

@@ -43,9 +43,12 @@ final class HealthAnswer: ChannelInboundHandler {
 
   private func answer(on stream: HTTP2StreamID, _ context: ChannelHandlerContext) {
     script.heard(headers, message)
-    write(.headers(.init(headers: script.headers, endStream: script.message == nil && script.trailers == nil)), stream, context)
+    write(
+      .headers(.init(headers: script.headers, endStream: script.message == nil && script.trailers == nil)), stream,
+      context)
     if let message = script.message {
-      write(.data(.init(data: .byteBuffer(ByteBuffer(bytes: message)), endStream: script.trailers == nil)), stream, context)
+      write(
+        .data(.init(data: .byteBuffer(ByteBuffer(bytes: message)), endStream: script.trailers == nil)), stream, context)
     }
     if let trailers = script.trailers { write(.headers(.init(headers: trailers, endStream: true)), stream, context) }
     context.flush()

@@ -10,7 +10,9 @@ import Testing
     #expect(HealthMessage.request(service: long) == [0, 0, 0, 1, 47, 0x0a, 0xac, 2] + Array(long.utf8))
   }
 
-  private func status(_ message: [UInt8]) -> UInt64? { HealthMessage.status(in: [0, 0, 0, 0, UInt8(message.count)] + message)?.number }
+  private func status(_ message: [UInt8]) -> UInt64? {
+    HealthMessage.status(in: [0, 0, 0, 0, UInt8(message.count)] + message)?.number
+  }
 
   @Test func theStatusIsFieldOne() {
     #expect(status([8, 1]) == 1)
@@ -30,12 +32,16 @@ import Testing
 
   @Test(
     arguments: [
-      [8], [8, 0x80], [0x12, 9, 1], [0x19, 1], [0x1d, 1, 2, 3], [0x0b], [0x0f], [0x12] + [UInt8](repeating: 0xff, count: 9) + [1],
+      [8], [8, 0x80], [0x12, 9, 1], [0x19, 1], [0x1d, 1, 2, 3], [0x0b], [0x0f],
+      [0x12] + [UInt8](repeating: 0xff, count: 9) + [1],
       [8] + [UInt8](repeating: 0xff, count: 11),
     ] as [[UInt8]])
   func malformedOnesHaveNone(_ message: [UInt8]) { #expect(status(message) == nil) }
 
   @Test(
-    arguments: [[], [0, 0, 0, 0], [0, 0, 0, 0, 1], [0, 0, 0, 0, 0, 8, 1], [1, 0, 0, 0, 2, 8, 1], [0, 0xff, 0xff, 0xff, 0xff, 8, 1]] as [[UInt8]])
+    arguments: [
+      [], [0, 0, 0, 0], [0, 0, 0, 0, 1], [0, 0, 0, 0, 0, 8, 1], [1, 0, 0, 0, 2, 8, 1],
+      [0, 0xff, 0xff, 0xff, 0xff, 8, 1],
+    ] as [[UInt8]])
   func malformedFramesHaveNone(_ bytes: [UInt8]) { #expect(HealthMessage.status(in: bytes) == nil) }
 }

@@ -34,9 +34,12 @@ final class RawAnswer: ChannelInboundHandler {
     case .stay: break
     case .close: channel.close(promise: nil)
     case .reset:
-      (channel as? any SocketOptionProvider)?.setSoLinger(linger(l_onoff: 1, l_linger: 0)).whenComplete { _ in channel.close(promise: nil) }
+      (channel as? any SocketOptionProvider)?.setSoLinger(linger(l_onoff: 1, l_linger: 0)).whenComplete { _ in
+        channel.close(promise: nil)
+      }
     // Much at a time: an event loop reads nothing while the socket takes what it writes.
-    case .repeating(let text): Self.send(ByteBuffer(string: String(repeating: text, count: 1 + (64 << 10) / text.utf8.count)), for: channel)
+    case .repeating(let text):
+      Self.send(ByteBuffer(string: String(repeating: text, count: 1 + (64 << 10) / text.utf8.count)), for: channel)
     }
   }
 

@@ -37,7 +37,9 @@ struct TestNamespace {
     var own = clinux_file()
     guard clinux_stat(path, &own) else { return 0 }
     let descriptors = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? []
-    return descriptors.compactMap { CInt($0) }.count { namespace(of: $0) == own.inode && !ports.contains(TestServer.port(of: $0)) }
+    return descriptors.compactMap { CInt($0) }.count {
+      namespace(of: $0) == own.inode && !ports.contains(TestServer.port(of: $0))
+    }
   }
 
   /// How many of this process's threads are in it.

@@ -15,7 +15,8 @@ struct TestServer: Sendable {
   ///   - port: to listen on; 0 for one that is free.
   ///   - handlers: of one connection.
   static func with<Value: Sendable>(
-    in namespace: String? = nil, host: String = "127.0.0.1", port: UInt16 = 0, _ handlers: @escaping @Sendable () -> [any ChannelHandler],
+    in namespace: String? = nil, host: String = "127.0.0.1", port: UInt16 = 0,
+    _ handlers: @escaping @Sendable () -> [any ChannelHandler],
     _ body: (TestServer) async throws -> Value
   ) async throws -> Value {
     let channel = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
@@ -24,18 +25,24 @@ struct TestServer: Sendable {
       }
       .withBoundSocket(try bind(in: namespace, host, port)).get()
     let result: Result<Value, any Error>
-    do { result = .success(try await body(TestServer(port: UInt16(channel.localAddress?.port ?? 0)))) } catch { result = .failure(error) }
+    do { result = .success(try await body(TestServer(port: UInt16(channel.localAddress?.port ?? 0)))) } catch {
+      result = .failure(error)
+    }
     try await channel.close()
     return try result.get()
   }
 
-  static func with<Value: Sendable>(answer: String, then end: RawAnswer.End = .close, _ body: (TestServer) async throws -> Value) async throws
+  static func with<Value: Sendable>(
+    answer: String, then end: RawAnswer.End = .close, _ body: (TestServer) async throws -> Value
+  ) async throws
     -> Value
   {
     try await with({ [RawAnswer(Array(answer.utf8), then: end)] }, body)
   }
 
-  static func with<Value: Sendable>(health: HealthAnswer.Script, _ body: (TestServer) async throws -> Value) async throws -> Value {
+  static func with<Value: Sendable>(health: HealthAnswer.Script, _ body: (TestServer) async throws -> Value)
+    async throws -> Value
+  {
     try await with({ [NIOHTTP2Handler(mode: .server, headerBlockValidation: .disabled), HealthAnswer(health)] }, body)
   }
 

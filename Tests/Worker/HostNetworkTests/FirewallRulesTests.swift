@@ -5,7 +5,8 @@ import Testing
 @Suite struct FirewallRulesTests {
   private func ruleset(hook: String, policy: String, _ rules: [(chain: String, statements: String)]) -> String {
     let chain = #"{"chain":{"family":"ip","table":"t","name":"base","hook":"\#(hook)","policy":"\#(policy)"}}"#
-    let objects = [chain] + rules.map { #"{"rule":{"family":"ip","table":"t","chain":"\#($0.chain)","expr":[\#($0.statements)]}}"# }
+    let objects =
+      [chain] + rules.map { #"{"rule":{"family":"ip","table":"t","chain":"\#($0.chain)","expr":[\#($0.statements)]}}"# }
     return #"{"nftables":[\#(objects.joined(separator: ","))]}"#
   }
 
@@ -16,7 +17,8 @@ import Testing
   private static let port = #"{"payload":{"protocol":"tcp","field":"dport"}}"#
 
   @Test(arguments: [
-    (accept(port, "22"), [8080, 7946]), (accept(port, "8080"), [7946]), (accept(port, #"{"set":[7946,{"range":[8000,9000]}]}"#), []),
+    (accept(port, "22"), [8080, 7946]), (accept(port, "8080"), [7946]),
+    (accept(port, #"{"set":[7946,{"range":[8000,9000]}]}"#), []),
     (accept(#"{"payload":{"protocol":"udp","field":"dport"}}"#, "8080"), [8080, 7946]),
     (accept(#"{"meta":{"key":"iifname"}}"#, #""lo""#), [8080, 7946]),
     (accept(#"{"payload":{"protocol":"ip","field":"saddr"}}"#, #""10.0.0.2""#), []),

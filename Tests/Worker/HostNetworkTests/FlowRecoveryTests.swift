@@ -23,6 +23,7 @@ import Testing
   @Test func aFlushConcernsOnlyFlowsThatWarrenTranslates() {
     let recovery = FlowRecovery(flows, afterFlushOf: Set(blocks), udpPorts: [])
     #expect(recovery.tickles.map(\.sourcePort) == [1])
-    #expect(recovery.deletions == [["--orig-dst", "10.79.0.1", "--reply-src", "10.79.0.1", "--reply-dst", "10.72.1.2"]])
+    #expect(
+      recovery.deletions == [["--orig-dst", "10.79.0.1", "--reply-src", "10.79.0.1", "--reply-dst", "10.72.1.2"]])
   }
 }

@@ -6,13 +6,18 @@ import Testing
 @Suite struct ForwardingTests {
   /// A kernel made of files.
   private struct Machine {
-    let directory = FileManager.default.temporaryDirectory.appending(path: "warren-forwarding-\(UInt32.random(in: .min ... .max))").path
-    var forwarding: Forwarding { Forwarding(record: directory + "/run/record", setting: directory + "/ip_forward", interfaces: directory + "/net") }
+    let directory = FileManager.default.temporaryDirectory.appending(
+      path: "warren-forwarding-\(UInt32.random(in: .min ... .max))"
+    ).path
+    var forwarding: Forwarding {
+      Forwarding(record: directory + "/run/record", setting: directory + "/ip_forward", interfaces: directory + "/net")
+    }
 
     /// - Parameter switchedOn: before Warren came.
     init(switchedOn: Bool) throws {
       for path in [
-        "lo", "eth0/device", "eth1/device", "eth1/master", "br0/bridge", "br0/brif/eth1", "docker0/bridge", "docker0/brif", "veth1/master", "wg0",
+        "lo", "eth0/device", "eth1/device", "eth1/master", "br0/bridge", "br0/brif/eth1", "docker0/bridge",
+        "docker0/brif", "veth1/master", "wg0",
       ] {
         try add(path)
       }
@@ -61,10 +66,14 @@ import Testing
     for later in ["eth2/device", "wg1", "virbr0/bridge"] { try machine.add(later) }
     let more = try machine.forwarding.rules()
     #expect(more.contains("iifname \"eth2\" oifname { \"br0\", \"eth0\", \"eth1\", \"eth2\", \"wg0\" } drop"))
-    #expect(!more.contains("wg1") && !more.contains("virbr0") && !more.contains("docker0"), "whoever made them counts on forwarding")
+    #expect(
+      !more.contains("wg1") && !more.contains("virbr0") && !more.contains("docker0"),
+      "whoever made them counts on forwarding")
   }
 
-  @Test func aMachineWithNothingToRouteBetween() { #expect(!Forwarding.script(uplinks: ["br0"], bridges: ["br0"]).contains("drop")) }
+  @Test func aMachineWithNothingToRouteBetween() {
+    #expect(!Forwarding.script(uplinks: ["br0"], bridges: ["br0"]).contains("drop"))
+  }
 }
 
 @Suite struct ForwardPolicyTests {

@@ -4,9 +4,13 @@ import Testing
 @testable import HostNetwork
 
 @Suite struct HostFilesTests {
-  private let folder = FileManager.default.temporaryDirectory.appending(path: "warren-files-\(UInt32.random(in: .min ... .max))").path
+  private let folder = FileManager.default.temporaryDirectory.appending(
+    path: "warren-files-\(UInt32.random(in: .min ... .max))"
+  ).path
 
-  private func write(_ resolver: String) throws { try HostFiles(hostname: "web-1", address: nil, resolver: resolver).write(to: folder) }
+  private func write(_ resolver: String) throws {
+    try HostFiles(hostname: "web-1", address: nil, resolver: resolver).write(to: folder)
+  }
   private var resolver: String? { try? String(contentsOfFile: "\(folder)/resolv.conf", encoding: .utf8) }
 
   @Test func nameServersThatComeLaterReachTheContainer() throws {
@@ -37,6 +41,8 @@ import Testing
   @Test func theNodesNamesAreKnownBesideTheTasksOwn() {
     let files = HostFiles(hostname: "web-1", address: nil, resolver: "", nodeHosts: "127.0.0.1 localhost\n10.0.0.5 db")
     #expect(files.hosts == "127.0.0.1 localhost\n10.0.0.5 db\n127.0.1.1\tweb-1\n")
-    #expect(HostFiles(hostname: "web-1", address: "10.88.0.2", resolver: "").hosts.hasSuffix("ip6-loopback\n10.88.0.2\tweb-1\n"))
+    #expect(
+      HostFiles(hostname: "web-1", address: "10.88.0.2", resolver: "").hosts.hasSuffix(
+        "ip6-loopback\n10.88.0.2\tweb-1\n"))
   }
 }

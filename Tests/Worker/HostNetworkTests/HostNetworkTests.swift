@@ -44,12 +44,16 @@ import Testing
     func network(_ subnet: String, bridge: String = "warren0") throws -> NetworkConfiguration {
       NetworkConfiguration(bridge: bridge, subnet: try IPv4Subnet(subnet), stateDirectory: "/s")
     }
-    let error = try #require(throws: WarrenError.self) { try HostRoutes.check(try network("10.88.0.0/16"), ignoring: [], table: table) }
+    let error = try #require(throws: WarrenError.self) {
+      try HostRoutes.check(try network("10.88.0.0/16"), ignoring: [], table: table)
+    }
     #expect(error.code == .failedPrecondition)
     for word in ["10.88.0.0/16", "podman0", "podman's", "--cni-subnet", "10.87.0.0/16"] {
       #expect(error.message.contains(word))
     }
-    #expect(throws: WarrenError.self) { try HostRoutes.check(try network("192.168.0.0/16"), ignoring: [], table: table) }
+    #expect(throws: WarrenError.self) {
+      try HostRoutes.check(try network("192.168.0.0/16"), ignoring: [], table: table)
+    }
     try HostRoutes.check(try network("10.89.0.0/16"), ignoring: [], table: table)
     try HostRoutes.check(try network("10.88.0.0/16", bridge: "podman0"), ignoring: [], table: table)
     try HostRoutes.check(try network("10.88.0.0/16"), ignoring: ["podman0"], table: table)
@@ -106,18 +110,23 @@ import Testing
 
 @Suite struct ResolverConfigurationTests {
   @Test func loopbackServersAreLeftOut() {
-    let text = ResolverConfiguration.text(host: "# c\nnameserver 127.0.0.53\nnameserver 10.0.0.1\nsearch lan\n", upstream: nil)
+    let text = ResolverConfiguration.text(
+      host: "# c\nnameserver 127.0.0.53\nnameserver 10.0.0.1\nsearch lan\n", upstream: nil)
     #expect(text == "nameserver 10.0.0.1\nsearch lan\n")
   }
 
   @Test func serversWithoutAnIPv4AddressAreLeftOut() {
     let host = "nameserver fe80::1%eth0\nnameserver 10.0.0.1\n"
     #expect(ResolverConfiguration.text(host: host, upstream: nil) == "nameserver 10.0.0.1\n")
-    #expect(ResolverConfiguration.text(host: "nameserver 2001:db8::1\n", upstream: "nameserver 10.0.0.2\n") == "nameserver 10.0.0.2\n")
+    #expect(
+      ResolverConfiguration.text(host: "nameserver 2001:db8::1\n", upstream: "nameserver 10.0.0.2\n")
+        == "nameserver 10.0.0.2\n")
   }
 
   @Test func whenNoneIsLeftTheUpstreamIsAsked() {
-    #expect(ResolverConfiguration.text(host: "nameserver 127.0.0.53\n", upstream: "nameserver 10.0.0.2\n") == "nameserver 10.0.0.2\n")
+    #expect(
+      ResolverConfiguration.text(host: "nameserver 127.0.0.53\n", upstream: "nameserver 10.0.0.2\n")
+        == "nameserver 10.0.0.2\n")
   }
 
   @Test func andAfterThatNobody() {

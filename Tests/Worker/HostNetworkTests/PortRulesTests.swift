@@ -10,7 +10,9 @@ import Testing
   @Test func withoutTasksOnlyTheWayOutIsThere() {
     let script = rules.script(publishing: [PublishedTask(address: "10.88.0.2", ports: [])])
     #expect(script == rules.script(publishing: []))
-    #expect(script.hasPrefix("add table ip warren_t\ndelete table ip warren_t\ntable ip warren_t {\n  chain publish {\n  }\n"))
+    #expect(
+      script.hasPrefix("add table ip warren_t\ndelete table ip warren_t\ntable ip warren_t {\n  chain publish {\n  }\n")
+    )
     #expect(script.contains("ip saddr 10.88.0.0/16 oifname != \"warren0\" masquerade"))
     #expect(!script.contains("dport"))
   }
@@ -20,22 +22,32 @@ import Testing
     let script = rules.script(publishing: [
       PublishedTask(address: "10.88.0.3", ports: [port]), PublishedTask(address: "10.88.0.2", ports: [port]),
     ])
-    #expect(script.contains("    tcp dport 8080 dnat ip to numgen inc mod 2 map { 0 : 10.88.0.2 . 80, 1 : 10.88.0.3 . 80 }\n"))
-    #expect(script.contains(" . 80 }\n    tcp dport 8080 dnat ip to 10.88.0.2:80\n"), "for the moment in which the map is replaced")
+    #expect(
+      script.contains("    tcp dport 8080 dnat ip to numgen inc mod 2 map { 0 : 10.88.0.2 . 80, 1 : 10.88.0.3 . 80 }\n")
+    )
+    #expect(
+      script.contains(" . 80 }\n    tcp dport 8080 dnat ip to 10.88.0.2:80\n"),
+      "for the moment in which the map is replaced")
   }
 
   @Test func anAddressComesBeforeTheWildcardOfTheSamePort() throws {
     let script = rules.script(publishing: [
       PublishedTask(address: "10.88.0.2", ports: [PublishedPort(hostPort: 53, containerPort: 53, transport: .udp)]),
-      PublishedTask(address: "10.88.0.3", ports: [PublishedPort(hostIP: "127.0.0.1", hostPort: 53, containerPort: 5353, transport: .udp)]),
+      PublishedTask(
+        address: "10.88.0.3",
+        ports: [PublishedPort(hostIP: "127.0.0.1", hostPort: 53, containerPort: 5353, transport: .udp)]),
     ])
-    let specific = try #require(script.firstRange(of: "ip daddr 127.0.0.1 udp dport 53 dnat ip to numgen inc mod 1 map { 0 : 10.88.0.3 . 5353 }"))
-    let wildcard = try #require(script.firstRange(of: "    udp dport 53 dnat ip to numgen inc mod 1 map { 0 : 10.88.0.2 . 53 }"))
+    let specific = try #require(
+      script.firstRange(of: "ip daddr 127.0.0.1 udp dport 53 dnat ip to numgen inc mod 1 map { 0 : 10.88.0.3 . 5353 }"))
+    let wildcard = try #require(
+      script.firstRange(of: "    udp dport 53 dnat ip to numgen inc mod 1 map { 0 : 10.88.0.2 . 53 }"))
     #expect(specific.lowerBound < wildcard.lowerBound)
   }
 
   @Test func containersCannotReachTheNodesLoopback() {
-    let script = rules.script(publishing: [PublishedTask(address: "10.88.0.2", ports: [PublishedPort(hostPort: 1, containerPort: 1)])])
+    let script = rules.script(publishing: [
+      PublishedTask(address: "10.88.0.2", ports: [PublishedPort(hostPort: 1, containerPort: 1)])
+    ])
     #expect(script.contains("iifname \"warren0\" ip daddr 127.0.0.0/8 drop"))
   }
 
@@ -59,7 +71,9 @@ import Testing
     let script = rules.script(publishing: [])
     #expect(script.contains("iifname \"warren0\" ip saddr != 10.88.0.0/16 drop"))
     #expect(script.contains("iifname != { \"warren0\", \"lo\" } ip saddr 10.88.0.0/16 drop"))
-    #expect(script.contains("    ip daddr 127.0.0.0/8 return\n    fib daddr type local jump publish\n"), "what is published on 127.0.0.1 stays there")
+    #expect(
+      script.contains("    ip daddr 127.0.0.0/8 return\n    fib daddr type local jump publish\n"),
+      "what is published on 127.0.0.1 stays there")
   }
 
   @Test func aRangeIsOneRuleForEachTask() {

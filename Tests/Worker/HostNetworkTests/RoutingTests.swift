@@ -18,15 +18,22 @@ import Testing
   }
 
   private static func service(_ number: Int) -> NetworkRecord {
-    .service(ServiceRecord(id: ServiceID("s\(number)"), name: "s\(number)", virtualIP: range.virtualIPs[number + 1], networks: []))
+    .service(
+      ServiceRecord(
+        id: ServiceID("s\(number)"), name: "s\(number)", virtualIP: range.virtualIPs[number + 1], networks: []))
   }
 
   private static func address(_ node: Int, _ last: Int = 2) -> IPv4Address { range.blocks[node][last] }
 
-  private static func task(on node: Int, _ last: Int = 2, _ state: TaskEndpoint.State = .serving, of service: Int = 0, in network: String = "default")
+  private static func task(
+    on node: Int, _ last: Int = 2, _ state: TaskEndpoint.State = .serving, of service: Int = 0,
+    in network: String = "default"
+  )
     -> NetworkRecord
   {
-    var task = TaskEndpoint(id: TaskID("t\(node).\(last)"), service: ServiceID("s\(service)"), node: NodeID("n\(node)"), address: address(node, last))
+    var task = TaskEndpoint(
+      id: TaskID("t\(node).\(last)"), service: ServiceID("s\(service)"), node: NodeID("n\(node)"),
+      address: address(node, last))
     (task.state, task.networks) = (state, [network])
     return .endpoint(task)
   }
@@ -44,7 +51,10 @@ import Testing
   }
 
   @Test mutating func aNodeKnowsItsTasksBetterThanTheManagers() {
-    router.apply(Changes(updated: [Self.task(on: 0), Self.task(on: 1), Self.task(on: 1, 3, .notReady), Self.task(on: 1, 4, .stopping)]))
+    router.apply(
+      Changes(updated: [
+        Self.task(on: 0), Self.task(on: 1), Self.task(on: 1, 3, .notReady), Self.task(on: 1, 4, .stopping),
+      ]))
     router.setServing([])
     router.observe(["n1": PeerHealth(serving: [Self.address(1, 3), Self.address(1, 4)])])
     #expect(backends() == [Self.address(1, 3)])
@@ -95,7 +105,8 @@ import Testing
     for _ in 0..<80 {
       let pick = { (count: Int) in Int.random(in: 0..<count, using: &random) }
       // The last byte 1 is the host's network.
-      let task = Self.task(on: pick(3), 1 + pick(4), pick(2) == 0 ? .serving : .notReady, of: pick(3), in: "net\(pick(2))")
+      let task = Self.task(
+        on: pick(3), 1 + pick(4), pick(2) == 0 ? .serving : .notReady, of: pick(3), in: "net\(pick(2))")
       let service = Self.service(pick(3), at: pick(2) == 0 ? nil : Self.fixed, in: "net\(pick(2))")
       let record = pick(4) == 0 ? service : task
       router.apply(pick(3) == 0 ? Changes(removed: [record.id]) : Changes(updated: [record]))
@@ -111,11 +122,14 @@ import Testing
 
   @Test func aProbeSurvivesItsEncodingAndNoInputCrashesIt() {
     let probe = MeshProbe(
-      isInterested: true, trial: 0, yourEndpoint: HostPort("[2001:db8::1]:5"), serving: [Self.address(0), Self.address(1, 254)],
+      isInterested: true, trial: 0, yourEndpoint: HostPort("[2001:db8::1]:5"),
+      serving: [Self.address(0), Self.address(1, 254)],
       inUse: [Self.address(2)], tasks: PeerTasks([Self.address(0): "a"], draining: [Self.address(1)]))
     let packet = ProbePacket(sequence: 513, probe: probe, size: 200)
     #expect(ProbePacket(packet.bytes[...]) == packet)
-    for bytes in Fuzzer(corpus: [packet.bytes]) { #expect(ProbePacket(bytes[...]).map { $0.size == bytes.count + 20 } ?? true) }
+    for bytes in Fuzzer(corpus: [packet.bytes]) {
+      #expect(ProbePacket(bytes[...]).map { $0.size == bytes.count + 20 } ?? true)
+    }
   }
 
   private static func stackTask(on node: Int, _ change: (inout TaskEndpoint) -> Void = { _ in }) -> NetworkRecord {

@@ -16,13 +16,17 @@ import Testing
   }
 
   private func output(of script: String) -> ArchiveSource {
-    { [base] write in try await Program.run("sh", ["-ec", "cd \(base); \(script)"], to: "make an archive", output: write) }
+    { [base] write in
+      try await Program.run("sh", ["-ec", "cd \(base); \(script)"], to: "make an archive", output: write)
+    }
   }
 
   private func request(_ id: String) -> VolumeImport { VolumeImport(VolumeCopy(dataID: id, name: "data")) }
 
   private func task(_ volume: ClusterVolume) -> ClusterTask {
-    var task = ClusterTask(id: "t", serviceID: "s", serviceName: "db", slot: 1, revision: 1, spec: TaskSpec(container: ContainerSpec(image: "x")))
+    var task = ClusterTask(
+      id: "t", serviceID: "s", serviceName: "db", slot: 1, revision: 1,
+      spec: TaskSpec(container: ContainerSpec(image: "x")))
     task.volumes = [VolumeBinding(volume, at: "/data", pins: true)]
     return task
   }
@@ -35,7 +39,9 @@ import Testing
 
   @Test func aCopyKeepsModesLinksAndHoles() async throws {
     try await directories.make("a", name: "data")
-    try await shell("cd volumes/a/data; echo x >f; chmod 4750 f; ln f hard; ln -s /etc/passwd soft; mkfifo pipe; truncate -s 64M holes; chmod 710 .")
+    try await shell(
+      "cd volumes/a/data; echo x >f; chmod 4750 f; ln f hard; ln -s /etc/passwd soft; mkfifo pipe; truncate -s 64M holes; chmod 710 ."
+    )
     try await directories.import(request("b")) { [directories] in
       try await directories.export("a", mayChange: false, to: $0)
     }
@@ -44,7 +50,10 @@ import Testing
     #expect(try await directories.checksum("a") == directories.checksum("b"))
     try await shell("echo y >volumes/b/data/f")
     #expect(try await directories.checksum("a") != directories.checksum("b"))
-    #expect(await directories.list(nil, withSizes: true).map { "\($0.dataID) \($0.name) \($0.sizeBytes != nil)" } == ["a data true", "b data true"])
+    #expect(
+      await directories.list(nil, withSizes: true).map { "\($0.dataID) \($0.name) \($0.sizeBytes != nil)" } == [
+        "a data true", "b data true",
+      ])
   }
 
   @Test(arguments: ["tar -C in -c .", "tar -C in -cz .", "tar -C in -c --format=ustar -b1 f"])
@@ -55,8 +64,10 @@ import Testing
   }
 
   @Test(arguments: [
-    "true", "echo text", "tar -C in -c f g | head -c 1024", "tar -C in -c f g | head -c 700", "tar -C in -cz f g | head -c 60",
-    "tar -C in -cP --transform 's,^f,../../../out/f,' f", "tar -C in -cP --transform 's,^f,link/f,' link f", "tar -C in -c f; exit 1",
+    "true", "echo text", "tar -C in -c f g | head -c 1024", "tar -C in -c f g | head -c 700",
+    "tar -C in -cz f g | head -c 60",
+    "tar -C in -cP --transform 's,^f,../../../out/f,' f", "tar -C in -cP --transform 's,^f,link/f,' link f",
+    "tar -C in -c f; exit 1",
   ])
   func aBadArchiveLeavesNothing(_ command: String) async throws {
     try await shell("mkdir in out; echo x >in/f; echo y >in/g; ln -s $PWD/out in/link")

@@ -14,15 +14,20 @@ struct AgentEngineTests {
       await node.engine.goAway()
       try await node.life { agent in
         await node.manager.assign(node.task())
-        try await eventually("the manager hears why") { await node.manager.node?.runtimeProblem == "the engine is away; start it" }
-        #expect(await node.manager.status("t")?.state == .assigned, "nothing is said of a task before it is known what runs here")
+        try await eventually("the manager hears why") {
+          await node.manager.node?.runtimeProblem == "the engine is away; start it"
+        }
+        #expect(
+          await node.manager.status("t")?.state == .assigned,
+          "nothing is said of a task before it is known what runs here")
         #expect(await !agent.isConnected)
 
         await node.engine.comeBack()
         try await eventually("it starts, and is well") {
           if let delay = node.clock.nextWakeup { node.clock.advance(by: delay) }
           let (status, told) = await (node.manager.status("t"), node.manager.node)
-          return status?.state == .running && told?.runtimeProblem.isEmpty == true && told?.description.runtimeVersion == "fake 1.0"
+          return status?.state == .running && told?.runtimeProblem.isEmpty == true
+            && told?.description.runtimeVersion == "fake 1.0"
         }
         #expect(await node.manager.sessions == 1)
         #expect(await node.engine.starts == ["t": 1])
@@ -43,7 +48,8 @@ struct AgentEngineTests {
           if let delay = node.clock.nextWakeup { node.clock.advance(by: delay) }
           let told = await node.manager.node
           let b = await node.manager.status("b")
-          return told?.runtimeProblem == Self.silence.message && b?.state == .preparing && b?.message == Self.silence.message
+          return told?.runtimeProblem == Self.silence.message && b?.state == .preparing
+            && b?.message == Self.silence.message
         }
         #expect(await node.manager.node?.description.runtimeVersion == "fake 1.0", "what it was is still known")
         // A task reports that it prepares before it calls the engine. Healed before that call, b would start.

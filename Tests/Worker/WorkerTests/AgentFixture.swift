@@ -6,7 +6,8 @@ import Testing
 
 @testable import Worker
 
-/// A node with a worker on a fake engine, in virtual time. The worker can be killed and started again on the same journal.
+/// A node with a worker on a fake engine, in virtual time. The worker can be killed and started again on the same
+/// journal.
 struct AgentFixture: Sendable {
   let clock: ManualClock
   let engine: FakeEngine
@@ -50,7 +51,8 @@ struct AgentFixture: Sendable {
   /// One that does not run yet.
   func agent() async throws -> Agent {
     let clock = clock
-    var configuration = Agent.Configuration(node: ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1")))
+    var configuration = Agent.Configuration(
+      node: ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1")))
     configuration.jitter = { 1 }
     configuration.boot = await BootID(rawValue: "\(engine.boots)")
     configuration.sweepInterval = sweepInterval
@@ -66,7 +68,9 @@ struct AgentFixture: Sendable {
       clock: clock, now: { clock.timestamp }, logger: logger)
   }
 
-  func loseJournal() { for suffix in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: journalPath + suffix) } }
+  func loseJournal() {
+    for suffix in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: journalPath + suffix) }
+  }
 
   func task(_ id: TaskID = "t", _ change: (inout TaskSpec) -> Void = { _ in }) -> ClusterTask {
     var spec = TaskSpec(container: ContainerSpec(image: "web"))
@@ -88,7 +92,9 @@ struct AgentFixture: Sendable {
   }
 
   /// Waits until the manager no longer has the task.
-  func gone(_ id: TaskID = "t") async throws { try await eventually("\(id) is gone") { await manager.status(id) == nil } }
+  func gone(_ id: TaskID = "t") async throws {
+    try await eventually("\(id) is gone") { await manager.status(id) == nil }
+  }
 
   /// Waits until somebody sleeps, and lets the time pass until the first of them wakes. Returns how long that was.
   @discardableResult

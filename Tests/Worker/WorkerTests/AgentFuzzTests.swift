@@ -4,7 +4,8 @@ import Testing
 
 @testable import Worker
 
-/// A worker to which everything happens, in any order. Afterwards exactly what is wanted runs, and nothing else is there.
+/// A worker to which everything happens, in any order. Afterwards exactly what is wanted runs, and nothing else is
+/// there.
 struct AgentFuzzTests {
   private struct Storm {
     var random: SeededGenerator
@@ -24,17 +25,26 @@ struct AgentFuzzTests {
         guard let id = assigned.randomElement(using: &random) else { return }
         await node.manager.want(number(0..<3) == 0 ? .remove : .shutdown, of: id)
       case 3: if let id = assigned.randomElement(using: &random), number(0..<4) == 0 { await node.manager.drop(id) }
-      case 4, 5: if let id = await node.engine.running.keys.sorted().randomElement(using: &random) { await node.engine.exit(id, code: 1) }
-      case 6: if let step = steps.randomElement(using: &random) { await node.engine.fail(step, .error(WarrenError(.internalError, "no luck"))) }
+      case 4, 5:
+        if let id = await node.engine.running.keys.sorted().randomElement(using: &random) {
+          await node.engine.exit(id, code: 1)
+        }
+      case 6:
+        if let step = steps.randomElement(using: &random) {
+          await node.engine.fail(step, .error(WarrenError(.internalError, "no luck")))
+        }
       case 7: if let step = steps.randomElement(using: &random) { await node.engine.fail(step, .stuck) }
       case 8: number(0..<2) == 0 ? await node.engine.goAway() : await node.engine.comeBack()
       case 9: await node.manager.disconnect()
-      case 10: await node.manager.refuse(number(0..<3) == 0 ? WarrenError(.unavailable, "no manager here; try another") : nil)
+      case 10:
+        await node.manager.refuse(number(0..<3) == 0 ? WarrenError(.unavailable, "no manager here; try another") : nil)
       default: node.clock.advance(by: .milliseconds(number(1..<4000)))
       }
     }
 
-    private var steps: [FakeEngine.Step] { FakeEngine.Step.allCases.filter { ![.listing, .recovering, .sweeping].contains($0) } }
+    private var steps: [FakeEngine.Step] {
+      FakeEngine.Step.allCases.filter { ![.listing, .recovering, .sweeping].contains($0) }
+    }
   }
 
   @Test(arguments: 1...25) func afterAnyStormEverythingIsAsWanted(seed: UInt64) async throws {
@@ -71,14 +81,19 @@ struct AgentFuzzTests {
       if task.desiredState != .running || state.isTerminal {
         guard state.isTerminal else { return false }
       } else {
-        guard state == .running, let pid = await node.engine.running["\(task.id)-\(task.status.attempt)"], pid == task.status.pid else {
+        guard state == .running, let pid = await node.engine.running["\(task.id)-\(task.status.attempt)"],
+          pid == task.status.pid
+        else {
           return false
         }
-        inventory.formUnion(["container \(task.id)-\(task.status.attempt)", "network \(task.id)-\(task.status.attempt)"])
+        inventory.formUnion([
+          "container \(task.id)-\(task.status.attempt)", "network \(task.id)-\(task.status.attempt)",
+        ])
       }
     }
     // Logs of a task that ended before it ever ran need not be there.
     let found = await node.engine.inventory
-    return found.filter { !$0.hasPrefix("logs") } == inventory && found.isSubset(of: inventory.union(tasks.map { "logs \($0.id)" }))
+    return found.filter { !$0.hasPrefix("logs") } == inventory
+      && found.isSubset(of: inventory.union(tasks.map { "logs \($0.id)" }))
   }
 }

@@ -45,7 +45,8 @@ struct AgentRestartTests {
           if let delay = node.clock.nextWakeup { node.clock.advance(by: delay) }
           let once = await node.manager.status("once")
           let again = await node.manager.status("again")
-          return once?.state == .failed && once?.lastExit?.code == 42 && again?.state == .running && again?.lastExit?.code == 43
+          return once?.state == .failed && once?.lastExit?.code == 42 && again?.state == .running
+            && again?.lastExit?.code == 43
         }
       }
     }
@@ -146,7 +147,8 @@ struct AgentRestartTests {
   }
 
   /// Killed at each step of a start: one container runs in the end, and nothing else is there.
-  @Test(arguments: [FakeEngine.Step.fetching, .connecting, .creating, .created, .starting, .started]) func killedWhileStarting(
+  @Test(arguments: [FakeEngine.Step.fetching, .connecting, .creating, .created, .starting, .started])
+  func killedWhileStarting(
     _ step: FakeEngine.Step
   ) async throws {
     try await AgentFixture.with { node in
@@ -168,7 +170,9 @@ struct AgentRestartTests {
   }
 
   /// Killed at each step of a restart after an exit: the exit is counted once and not taken for another.
-  @Test(arguments: [FakeEngine.Step.removing, .disconnecting, .removed]) func killedWhileRestarting(_ step: FakeEngine.Step) async throws {
+  @Test(arguments: [FakeEngine.Step.removing, .disconnecting, .removed]) func killedWhileRestarting(
+    _ step: FakeEngine.Step
+  ) async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task("once") { $0.restart.condition = .onFailure })
@@ -187,7 +191,8 @@ struct AgentRestartTests {
   }
 
   /// Killed at each step of an end: nothing is left.
-  @Test(arguments: [FakeEngine.Step.stopping, .stopped, .removing, .disconnecting, .removed, .forgetting, .forgotten]) func killedWhileEnding(
+  @Test(arguments: [FakeEngine.Step.stopping, .stopped, .removing, .disconnecting, .removed, .forgetting, .forgotten])
+  func killedWhileEnding(
     _ step: FakeEngine.Step
   ) async throws {
     try await AgentFixture.with { node in

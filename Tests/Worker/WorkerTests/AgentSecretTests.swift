@@ -35,7 +35,8 @@ import Testing
   }
 
   /// Lets restart and reconnect delays pass until the condition holds.
-  private func advance(_ node: AgentFixture, until condition: @escaping @Sendable () async throws -> Bool) async throws {
+  private func advance(_ node: AgentFixture, until condition: @escaping @Sendable () async throws -> Bool) async throws
+  {
     try await eventually("the worker gets there") {
       if let delay = node.clock.nextWakeup { node.clock.advance(by: delay) }
       return try await condition()
@@ -46,7 +47,9 @@ import Testing
     try await AgentFixture.with { node in
       try await start(secret(), on: node)
       for file in try FileManager.default.subpathsOfDirectory(atPath: node.directory) {
-        #expect(FileManager.default.contents(atPath: "\(node.directory)/\(file)")?.range(of: Data("hunter2".utf8)) == nil, "\(file)")
+        #expect(
+          FileManager.default.contents(atPath: "\(node.directory)/\(file)")?.range(of: Data("hunter2".utf8)) == nil,
+          "\(file)")
       }
       #expect(try FileManager.default.contentsOfDirectory(atPath: "\(node.directory)/mounts").isEmpty)
       await rebootOffline(node)
@@ -80,7 +83,9 @@ import Testing
     try await AgentFixture.with { node in
       await node.manager.assign(task(node))
       try await node.life { _ in
-        try await eventually("it says why") { await node.manager.status("t")?.message.contains("waiting for a manager") == true }
+        try await eventually("it says why") {
+          await node.manager.status("t")?.message.contains("waiting for a manager") == true
+        }
         await node.manager.want(.remove, of: "t")
         try await node.gone()
         try await node.nothingLeft()
@@ -92,11 +97,14 @@ import Testing
     try await AgentFixture.with { node in
       try await start(secret(), on: node)
       let journal = try Journal(path: node.journalPath)
-      let sealed = try #require(try await journal.database.read { try Data.fetchOne($0, sql: "SELECT sealed FROM secret") })
+      let sealed = try #require(
+        try await journal.database.read { try Data.fetchOne($0, sql: "SELECT sealed FROM secret") })
       await node.manager.grant([])
       try await node.life { _ in
         try await eventually("no file has it") {
-          ["", "-wal"].allSatisfy { FileManager.default.contents(atPath: node.journalPath + $0)?.range(of: sealed) == nil }
+          ["", "-wal"].allSatisfy {
+            FileManager.default.contents(atPath: node.journalPath + $0)?.range(of: sealed) == nil
+          }
         }
       }
       #expect(try await journal.secrets.read().records.isEmpty)
@@ -105,7 +113,9 @@ import Testing
 
   @Test func variablesAndTheLoginOfTheImagesRegistryArePassedIn() async throws {
     try await AgentFixture.with { node in
-      let logins = ["docker.io", "other.example"].map { NodeSecret(id: .init($0), kind: .registry, name: $0, data: Array($0.utf8)) }
+      let logins = ["docker.io", "other.example"].map {
+        NodeSecret(id: .init($0), kind: .registry, name: $0, data: Array($0.utf8))
+      }
       var task = task(node)
       task.spec.container.secretEnv = exchange(&task.spec.container.secrets, with: [])
       task.spec.container.secretEnv[0].target = "PASSWORD"

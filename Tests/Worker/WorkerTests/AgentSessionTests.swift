@@ -106,8 +106,12 @@ struct AgentSessionTests {
         try await node.skipSleep()
         try await node.told(.shutdown, of: "stopped")
         try await node.told(.running, of: "new")
-        try await eventually("only what is wanted runs") { await node.engine.running.keys.sorted() == ["kept-0", "new-0"] }
-        try await eventually("logs are kept of what is known") { await !node.engine.inventory.contains("logs forgotten") }
+        try await eventually("only what is wanted runs") {
+          await node.engine.running.keys.sorted() == ["kept-0", "new-0"]
+        }
+        try await eventually("logs are kept of what is known") {
+          await !node.engine.inventory.contains("logs forgotten")
+        }
         #expect(await node.engine.starts["kept"] == 1)
       }
     }
@@ -115,7 +119,9 @@ struct AgentSessionTests {
 
   /// All workers lose a manager at the same moment, and must not come back at the same one.
   @Test func thePauseBetweenAttemptsIsPartlyChance() {
-    let jitter = Agent.Configuration(node: ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1"))).jitter
+    let jitter = Agent.Configuration(
+      node: ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1"))
+    ).jitter
     let parts = (0..<100).map { _ in jitter() }
     #expect(parts.allSatisfy { (0.5...1).contains($0) } && Set(parts).count > 50)
   }

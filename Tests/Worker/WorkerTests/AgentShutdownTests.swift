@@ -8,7 +8,8 @@ import Testing
   private func order(_ services: KeyValuePairs<String, [String]>) -> [[String]] {
     let containers = services.map { name, startsAfter in
       var task = ClusterTask(
-        id: TaskID(name), serviceID: ServiceID(name), serviceName: name, slot: 1, revision: 1, spec: TaskSpec(container: ContainerSpec(image: "i")))
+        id: TaskID(name), serviceID: ServiceID(name), serviceName: name, slot: 1, revision: 1,
+        spec: TaskSpec(container: ContainerSpec(image: "i")))
       task.startsAfter = startsAfter
       return TaskContainer(task: task, attempt: 0)
     }
@@ -16,7 +17,10 @@ import Testing
   }
 
   @Test func dependantsStopFirst() {
-    #expect(order(["db": [], "api": ["DB"], "web": ["api", "elsewhere"], "other": []]) == [["web", "other"], ["api"], ["db"]])
+    #expect(
+      order(["db": [], "api": ["DB"], "web": ["api", "elsewhere"], "other": []]) == [
+        ["web", "other"], ["api"], ["db"],
+      ])
     #expect(order(["a": ["b"], "b": ["a"]]) == [["a", "b"]])
   }
 

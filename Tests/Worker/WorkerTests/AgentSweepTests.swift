@@ -18,7 +18,9 @@ struct AgentSweepTests {
         try await eventually("it is removed") { await node.engine.running == ["t-0": pid] }
         await node.engine.leaveBehind("y-0", running: false)
         #expect(try await node.skipSleep() == .seconds(600))
-        try await eventually("the next, too") { await node.engine.inventory == ["container t-0", "network t-0", "logs t"] }
+        try await eventually("the next, too") {
+          await node.engine.inventory == ["container t-0", "network t-0", "logs t"]
+        }
       }
     }
   }

@@ -26,7 +26,8 @@ struct AgentTests {
       try await node.life { agent in
         await node.manager.assign(node.task())
         try await node.told(.running)
-        #expect(try await #require(throws: WarrenError.self) { try await agent.container(of: "other") }.code == .notFound)
+        #expect(
+          try await #require(throws: WarrenError.self) { try await agent.container(of: "other") }.code == .notFound)
       }
     }
   }
@@ -57,7 +58,9 @@ struct AgentTests {
         let journal = try Journal(path: node.journalPath)
         // The node may be writing just then.
         func alter(_ sql: String) async throws {
-          try await eventually("the journal is changed") { (try? await journal.database.write { try $0.execute(sql: sql) }) != nil }
+          try await eventually("the journal is changed") {
+            (try? await journal.database.write { try $0.execute(sql: sql) }) != nil
+          }
         }
         try await alter("ALTER TABLE task RENAME TO elsewhere")
         await node.manager.want(.remove, of: "t")
@@ -122,7 +125,9 @@ struct AgentTests {
   }
 
   @Test func whatFailsOnceIsTriedAgain() async throws {
-    for step in [FakeEngine.Step.connecting, .creating, .created, .starting, .started, .removing, .disconnecting, .removed] {
+    for step in [
+      FakeEngine.Step.connecting, .creating, .created, .starting, .started, .removing, .disconnecting, .removed,
+    ] {
       try await AgentFixture.with { node in
         try await node.life { _ in
           let isRemoval = [.removing, .disconnecting, .removed].contains(step)

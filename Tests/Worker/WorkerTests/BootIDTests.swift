@@ -4,7 +4,9 @@ import Testing
 
 struct BootIDTests {
   private let kernel = "0b1f8d2e-77aa-4a1c-9c8e-3f6f6a1f0a55\n"
-  private func stat(_ start: Int) -> String { "1 (in) it (d) S 0 1 1 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 \(start) 169000 3000" }
+  private func stat(_ start: Int) -> String {
+    "1 (in) it (d) S 0 1 1 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 \(start) 169000 3000"
+  }
 
   @Test func anotherKernelOrAnotherFirstProcessIsAnotherBoot() throws {
     let boot = try #require(BootID(kernel: kernel, firstProcess: stat(42)))

@@ -25,7 +25,9 @@ struct CheckupTests {
   }
 
   /// A machine whose container was just started, and what was done then.
-  private func running(imageCheck: HealthCheck? = nil, _ change: (inout TaskSpec) -> Void) -> (TaskMachine, [TaskMachine.Action]) {
+  private func running(imageCheck: HealthCheck? = nil, _ change: (inout TaskSpec) -> Void) -> (
+    TaskMachine, [TaskMachine.Action]
+  ) {
     var machine = TaskMachine(record: TaskRecord(assigned: task(change)), boot: BootID(rawValue: "1"))
     _ = machine.handle(.begin(nil), now: start)
     let made = machine.handle(.created(CreatedContainer(address: "10.0.0.2", imageCheck: imageCheck)), now: start)
@@ -58,9 +60,12 @@ struct CheckupTests {
     #expect(begun.contains(.probe(.readiness, readiness, after: .zero)))
     #expect(machine.record.status.health == TaskHealth(state: .starting, isReady: false) && !machine.record.status.isUp)
 
-    #expect(machine.handle(.probed(.readiness, attempt: 0, unwell()), now: at(1)).last == .probe(.readiness, readiness, after: .seconds(1)))
+    #expect(
+      machine.handle(.probed(.readiness, attempt: 0, unwell()), now: at(1)).last
+        == .probe(.readiness, readiness, after: .seconds(1)))
     let ready = machine.handle(.probed(.readiness, attempt: 0, well), now: at(2))
-    #expect(ready.prefix(2) == [.save, .publish(true)] && ready.last == .probe(.readiness, readiness, after: .seconds(10)))
+    #expect(
+      ready.prefix(2) == [.save, .publish(true)] && ready.last == .probe(.readiness, readiness, after: .seconds(10)))
     #expect(machine.record.status.isUp && machine.record.status.since == start)
 
     for second in [12, 22] as [Double] {
@@ -69,17 +74,23 @@ struct CheckupTests {
     #expect(machine.handle(.probed(.readiness, attempt: 0, unwell()), now: at(32)).contains(.publish(false)))
     #expect(machine.record.status.health == TaskHealth(state: .unhealthy, isReady: false, output: "HTTP 503"))
     #expect(machine.phase == .running(since: start), "it is not restarted for that")
-    #expect(machine.handle(.probed(.readiness, attempt: 0, well), now: at(42)).contains(.publish(true)), "one success is enough")
+    #expect(
+      machine.handle(.probed(.readiness, attempt: 0, well), now: at(42)).contains(.publish(true)),
+      "one success is enough")
   }
 
   @Test func whatStandsByIsReadyButInNoPort() {
     var (machine, begun) = running { $0.readiness = check() }
     var told = machine.container.task
     told.isStandby = true
-    #expect(machine.handle(.assigned(told), now: at(1)) == [.save, .report(machine.record.status)] && machine.record.status.isStandby)
+    #expect(
+      machine.handle(.assigned(told), now: at(1)) == [.save, .report(machine.record.status)]
+        && machine.record.status.isStandby)
     #expect(machine.handle(.assigned(told), now: at(1)) == [], "told again")
     let ready = machine.handle(.probed(.readiness, attempt: 0, well), now: at(2))
-    #expect(machine.record.status.isUp && !machine.record.status.isServing && !ready.contains { if case .publish = $0 { true } else { false } })
+    #expect(
+      machine.record.status.isUp && !machine.record.status.isServing
+        && !ready.contains { if case .publish = $0 { true } else { false } })
     told.isStandby = false
     #expect(machine.handle(.assigned(told), now: at(3)) == [.save, .publish(true), .report(machine.record.status)])
     #expect(machine.record.status.isServing)
@@ -114,7 +125,8 @@ struct CheckupTests {
     _ = machine.handle(.probed(.readiness, attempt: 0, failure), now: at(1))
     #expect(machine.record.status.health?.lastLines == ["cannot reach the database"])
     failure.lastLines = ["more"]
-    #expect(machine.handle(.probed(.readiness, attempt: 0, failure), now: at(60)).count == 1, "a log that goes on is no news")
+    #expect(
+      machine.handle(.probed(.readiness, attempt: 0, failure), now: at(60)).count == 1, "a log that goes on is no news")
     _ = machine.handle(.probed(.readiness, attempt: 0, well), now: at(61))
     #expect(machine.record.status.health?.lastLines == [])
     _ = machine.handle(.exited(ExitStatus(code: 3, reason: "exited with 3", at: at(62))), now: at(62))
@@ -142,7 +154,8 @@ struct CheckupTests {
     #expect(stopped.first == .save && stopped.last == .stop)
     #expect(machine.record.status.message == "unhealthy: no answer within 3s")
     // It ends well, and is restarted nevertheless.
-    #expect(machine.handle(.stopped(ExitStatus(code: 0, reason: "exited", at: at(12))), now: at(12)) == [.save, .remove])
+    #expect(
+      machine.handle(.stopped(ExitStatus(code: 0, reason: "exited", at: at(12))), now: at(12)) == [.save, .remove])
     #expect(machine.record.status.lastExit?.reason == "unhealthy: no answer within 3s")
     let next = machine.handle(.removed(), now: at(12))
     #expect(next.contains(.wait(.seconds(1))) && machine.record.attempt == 1)
@@ -150,10 +163,14 @@ struct CheckupTests {
   }
 
   @Test func theStartPeriodIsForgiven() throws {
-    let liveness = check { ($0.startPeriod, $0.interval, $0.startInterval, $0.retries) = (.seconds(30), .seconds(5), .seconds(1), 3) }
+    let liveness = check {
+      ($0.startPeriod, $0.interval, $0.startInterval, $0.retries) = (.seconds(30), .seconds(5), .seconds(1), 3)
+    }
     var checkup = try #require(Checkup(of: task { $0.liveness = liveness }, startedAt: start))
     for second in 0..<45 { checkup.take(unwell(), of: .liveness, now: at(Double(second))) }
-    #expect(checkup.isDead == nil && checkup.pause(.liveness) == .seconds(1), "two of three that count, however often it is asked")
+    #expect(
+      checkup.isDead == nil && checkup.pause(.liveness) == .seconds(1),
+      "two of three that count, however often it is asked")
     checkup.take(unwell(), of: .liveness, now: at(45))
     #expect(checkup.isDead == "HTTP 503")
 
@@ -165,7 +182,9 @@ struct CheckupTests {
   }
 
   @Test func aClockThatIsSetDoesNotEndTheStartPeriod() throws {
-    let liveness = check { ($0.startPeriod, $0.interval, $0.startInterval, $0.retries) = (.seconds(30), .seconds(5), .seconds(1), 1) }
+    let liveness = check {
+      ($0.startPeriod, $0.interval, $0.startInterval, $0.retries) = (.seconds(30), .seconds(5), .seconds(1), 1)
+    }
     for jump in [7200, -7200] as [Double] {
       var checkup = try #require(Checkup(of: task { $0.liveness = liveness }, startedAt: start))
       for second in 0..<34 { checkup.take(unwell(), of: .liveness, now: at(Double(second) + (second < 10 ? 0 : jump))) }
@@ -213,7 +232,10 @@ struct CheckupTests {
     let liveness = check { $0.retries = 1 }
     var (machine, _) = running { $0.liveness = liveness }
     for second in 0..<100 {
-      #expect(machine.handle(.probed(.liveness, attempt: 0, nil), now: at(Double(second))) == [.probe(.liveness, liveness, after: .seconds(1))])
+      #expect(
+        machine.handle(.probed(.liveness, attempt: 0, nil), now: at(Double(second))) == [
+          .probe(.liveness, liveness, after: .seconds(1))
+        ])
     }
   }
 
@@ -233,8 +255,12 @@ struct CheckupTests {
     _ = machine.handle(.probed(.readiness, attempt: 0, well), now: at(1))
     var next = TaskMachine(record: machine.record, boot: BootID(rawValue: "1"))
     let adopted = next.handle(.begin(.running(pid: 7, address: "10.0.0.2")), now: at(5))
-    #expect(adopted.contains(.publish(true)) && adopted.contains(.probe(.readiness, readiness, after: .zero)) && next.record.status.isUp)
-    #expect(!next.handle(.probed(.readiness, attempt: 0, unwell()), now: at(6)).contains(.publish(false)), "as many failures as before")
+    #expect(
+      adopted.contains(.publish(true)) && adopted.contains(.probe(.readiness, readiness, after: .zero))
+        && next.record.status.isUp)
+    #expect(
+      !next.handle(.probed(.readiness, attempt: 0, unwell()), now: at(6)).contains(.publish(false)),
+      "as many failures as before")
   }
 
   @Test func aRestartOfTheWorkerDoesNotSaveWhatWasUnwell() {
@@ -248,7 +274,8 @@ struct CheckupTests {
     next = TaskMachine(record: machine.record, boot: BootID(rawValue: "1"))
     _ = next.handle(.begin(.exited(ExitStatus(code: 0, reason: "exited", at: at(3)))), now: at(5))
     #expect(
-      next.record.status.lastExit?.reason == "unhealthy: stuck" && next.record.next == .restart(after: .seconds(1), message: "unhealthy: stuck"))
+      next.record.status.lastExit?.reason == "unhealthy: stuck"
+        && next.record.next == .restart(after: .seconds(1), message: "unhealthy: stuck"))
     #expect(machine.record.stopCause == .unhealthy && next.record.status.lastExit?.cause == .unhealthy)
     // The journal of an older release has only the message.
     var older = machine.record

@@ -17,7 +17,10 @@ struct JournalTests {
   @Test func remembersTheManagers() async throws {
     try await withFolder { folder in
       let path = "\(folder)/worker.sqlite"
-      let managers = [ManagerAddress(node: "m1", address: "a:1", weight: 0), ManagerAddress(node: "m2", address: "[::1]:2", weight: 7)]
+      let managers = [
+        ManagerAddress(node: "m1", address: "a:1", weight: 0),
+        ManagerAddress(node: "m2", address: "[::1]:2", weight: 7),
+      ]
       let journal = try Journal(path: path)
       #expect(try await journal.managers().isEmpty)
       try await journal.save(managers: [ManagerAddress(node: "m9", address: "old:1")])
@@ -30,11 +33,13 @@ struct JournalTests {
     var spec = TaskSpec(container: ContainerSpec(image: "web"))
     spec.container.env = ["A=b"]
     spec.ports = [PublishedPort(hostPort: 8080, containerPort: 80)]
-    var record = TaskRecord(assigned: ClusterTask(id: "t", serviceID: "s", serviceName: "web", slot: 2, revision: 7, spec: spec))
+    var record = TaskRecord(
+      assigned: ClusterTask(id: "t", serviceID: "s", serviceName: "web", slot: 2, revision: 7, spec: spec))
     record.attempt = 4
     record.stopCause = .unhealthy
     record.startedIn = BootID(rawValue: "boot/7")
-    record.status = TaskStatus(state: .waiting, attempt: 4, message: "exited with 3", since: Timestamp(seconds: 5, nanoseconds: 6))
+    record.status = TaskStatus(
+      state: .waiting, attempt: 4, message: "exited with 3", since: Timestamp(seconds: 5, nanoseconds: 6))
     record.status.lastExit = ExitStatus(code: 3, reason: "exited with 3", at: Timestamp(seconds: 5))
     record.status.nextAttemptAt = Timestamp(seconds: 9)
     _ = record.restarts.attemptEnded(.exited(code: 3), ranFor: .zero, policy: spec.restart, now: Timestamp(seconds: 5))
@@ -48,7 +53,8 @@ struct JournalTests {
     try await withFolder { folder in
       let journal = try Journal(path: "\(folder)/worker.sqlite")
       try await journal.save(record)
-      let progress = Data(#"{"attempt":4,"hasStarted":\#(hasStarted),"restarts":{"step":0,"recent":[],"granted":0}}"#.utf8)
+      let progress = Data(
+        #"{"attempt":4,"hasStarted":\#(hasStarted),"restarts":{"step":0,"recent":[],"granted":0}}"#.utf8)
       try await journal.database.write { try $0.execute(sql: "UPDATE task SET progress = ?", arguments: [progress]) }
       #expect(try await journal.load().map(\.startedIn) == [hasStarted ? .unknown : nil])
     }

@@ -105,7 +105,8 @@ struct LostJournalTests {
       let damaged = Data(repeating: 0x41, count: 5000)
       node.loseJournal()
       try damaged.write(to: URL(filePath: node.journalPath))
-      _ = try await Journal.recovering(path: node.journalPath, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+      _ = try await Journal.recovering(
+        path: node.journalPath, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
       #expect(try Data(contentsOf: URL(filePath: node.journalPath + ".damaged")) == damaged)
       try await node.life { agent in
         try await eventually("it is adopted") { (try? await agent.container(of: "t"))?.state == .running }
@@ -119,7 +120,9 @@ struct LostJournalTests {
       let journal = try Journal(path: node.journalPath)
       try await journal.pretendLaterVersion()
       let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-      let refused = await #expect(throws: WarrenError.self) { _ = try await Journal.recovering(path: node.journalPath, logger: logger) }
+      let refused = await #expect(throws: WarrenError.self) {
+        _ = try await Journal.recovering(path: node.journalPath, logger: logger)
+      }
       #expect(refused?.code == .failedPrecondition)
       #expect(FileManager.default.fileExists(atPath: node.journalPath))
     }

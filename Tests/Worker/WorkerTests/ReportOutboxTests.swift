@@ -4,7 +4,9 @@ import Testing
 @testable import Worker
 
 struct ReportOutboxTests {
-  private func update(_ id: TaskID, _ state: TaskState) -> TaskStatusUpdate { TaskStatusUpdate(taskID: id, status: TaskStatus(state: state)) }
+  private func update(_ id: TaskID, _ state: TaskState) -> TaskStatusUpdate {
+    TaskStatusUpdate(taskID: id, status: TaskStatus(state: state))
+  }
 
   @Test func theNewestPerTaskIsKeptInTheOrderTheyCame() {
     let outbox = ReportOutbox()

@@ -9,10 +9,13 @@ struct TaskMachineTableTests {
 
   private enum Phase: String, CaseIterable { case new, waiting, creating, starting, running, stopping, removing, ended }
   private enum Happening: String, CaseIterable {
-    case begin, assigned, unwanted, forgotten, progress, created, started, exited, probed, stopped, removed, failed, interrupted, timer
+    case begin, assigned, unwanted, forgotten, progress, created, started, exited, probed, stopped, removed, failed,
+      interrupted, timer
   }
 
-  private func task(_ desired: ClusterTask.DesiredState = .running, _ change: (inout TaskSpec) -> Void = { _ in }) -> ClusterTask {
+  private func task(_ desired: ClusterTask.DesiredState = .running, _ change: (inout TaskSpec) -> Void = { _ in })
+    -> ClusterTask
+  {
     var spec = TaskSpec(container: ContainerSpec(image: "web"))
     change(&spec)
     var task = ClusterTask(id: "t", serviceID: "s", serviceName: "web", slot: 1, revision: 1, spec: spec)
@@ -91,10 +94,14 @@ struct TaskMachineTableTests {
     .new: [.begin: "save preparing create", .unwanted: "save", .forgotten: "save"],
     .waiting: [.unwanted: "save save shutdown", .forgotten: "save save shutdown forget", .timer: "preparing create"],
     .creating: [
-      .unwanted: "save cancel", .forgotten: "save cancel", .progress: "preparing", .created: "save starting start", .failed: "save remove",
+      .unwanted: "save cancel", .forgotten: "save cancel", .progress: "preparing", .created: "save starting start",
+      .failed: "save remove",
       .interrupted: "save remove",
     ],
-    .starting: [.unwanted: "save", .forgotten: "save", .started: "running watch probe", .failed: "save remove", .interrupted: "save remove"],
+    .starting: [
+      .unwanted: "save", .forgotten: "save", .started: "running watch probe", .failed: "save remove",
+      .interrupted: "save remove",
+    ],
     .running: [
       .unwanted: "save stopping stop", .forgotten: "save stopping stop", .exited: "running save remove",
       .probed: "save stopping stop",
@@ -139,8 +146,10 @@ struct TaskMachineTableTests {
     #expect(machine.record.restarts == RestartDecider())
   }
 
-  /// The journal has what was decided; the next life neither decides again nor takes a removed container for a lost one.
-  @Test(arguments: [nil, RuntimeContainer.State.lost, .exited(ExitStatus(code: 3, reason: "", at: .epoch))]) func aRemovalThatWasCutShortGoesOn(
+  /// The journal has what was decided; the next life neither decides again nor takes a removed container for a lost
+  /// one.
+  @Test(arguments: [nil, RuntimeContainer.State.lost, .exited(ExitStatus(code: 3, reason: "", at: .epoch))])
+  func aRemovalThatWasCutShortGoesOn(
     _ found: RuntimeContainer.State?
   ) {
     let before = machine(in: .removing).record

@@ -184,7 +184,8 @@ import Testing
     machine = running { $0.readiness = check }
     let ready = machine.handle(.probed(.readiness, attempt: 0, ProbeOutcome(isSuccess: true, output: "")), now: start)
     #expect(ready.prefix(2) == [.save, .publish(true)])
-    let unready = machine.handle(.probed(.readiness, attempt: 0, ProbeOutcome(isSuccess: false, output: "")), now: start)
+    let unready = machine.handle(
+      .probed(.readiness, attempt: 0, ProbeOutcome(isSuccess: false, output: "")), now: start)
     #expect(unready.prefix(2) == [.publish(false), .save])
   }
 
@@ -193,7 +194,8 @@ import Testing
     _ = machine.handle(.begin(nil), now: start)
     #expect(machine.handle(.rejected(message: "built for arm64"), now: start) == [.save, .remove])
     let removed = machine.handle(.removed(), now: start)
-    #expect(states(removed) == [.rejected] && machine.record.status.message == "built for arm64" && machine.phase == .ended)
+    #expect(
+      states(removed) == [.rejected] && machine.record.status.message == "built for arm64" && machine.phase == .ended)
     #expect(machine.handle(.forgotten, now: start) == [.forget])
   }
 
@@ -227,7 +229,10 @@ import Testing
   @Test func shutdownStopsRemovesAndEnds() {
     var machine = running()
     #expect(machine.handle(.assigned(unwanted()), now: start).contains(.stop))
-    #expect(machine.handle(.stopped(ExitStatus(code: 143, reason: "killed by SIGTERM", at: start)), now: start) == [.save, .remove])
+    #expect(
+      machine.handle(.stopped(ExitStatus(code: 143, reason: "killed by SIGTERM", at: start)), now: start) == [
+        .save, .remove,
+      ])
     #expect(states(machine.handle(.removed(), now: start)) == [.shutdown])
     #expect(machine.record.status.lastExit?.code == 143)
     #expect(machine.handle(.forgotten, now: start) == [.forget])
@@ -277,7 +282,9 @@ import Testing
     #expect(machine.record.status.lastExit == exit)
   }
 
-  @Test(arguments: [nil, RuntimeContainer.State.lost]) func aContainerLostWithItsRuntimeEndedIfItHadStarted(_ found: RuntimeContainer.State?) {
+  @Test(arguments: [nil, RuntimeContainer.State.lost]) func aContainerLostWithItsRuntimeEndedIfItHadStarted(
+    _ found: RuntimeContainer.State?
+  ) {
     var machine = TaskMachine(record: running().record, boot: boot)
     #expect(machine.handle(.begin(found), now: start) == [.save, .remove])
     #expect(machine.record.status.lastExit?.code == -1)
@@ -290,7 +297,9 @@ import Testing
   }
 
   /// However often the machine goes down: its containers start again at once, and none of it counts against them.
-  @Test(arguments: [nil, RuntimeContainer.State.lost]) func aContainerLostWithItsMachineIsNotToBlame(_ found: RuntimeContainer.State?) {
+  @Test(arguments: [nil, RuntimeContainer.State.lost]) func aContainerLostWithItsMachineIsNotToBlame(
+    _ found: RuntimeContainer.State?
+  ) {
     var record = running { $0.restart.maxAttempts = 1 }.record
     for attempt in 1...5 {
       var machine = TaskMachine(record: record, boot: BootID(rawValue: "after \(attempt)"))
@@ -312,7 +321,8 @@ import Testing
     #expect(machine.record.status.message == "lost when its machine went down; the restart policy is none")
   }
 
-  /// Any order of events: never two calls to the runtime at once, never a container made while another may exist, and in the end nothing.
+  /// Any order of events: never two calls to the runtime at once, never a container made while another may exist, and
+  /// in the end nothing.
   @Test(arguments: 0..<200) func randomLives(_ seed: UInt64) {
     var random = SeededGenerator(seed: seed)
     var machine = machine { spec in
@@ -326,7 +336,11 @@ import Testing
     for step in 0..<300 where !forgotten {
       now = now + .milliseconds(Int64(random.next() % 5000))
       if queue.isEmpty || random.next() % 7 == 0 {
-        if step > 200 || random.next() % 20 == 0 { queue.append(.forgotten) } else if random.next() % 10 == 0 { queue.append(.assigned(unwanted())) }
+        if step > 200 || random.next() % 20 == 0 {
+          queue.append(.forgotten)
+        } else if random.next() % 10 == 0 {
+          queue.append(.assigned(unwanted()))
+        }
       }
       guard !queue.isEmpty else { continue }
       let event = queue.remove(at: Int(random.next() % UInt64(queue.count)))

@@ -1,8 +1,9 @@
 import ClusterModel
 package import X509
 
-/// Names an authority by its key: the first 128 bits of SHA-256 over its public key (SubjectPublicKeyInfo, DER), as 32 lower-case
-/// hexadecimal characters. Whoever wants to be taken for this authority has to find another key with the same 128 bits.
+/// Names an authority by its key: the first 128 bits of SHA-256 over its public key (SubjectPublicKeyInfo, DER), as 32
+/// lower-case hexadecimal characters. Whoever wants to be taken for this authority has to find another key with the
+/// same 128 bits.
 package struct AuthorityPin: Hashable, Sendable, CustomStringConvertible {
   static let characters = 32
 

@@ -15,7 +15,8 @@ extension Certificate {
     }
   }
 
-  /// SHA-256 of the public key (SubjectPublicKeyInfo, DER) in lower-case hexadecimal: what names a key in the store and in messages.
+  /// SHA-256 of the public key (SubjectPublicKeyInfo, DER) in lower-case hexadecimal: what names a key in the store and
+  /// in messages.
   package var keyFingerprint: String { Self.fingerprint(of: publicKey) }
 
   package static func fingerprint(of key: PublicKey) -> String {

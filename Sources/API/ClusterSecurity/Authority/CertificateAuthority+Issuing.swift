@@ -9,14 +9,15 @@ extension CertificateAuthority {
 
   /// The chain to show in handshakes: the new certificate first, then what leads to the roots.
   ///
-  /// The identity is in the one URI among the alternative names (`NodeIdentity.uri`). The DNS names are for TLS libraries that insist on
-  /// checking one: they follow from node and role, not from an address.
+  /// The identity is in the one URI among the alternative names (`NodeIdentity.uri`). The DNS names are for TLS
+  /// libraries that insist on checking one: they follow from node and role, not from an address.
   /// - Throws: `permissionDenied` for another cluster's identity.
   package func issue(
     _ identity: NodeIdentity, for publicKey: P256.Signing.PublicKey, now: Timestamp, validity: Duration = nodeValidity
   ) throws -> [Certificate] {
     guard identity.cluster == cluster else {
-      throw WarrenError(.permissionDenied, "cluster \(cluster) issues no certificate for cluster \(identity.cluster); ask that one")
+      throw WarrenError(
+        .permissionDenied, "cluster \(cluster) issues no certificate for cluster \(identity.cluster); ask that one")
     }
     let subject = try DistinguishedName {
       CommonName(identity.node.rawValue)
@@ -30,7 +31,8 @@ extension CertificateAuthority {
       usages.append(.serverAuth)
     }
     let leaf = try Self.certificate(
-      of: subject, Certificate.PublicKey(publicKey), signedBy: (root.subject, key), from: now + (.zero - Self.clockTolerance), until: now + validity,
+      of: subject, Certificate.PublicKey(publicKey), signedBy: (root.subject, key),
+      from: now + (.zero - Self.clockTolerance), until: now + validity,
       extensions: Certificate.Extensions {
         Critical(BasicConstraints.notCertificateAuthority)
         Critical(KeyUsage(digitalSignature: true))

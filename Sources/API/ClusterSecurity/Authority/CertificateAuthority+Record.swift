@@ -23,5 +23,7 @@ extension CertificateAuthority {
 }
 
 extension TrustBundle {
-  package init(_ record: AuthorityRecord) throws(WarrenError) { try self.init(rootsDER: record.roots, linksDER: record.links) }
+  package init(_ record: AuthorityRecord) throws(WarrenError) {
+    try self.init(rootsDER: record.roots, linksDER: record.links)
+  }
 }

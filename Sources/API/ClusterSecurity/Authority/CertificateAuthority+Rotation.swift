@@ -3,7 +3,8 @@ import Crypto
 import X509
 
 extension CertificateAuthority {
-  /// The authority with a new root and key, in the middle of a rotation: it signs with the new key, and both roots are trusted.
+  /// The authority with a new root and key, in the middle of a rotation: it signs with the new key, and both roots are
+  /// trusted.
   ///
   /// Nodes get the new roots with their next certificate, which they ask for at once (`RenewalSchedule`). When all
   /// have one, the leader ends it.
@@ -20,7 +21,8 @@ extension CertificateAuthority {
     let link = try Self.certificate(
       of: newRoot.subject, newRoot.publicKey, signedBy: (root.subject, key), from: .epoch, until: root.expiresAt,
       extensions: Self.authorityExtensions(of: newKey, below: 0, signedBy: key))
-    return try CertificateAuthority(cluster: cluster, trust: TrustBundle(roots: [newRoot, root], links: [link]), key: newKey)
+    return try CertificateAuthority(
+      cluster: cluster, trust: TrustBundle(roots: [newRoot, root], links: [link]), key: newKey)
   }
 
 }

@@ -4,7 +4,8 @@ import FoundationEssentials
 import SwiftASN1
 import X509
 
-/// A cluster's certificate authority (P-256, ECDSA with SHA-256): a root certificate and its key. Managers hold it, and nobody else.
+/// A cluster's certificate authority (P-256, ECDSA with SHA-256): a root certificate and its key. Managers hold it, and
+/// nobody else.
 package struct CertificateAuthority: Sendable, CustomStringConvertible {
   /// Longer than devices live; a rotation replaces a root at any time.
   static let rootValidity = Duration.seconds(20 * 365 * 86_400)
@@ -20,7 +21,8 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
   /// - Throws: `dataLoss` when the key is not the first root's.
   init(cluster: ClusterID, trust: TrustBundle, key: P256.Signing.PrivateKey) throws(WarrenError) {
     guard let root = trust.roots.first, root.publicKey == Certificate.PublicKey(key.publicKey) else {
-      throw WarrenError(.dataLoss, "the authority's key is not that of its root certificate; restore a backup of the cluster")
+      throw WarrenError(
+        .dataLoss, "the authority's key is not that of its root certificate; restore a backup of the cluster")
     }
     self.cluster = cluster
     self.trust = trust
@@ -66,16 +68,19 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
   }
 
   static func identifier(of key: P256.Signing.PrivateKey) -> AuthorityKeyIdentifier {
-    AuthorityKeyIdentifier(keyIdentifier: SubjectKeyIdentifier(hash: Certificate.PublicKey(key.publicKey)).keyIdentifier)
+    AuthorityKeyIdentifier(
+      keyIdentifier: SubjectKeyIdentifier(hash: Certificate.PublicKey(key.publicKey)).keyIdentifier)
   }
 
   static func certificate(
-    of subject: DistinguishedName, _ publicKey: Certificate.PublicKey, signedBy issuer: (name: DistinguishedName, key: P256.Signing.PrivateKey),
+    of subject: DistinguishedName, _ publicKey: Certificate.PublicKey,
+    signedBy issuer: (name: DistinguishedName, key: P256.Signing.PrivateKey),
     from start: Timestamp, until end: Timestamp, extensions: Certificate.Extensions
   ) throws -> Certificate {
     try Certificate(
       version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: publicKey, notValidBefore: start.date,
-      notValidAfter: end.date, issuer: issuer.name, subject: subject, signatureAlgorithm: .ecdsaWithSHA256, extensions: extensions,
+      notValidAfter: end.date, issuer: issuer.name, subject: subject, signatureAlgorithm: .ecdsaWithSHA256,
+      extensions: extensions,
       issuerPrivateKey: Certificate.PrivateKey(issuer.key))
   }
 }

@@ -27,14 +27,18 @@ package enum Caller: Sendable, Equatable {
     guard let peer, peer.identity.role == .manager, peer.expiredAt == nil else {
       throw WarrenError(
         .permissionDenied,
-        "\(peer.map { "\($0.identity)" } ?? "a stranger") cannot call as another user; only managers forward calls; call with your own certificate")
+        "\(peer.map { "\($0.identity)" } ?? "a stranger") cannot call as another user; only managers forward calls; call with your own certificate"
+      )
     }
     if forwarded == [Self.forwardedStranger] {
       self = .stranger
       return
     }
-    guard forwarded.count == 1, let identity = forwarded.first.flatMap({ NodeIdentity(uri: $0) }), identity.cluster == peer.identity.cluster else {
-      throw WarrenError(.permissionDenied, "\(peer.identity) forwarded a call from an unknown caller; upgrade that manager")
+    guard forwarded.count == 1, let identity = forwarded.first.flatMap({ NodeIdentity(uri: $0) }),
+      identity.cluster == peer.identity.cluster
+    else {
+      throw WarrenError(
+        .permissionDenied, "\(peer.identity) forwarded a call from an unknown caller; upgrade that manager")
     }
     self = .forwarded(identity, by: peer.identity)
   }
@@ -67,7 +71,8 @@ package enum Caller: Sendable, Equatable {
     case .stranger: "the caller has no certificate of this cluster"
     case .local: "the caller is root here, in the role admin"
     case .peer(let peer): "\(peer.identity.node) has the role \(peer.identity.role.rawValue)"
-    case .forwarded(let identity, let manager): "\(identity.node) (through \(manager.node)) has the role \(identity.role.rawValue)"
+    case .forwarded(let identity, let manager):
+      "\(identity.node) (through \(manager.node)) has the role \(identity.role.rawValue)"
     }
   }
 }

@@ -4,7 +4,8 @@ import FoundationEssentials
 import SwiftASN1
 import X509
 
-/// Everything a person needs to reach a cluster from elsewhere, in one file: where its managers are, whom to believe, and a certificate.
+/// Everything a person needs to reach a cluster from elsewhere, in one file: where its managers are, whom to believe,
+/// and a certificate.
 ///
 /// The file is JSON with PEM in it. Whoever has it has its role, until it expires or is revoked.
 package struct AdminContext: Sendable, CustomStringConvertible {
@@ -27,14 +28,17 @@ package struct AdminContext: Sendable, CustomStringConvertible {
   }
 
   /// What makes it count no more: to be put into the cluster (`Cluster.revoking`).
-  package var revocation: RevokedCertificate { RevokedCertificate(serial: serial, subject: "\(credentials.identity)", expiresAt: expiresAt) }
+  package var revocation: RevokedCertificate {
+    RevokedCertificate(serial: serial, subject: "\(credentials.identity)", expiresAt: expiresAt)
+  }
 
   package var description: String { "context \(name) of cluster \(cluster), certificate \(serial)" }
 
   /// - Throws: `invalidArgument` when there are no addresses.
   package init(addresses: [String], credentials: NodeCredentials) throws(WarrenError) {
     guard !addresses.isEmpty, addresses.allSatisfy({ !$0.isEmpty && $0.utf8.count <= 300 }) else {
-      throw WarrenError(.invalidArgument, "a context needs the address of a manager; it has none; export it again on a manager")
+      throw WarrenError(
+        .invalidArgument, "a context needs the address of a manager; it has none; export it again on a manager")
     }
     self.addresses = addresses
     self.credentials = credentials
@@ -65,22 +69,27 @@ extension AdminContext {
   }
 
   /// What was exported. Its certificate is verified against the roots beside it.
-  /// - Throws: `invalidArgument` when it is no context, `unauthenticated` when it has run out; never showing what is in it.
+  /// - Throws: `invalidArgument` when it is no context, `unauthenticated` when it has run out; never showing what is in
+  ///   it.
   package static func imported(_ bytes: [UInt8], now: Timestamp) async throws(WarrenError) -> AdminContext {
     let remedy = "export it again on a manager: warren context export"
     let context: AdminContext
     do {
       let file = try JSONDecoder().decode(File.self, from: Data(bytes))
       guard file.warrenContext == 1 else {
-        throw WarrenError(.invalidArgument, "the context has format \(file.warrenContext), this warren knows 1; install a newer warren here")
+        throw WarrenError(
+          .invalidArgument,
+          "the context has format \(file.warrenContext), this warren knows 1; install a newer warren here")
       }
       let trust = TrustBundle(
         roots: try Array(pem: file.roots), links: try Array(pem: file.links ?? []))
       let credentials = try NodeCredentials(
         chain: try Array(pem: file.certificate), key: try P256.Signing.PrivateKey(pemRepresentation: file.key),
         trust: trust)
-      guard file.cluster == credentials.identity.cluster.rawValue, file.name == credentials.identity.node.rawValue else {
-        throw WarrenError(.invalidArgument, "the context's certificate is of another cluster or name than the file says; \(remedy)")
+      guard file.cluster == credentials.identity.cluster.rawValue, file.name == credentials.identity.node.rawValue
+      else {
+        throw WarrenError(
+          .invalidArgument, "the context's certificate is of another cluster or name than the file says; \(remedy)")
       }
       context = try AdminContext(addresses: file.addresses, credentials: credentials)
     } catch let error as WarrenError where error.code == .invalidArgument { throw error } catch {
@@ -91,9 +100,13 @@ extension AdminContext {
       let verifier = CertificateVerifier(cluster: context.cluster, roots: context.credentials.trust.roots)
       let verified = try await verifier.verify(try context.credentials.chain.map { try $0.der }, as: .client, now: now)
       if verified.identity.role.isNode {
-        throw WarrenError(.invalidArgument, "the context's certificate is that of \(verified.identity), not of an administrator; \(remedy)")
+        throw WarrenError(
+          .invalidArgument,
+          "the context's certificate is that of \(verified.identity), not of an administrator; \(remedy)")
       }
-    } catch let refusal as CertificateRefusal { throw refusal.error } catch let error as WarrenError { throw error } catch {
+    } catch let refusal as CertificateRefusal { throw refusal.error } catch let error as WarrenError {
+      throw error
+    } catch {
       throw WarrenError(.invalidArgument, "the context's certificate cannot be read; \(remedy)")
     }
     return context

@@ -24,14 +24,24 @@ package struct CertificateRequest: Sendable {
   /// - Throws: `invalidArgument` when it is none, is signed with another key, or has no P-256 key.
   package init(der: [UInt8]) throws(WarrenError) {
     func invalid(_ why: String) -> WarrenError {
-      WarrenError(.invalidArgument, "the certificate request is not valid; \(why); start the node again, with the same version of warren")
+      WarrenError(
+        .invalidArgument,
+        "the certificate request is not valid; \(why); start the node again, with the same version of warren")
     }
-    guard der.count <= Self.largestEncoding else { throw invalid("it has \(der.count) bytes, more than \(Self.largestEncoding)") }
+    guard der.count <= Self.largestEncoding else {
+      throw invalid("it has \(der.count) bytes, more than \(Self.largestEncoding)")
+    }
     guard let request = try? CertificateSigningRequest(derEncoded: der) else { throw invalid("it cannot be read") }
-    guard let key = P256.Signing.PublicKey(request.publicKey) else { throw invalid("its key is not on the curve P-256") }
-    guard request.publicKey.isValidSignature(request.signature, for: request) else { throw invalid("its signature is not valid") }
+    guard let key = P256.Signing.PublicKey(request.publicKey) else {
+      throw invalid("its key is not on the curve P-256")
+    }
+    guard request.publicKey.isValidSignature(request.signature, for: request) else {
+      throw invalid("its signature is not valid")
+    }
     let names = request.subject.flatMap { $0 }.filter { $0.type == .RDNAttributeType.commonName }
-    guard names.count == 1, let name = names.first.flatMap({ String($0.value) }) else { throw invalid("it does not name one node") }
+    guard names.count == 1, let name = names.first.flatMap({ String($0.value) }) else {
+      throw invalid("it does not name one node")
+    }
     node = NodeID(name)
     publicKey = key
   }

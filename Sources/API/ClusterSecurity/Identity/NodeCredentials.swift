@@ -17,7 +17,9 @@ package struct NodeCredentials: Sendable, CustomStringConvertible {
     guard let leaf = chain.first, leaf.publicKey == Certificate.PublicKey(key.publicKey) else {
       throw WarrenError(.dataLoss, "the certificate is not of the node's key; let the node join again")
     }
-    guard let identity = leaf.claimedIdentity else { throw WarrenError(.dataLoss, "the certificate names no node; let the node join again") }
+    guard let identity = leaf.claimedIdentity else {
+      throw WarrenError(.dataLoss, "the certificate names no node; let the node join again")
+    }
     self.identity = identity
     self.chain = chain
     self.key = key
@@ -29,7 +31,8 @@ package struct NodeCredentials: Sendable, CustomStringConvertible {
   package init(chainDER: [[UInt8]], key: P256.Signing.PrivateKey, trust: TrustBundle) throws(WarrenError) {
     let chain: [Certificate]
     do { chain = try chainDER.map { try Certificate(derEncoded: $0) } } catch {
-      throw WarrenError(.dataLoss, "the manager answered with a certificate that cannot be read; it may be damaged; ask another")
+      throw WarrenError(
+        .dataLoss, "the manager answered with a certificate that cannot be read; it may be damaged; ask another")
     }
     try self.init(chain: chain, key: key, trust: trust)
   }
@@ -76,11 +79,15 @@ extension NodeCredentials {
         throw WarrenError(.dataLoss, "incomplete")
       }
       sealed = key
-    } catch { throw WarrenError(.dataLoss, "the node's credentials cannot be read; restore a copy of the file, or let the node join again") }
+    } catch {
+      throw WarrenError(
+        .dataLoss, "the node's credentials cannot be read; restore a copy of the file, or let the node join again")
+    }
     let raw = try keys.open(Array(sealed), for: .nodeKey)
     guard let key = try? P256.Signing.PrivateKey(rawRepresentation: raw) else {
       throw WarrenError(.dataLoss, "the node's sealed key is not valid; let the node join again")
     }
-    try self.init(chain: certificates.chain, key: key, trust: TrustBundle(roots: certificates.roots, links: certificates.links))
+    try self.init(
+      chain: certificates.chain, key: key, trust: TrustBundle(roots: certificates.roots, links: certificates.links))
   }
 }

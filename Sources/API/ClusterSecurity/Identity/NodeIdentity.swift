@@ -3,7 +3,8 @@ import Crypto
 
 /// Who a certificate speaks for.
 ///
-/// As text it is a SPIFFE ID, `spiffe://CLUSTER/ROLE/NODE`: https://github.com/spiffe/spiffe/blob/main/standards/SPIFFE-ID.md
+/// As text it is a SPIFFE ID, `spiffe://CLUSTER/ROLE/NODE`:
+/// https://github.com/spiffe/spiffe/blob/main/standards/SPIFFE-ID.md
 package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
   package enum Role: String, Sendable, CaseIterable {
     /// A person, or a person's tool. Not a node: `node` is the name of the context.
@@ -61,11 +62,12 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
 
   package var uri: String { "spiffe://\(cluster)/\(role.rawValue)/\(node)" }
 
-  /// The names under which TLS clients that check one find the node, or any of its role (`role.warren`), wherever it is.
+  /// The names under which TLS clients that check one find the node, or any of its role (`role.warren`), wherever it
+  /// is.
   package var serverNames: [String] { [Self.serverName(of: node), Self.serverName(of: role)] }
 
-  /// `node.node.warren`; for a node whose name is no lower-case DNS name, the beginning of its hash: `hash.hash.warren`. So no two nodes
-  /// have the same.
+  /// `node.node.warren`; for a node whose name is no lower-case DNS name, the beginning of its hash:
+  /// `hash.hash.warren`. So no two nodes have the same.
   package static func serverName(of node: NodeID) -> String {
     let isPlain = node.rawValue == node.rawValue.lowercased()
     let labels = node.rawValue.fields(separator: ".")

@@ -27,7 +27,9 @@ package struct RenewalSchedule: Sendable, Equatable {
     expiresAt = certificate.expiresAt
     let life = (expiresAt - issuedAt).nanoseconds
     // Whom a root signed that is on its way out needs the next now.
-    dueAt = trust.hasSigned(certificate) ? issuedAt + .nanoseconds(life / 2 + Int64(Double(life / 20) * min(max(spread, 0), 1))) : issuedAt
+    dueAt =
+      trust.hasSigned(certificate)
+      ? issuedAt + .nanoseconds(life / 2 + Int64(Double(life / 20) * min(max(spread, 0), 1))) : issuedAt
   }
 
   package func state(at now: Timestamp) -> State {
@@ -39,7 +41,8 @@ package struct RenewalSchedule: Sendable, Equatable {
     return now <= end ? .expired(renewableUntil: end) : .lost
   }
 
-  /// How long to wait after so many failed attempts in a row: 30 s, doubled up to 1 h, less up to a quarter of it by `spread` (0 to 1).
+  /// How long to wait after so many failed attempts in a row: 30 s, doubled up to 1 h, less up to a quarter of it by
+  /// `spread` (0 to 1).
   package static func pause(afterFailures failures: Int, spread: Double) -> Duration {
     let whole = min(30 << min(max(failures - 1, 0), 7), 3600)
     return .milliseconds(Int64(Double(whole) * 1000 * (1 - 0.25 * min(max(spread, 0), 1))))

@@ -21,7 +21,8 @@ package struct PrivateFile: Sendable {
     var info = stat()
     guard fstat(file, &info) == 0 else { throw failure("read") }
     guard info.st_mode & S_IFMT == S_IFREG, info.st_size <= Self.largest else {
-      throw WarrenError(.failedPrecondition, "\(path) is not a file that warren wrote; move it away, or restore a copy of it")
+      throw WarrenError(
+        .failedPrecondition, "\(path) is not a file that warren wrote; move it away, or restore a copy of it")
     }
     if info.st_mode & 0o077 != 0, fchmod(file, 0o600) != 0 { throw failure("close to others") }
     var content = [UInt8](repeating: 0, count: Int(info.st_size))

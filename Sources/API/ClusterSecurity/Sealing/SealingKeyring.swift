@@ -2,10 +2,11 @@ package import ClusterModel
 import Crypto
 import FoundationEssentials
 
-/// The keys that seal what must not be read by whoever gets hold of the log or a backup of it. All managers of a cluster have the same.
+/// The keys that seal what must not be read by whoever gets hold of the log or a backup of it. All managers of a
+/// cluster have the same.
 ///
-/// A box is: 1 (the format), the key's identifier (8 bytes), the nonce (12), the ciphertext, the tag (16). Format, identifier and purpose are
-/// authenticated with it.
+/// A box is: 1 (the format), the key's identifier (8 bytes), the nonce (12), the ciphertext, the tag (16). Format,
+/// identifier and purpose are authenticated with it.
 package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
   private static let format: UInt8 = 1
   private static let header = 1 + SealingKey.identifierLength
@@ -24,10 +25,11 @@ package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
     return head + Array(box.nonce) + Array(box.ciphertext) + Array(box.tag)
   }
 
-  /// - Throws: `failedPrecondition` when the key it was sealed with is not here, `dataLoss` when it was changed or was sealed for something
-  ///   else.
+  /// - Throws: `failedPrecondition` when the key it was sealed with is not here, `dataLoss` when it was changed or was
+  ///   sealed for something else.
   package func open(_ box: [UInt8], for purpose: SealingPurpose) throws(WarrenError) -> [UInt8] {
-    let damaged = WarrenError(.dataLoss, "the sealed '\(purpose.text)' is damaged, or was sealed as something else; restore a backup")
+    let damaged = WarrenError(
+      .dataLoss, "the sealed '\(purpose.text)' is damaged, or was sealed as something else; restore a backup")
     guard box.count >= Self.header + 12 + 16, box.first == Self.format else { throw damaged }
     let head = Array(box[..<Self.header])
     guard let key = keys.first(where: { $0.identifier == Array(head.dropFirst()) }) else {
@@ -42,7 +44,8 @@ package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
     } catch { throw damaged }
   }
 
-  /// With a new key that seals from now on. What the older ones sealed still opens; seal it anew, then `withoutOldKeys`.
+  /// With a new key that seals from now on. What the older ones sealed still opens; seal it anew, then
+  /// `withoutOldKeys`.
   package func rotated() -> SealingKeyring { SealingKeyring([SealingKey()] + keys) }
 
   package func withoutOldKeys() -> SealingKeyring { SealingKeyring([keys[0]]) }
@@ -75,7 +78,8 @@ extension SealingKeyring {
     let lines = text.split(separator: "\n")
     let keys = lines.dropFirst().compactMap { Hexadecimal.bytes($0).flatMap { SealingKey(bytes: $0) } }
     guard lines.first == Self.title[...], !keys.isEmpty, keys.count == lines.count - 1 else {
-      throw WarrenError(.dataLoss, "the sealing keys are invalid or damaged; restore the file of this node's sealing keys")
+      throw WarrenError(
+        .dataLoss, "the sealing keys are invalid or damaged; restore the file of this node's sealing keys")
     }
     self.init(keys)
   }

@@ -4,7 +4,9 @@ package import ClusterModel
 package struct SealingPurpose: Hashable, Sendable {
   let text: String
 
-  package static func authorityKey(of cluster: ClusterID) -> SealingPurpose { SealingPurpose(text: "warren authority key \(cluster)") }
+  package static func authorityKey(of cluster: ClusterID) -> SealingPurpose {
+    SealingPurpose(text: "warren authority key \(cluster)")
+  }
   package static let nodeKey = SealingPurpose(text: "warren node key")
   package static let acmeAccountKey = SealingPurpose(text: "warren acme account key")
   package static let certificateKey = SealingPurpose(text: "warren certificate key")

@@ -33,7 +33,9 @@ package struct SecurityDirectory: Sendable {
     }
   }
 
-  package func keep(_ keys: SealingKeyring) throws(WarrenError) { try PrivateFile(sealingKeysFile).write(Array(keys.text.utf8)) }
+  package func keep(_ keys: SealingKeyring) throws(WarrenError) {
+    try PrivateFile(sealingKeysFile).write(Array(keys.text.utf8))
+  }
 
   /// Nil when the node has none yet.
   /// - Throws: `dataLoss` when it is damaged, and what `SealingKeyring.open` throws.
@@ -51,10 +53,12 @@ package struct SecurityDirectory: Sendable {
   /// A manager issues itself new ones at its start.
   package func removeCredentials() { PrivateFile(identityFile).remove() }
 
-  /// What a node joins with: the same key each time until it is done, so that a cluster that took it in without its knowing knows it again.
+  /// What a node joins with: the same key each time until it is done, so that a cluster that took it in without its
+  /// knowing knows it again.
   package func joiningKey() throws -> P256.Signing.PrivateKey {
     let keys = try sealingKeys()
-    if let box = try joining.read(), let bytes = try? keys.open(box, for: .nodeKey), let key = try? P256.Signing.PrivateKey(rawRepresentation: bytes)
+    if let box = try joining.read(), let bytes = try? keys.open(box, for: .nodeKey),
+      let key = try? P256.Signing.PrivateKey(rawRepresentation: bytes)
     {
       return key
     }

@@ -1,7 +1,8 @@
 package import ClusterModel
 import Crypto
 
-/// A join token as people carry it: 64 lower-case hexadecimal characters, the pin of the cluster's authority and a secret of 128 bits.
+/// A join token as people carry it: 64 lower-case hexadecimal characters, the pin of the cluster's authority and a
+/// secret of 128 bits.
 package struct JoinSecret: Sendable, Equatable, CustomStringConvertible, CustomReflectable {
   package let pin: AuthorityPin
   private let secret: [UInt8]
@@ -23,7 +24,8 @@ package struct JoinSecret: Sendable, Equatable, CustomStringConvertible, CustomR
     else {
       throw WarrenError(
         .invalidArgument,
-        "this is not a join token; a token is 64 characters, 0 to 9 and a to f; copy all of it, or get one with 'warren cluster join-token'")
+        "this is not a join token; a token is 64 characters, 0 to 9 and a to f; copy all of it, or get one with 'warren cluster join-token'"
+      )
     }
     self.init(pin: pin, secret: secret)
   }

@@ -1,8 +1,10 @@
 package import ClusterModel
 
-/// Keeps strangers that are refused again and again from keeping a manager busy. A token cannot be guessed anyhow: it has 128 bits.
+/// Keeps strangers that are refused again and again from keeping a manager busy. A token cannot be guessed anyhow: it
+/// has 128 bits.
 ///
-/// Each source (an address) may fail `burst` times at once and then once per `interval`; who does not fail is not slowed.
+/// Each source (an address) may fail `burst` times at once and then once per `interval`; who does not fail is not
+/// slowed.
 package struct JoinThrottle: Sendable {
   package static let burst = 10
   package static let interval = Duration.seconds(6)
@@ -22,10 +24,13 @@ package struct JoinThrottle: Sendable {
   package mutating func began(_ source: String, now: ContinuousClock.Instant) throws(WarrenError) {
     let limit = Duration.nanoseconds(Self.interval.nanoseconds * Int64(Self.burst))
     if let end = busyUntil[source], end - now >= limit {
-      throw WarrenError(.resourceExhausted, "too many attempts to join failed from \(source); wait a minute, then try again with a valid token")
+      throw WarrenError(
+        .resourceExhausted,
+        "too many attempts to join failed from \(source); wait a minute, then try again with a valid token")
     }
     if underWay[source, default: 0] >= Self.mostAtOnce {
-      throw WarrenError(.resourceExhausted, "too many attempts to join are under way from \(source); try again in a moment")
+      throw WarrenError(
+        .resourceExhausted, "too many attempts to join are under way from \(source); try again in a moment")
     }
     underWay[source, default: 0] += 1
   }

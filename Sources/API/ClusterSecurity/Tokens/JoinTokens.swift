@@ -27,11 +27,13 @@ package struct JoinTokens: Sendable {
     using generator: inout some RandomNumberGenerator
   ) throws(WarrenError) -> Issue {
     guard life >= .seconds(1), life <= Self.longestLife else {
-      throw WarrenError(.invalidArgument, "the token's lifetime is out of range; --ttl is from 1s to 365 days; leave it out for 24h")
+      throw WarrenError(
+        .invalidArgument, "the token's lifetime is out of range; --ttl is from 1s to 365 days; leave it out for 24h")
     }
     let secret = JoinSecret.random(pin: pin, using: &generator)
     var issue = Issue(
-      secret: secret, expiresAt: now + life, puts: [JoinToken(id: secret.hash, role: role, expiresAt: now + life)], removals: [])
+      secret: secret, expiresAt: now + life, puts: [JoinToken(id: secret.hash, role: role, expiresAt: now + life)],
+      removals: [])
     for token in tokens {
       if min(token.expiresAt, token.rotatedAt ?? token.expiresAt) + Self.memory < now {
         issue.removals.append(token)
@@ -46,12 +48,15 @@ package struct JoinTokens: Sendable {
 
   /// Whether this token lets a node of this role in, at a cluster with these authorities.
   /// - Throws: what is wrong with it and where to get another.
-  package func check(_ secret: JoinSecret, for role: ClusterNode.Role, pins: [AuthorityPin], now: Timestamp) throws(WarrenError) {
+  package func check(_ secret: JoinSecret, for role: ClusterNode.Role, pins: [AuthorityPin], now: Timestamp)
+    throws(WarrenError)
+  {
     let remedy = "get one with 'warren cluster join-token \(role)' on a manager of this cluster"
     guard pins.contains(secret.pin) else {
       throw WarrenError(
         .unauthenticated,
-        "the join token is of another cluster; its authority is \(secret.pin), here it is \(pins.map(\.text).joined(separator: " or ")); \(remedy)")
+        "the join token is of another cluster; its authority is \(secret.pin), here it is \(pins.map(\.text).joined(separator: " or ")); \(remedy)"
+      )
     }
     // All are looked at, each in constant time.
     let matching = tokens.filter { secret.matches($0) }

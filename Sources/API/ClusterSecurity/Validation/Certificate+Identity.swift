@@ -1,7 +1,8 @@
 package import X509
 
 extension Certificate {
-  /// Whom the certificate names. A claim until its chain was validated: anyone can make a certificate that says anything.
+  /// Whom the certificate names. A claim until its chain was validated: anyone can make a certificate that says
+  /// anything.
   package var claimedIdentity: NodeIdentity? {
     guard let names = try? extensions.subjectAlternativeNames else { return nil }
     let uris = names.compactMap { name -> String? in

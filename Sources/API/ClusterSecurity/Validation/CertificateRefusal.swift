@@ -44,10 +44,12 @@ package enum CertificateRefusal: Error, Sendable, Equatable {
       "the certificate of \(identity) is not valid yet; it is from \(start.text) on and it is \(now.text) here: "
         + "the clocks are at least \(ClockDifference.amount(start - now)) apart; correct them"
     case .notAnIdentity(let what): "the certificate has no identity; \(what); join the cluster, or import a context"
-    case .wrongPurpose(let identity): "the certificate of \(identity) is not made for this side of a connection; reach a manager with it"
+    case .wrongPurpose(let identity):
+      "the certificate of \(identity) is not made for this side of a connection; reach a manager with it"
     case .foreignCluster(let identity, let cluster):
       "the certificate of \(identity) is of cluster \(identity.cluster), this is cluster \(cluster); reach the other one"
-    case .revoked(let identity, let serial): "certificate \(serial) of \(identity) was revoked; ask an administrator for another"
+    case .revoked(let identity, let serial):
+      "certificate \(serial) of \(identity) was revoked; ask an administrator for another"
     case .outdated(let identity):
       "the certificate of \(identity) is of the authority that is being replaced; export another context on a manager ('warren context export')"
     case .unknownNode(let identity):

@@ -9,7 +9,9 @@ package struct ClockDifference: Sendable {
   package init(there: Timestamp, here: Timestamp) { (lead, self.here) = (there - here, here) }
 
   /// No more than certificates allow for.
-  package var isBearable: Bool { lead <= CertificateAuthority.clockTolerance && lead >= .zero - CertificateAuthority.clockTolerance }
+  package var isBearable: Bool {
+    lead <= CertificateAuthority.clockTolerance && lead >= .zero - CertificateAuthority.clockTolerance
+  }
 
   /// `3 days ahead of`.
   package var words: String { "\(Self.amount(lead)) \(lead < .zero ? "behind" : "ahead of")" }

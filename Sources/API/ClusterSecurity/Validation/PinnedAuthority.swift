@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// What a machine that wants to join knows of the cluster: the pin in its token. With it, it makes sure that it speaks to a manager of that
-/// cluster before it says anything.
+/// What a machine that wants to join knows of the cluster: the pin in its token. With it, it makes sure that it speaks
+/// to a manager of that cluster before it says anything.
 package struct PinnedAuthority: Sendable {
   let pin: AuthorityPin
 
@@ -20,17 +20,24 @@ package struct PinnedAuthority: Sendable {
           "this is not the cluster that the token is of; its authority is \(shown.isEmpty ? "not shown" : shown.joined(separator: ", ")), "
             + "the token names \(pin); check the address, and the token with 'warren cluster join-token'")
       }
-      guard let claim = certificates.first?.claimedIdentity else { throw CertificateRefusal.notAnIdentity("a manager's was expected") }
-      let verified = try await CertificateVerifier(cluster: claim.cluster, roots: [root]).verify(presented, as: .server, now: now)
+      guard let claim = certificates.first?.claimedIdentity else {
+        throw CertificateRefusal.notAnIdentity("a manager's was expected")
+      }
+      let verified = try await CertificateVerifier(cluster: claim.cluster, roots: [root]).verify(
+        presented, as: .server, now: now)
       guard verified.identity.role == .manager else {
         throw WarrenError(
-          .unauthenticated, "\(verified.identity) answered instead of a manager; check the address: only managers admit nodes")
+          .unauthenticated,
+          "\(verified.identity) answered instead of a manager; check the address: only managers admit nodes")
       }
       return verified
-    } catch let refusal as CertificateRefusal { throw Self.aboutClocks(refusal) ?? refusal.error } catch let error as WarrenError {
+    } catch let refusal as CertificateRefusal { throw Self.aboutClocks(refusal) ?? refusal.error } catch let error
+      as WarrenError
+    {
       throw error
     } catch {
-      throw WarrenError(.unauthenticated, "the other side cannot be verified; check the address and the token", cause: error)
+      throw WarrenError(
+        .unauthenticated, "the other side cannot be verified; check the address and the token", cause: error)
     }
   }
 
@@ -46,7 +53,8 @@ package struct PinnedAuthority: Sendable {
       WarrenError(
         .unauthenticated,
         "the certificate of manager \(manager.node) was valid until \(end.text), and here it is \(now.text): this machine's clock is at least "
-          + "\(ClockDifference.amount(now - end)) ahead, or that manager could not renew it; \(ClockDifference.remedy), or through another manager")
+          + "\(ClockDifference.amount(now - end)) ahead, or that manager could not renew it; \(ClockDifference.remedy), or through another manager"
+      )
     default: nil
     }
   }

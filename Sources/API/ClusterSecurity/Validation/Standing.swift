@@ -26,7 +26,8 @@ package struct Standing: Sendable {
   ///   - restoration: which certificates the store cannot know.
   ///   - node: nil for one that is not of the cluster, or was removed.
   package init(
-    revoked: [RevokedCertificate], removedKeys: [String] = [], restoration: Cluster.Restoration? = nil, node: @escaping @Sendable (NodeID) -> Node?
+    revoked: [RevokedCertificate], removedKeys: [String] = [], restoration: Cluster.Restoration? = nil,
+    node: @escaping @Sendable (NodeID) -> Node?
   ) {
     self.revoked = Set(revoked.map(\.serial))
     self.removedKeys = Set(removedKeys)
@@ -50,9 +51,9 @@ package struct Standing: Sendable {
     guard mayChangeRole || isManager == (peer.identity.role == .manager) else { throw .roleChanged(peer.identity) }
   }
 
-  /// Whether a worker's certificate was issued after the backup was made that the cluster was restored from: its key was stored then, and
-  /// forgotten by the restoration. It does not count any more once keys were stored for the node again: of who showed such a certificate first, or
-  /// of another machine that joined under its name.
+  /// Whether a worker's certificate was issued after the backup was made that the cluster was restored from: its key
+  /// was stored then, and forgotten by the restoration. It does not count any more once keys were stored for the node
+  /// again: of who showed such a certificate first, or of another machine that joined under its name.
   private func isFromTheGap(_ peer: VerifiedCertificate, of node: Node) -> Bool {
     guard let restoration, peer.identity.role == .worker else { return false }
     let issued = Timestamp(peer.certificate.notValidBefore) + CertificateAuthority.clockTolerance
@@ -61,7 +62,8 @@ package struct Standing: Sendable {
 }
 
 extension Cluster {
-  /// A revocation is kept so long after its certificate has run out: by the clock of one manager it may have, and by those of others not.
+  /// A revocation is kept so long after its certificate has run out: by the clock of one manager it may have, and by
+  /// those of others not.
   private static let memoryOfRevocations = Duration.seconds(365 * 86_400)
 
   /// With one more certificate that counts no more; without those that ran out long ago.

@@ -1,7 +1,8 @@
 package import ClusterModel
 package import X509
 
-/// A certificate whose chain was validated. Nothing makes one but `CertificateVerifier`: who holds one holds an identity.
+/// A certificate whose chain was validated. Nothing makes one but `CertificateVerifier`: who holds one holds an
+/// identity.
 package struct VerifiedCertificate: Sendable, Hashable {
   package let identity: NodeIdentity
   package let certificate: Certificate

@@ -5,10 +5,11 @@ import FoundationEssentials
 import SwiftProtobuf
 package import WarrenProto
 
-/// A cluster's state with the keys that open what is sealed in it: enough to bring the cluster back on machines that have nothing of it.
+/// A cluster's state with the keys that open what is sealed in it: enough to bring the cluster back on machines that
+/// have nothing of it.
 ///
-/// The file is: `warren-backup 1` and a newline; 4 bytes, the length of the header (big endian); the header (`warren.v1.BackupHeader`); the
-/// state (`warren.v1.StoreSnapshot`); the SHA-256 of all that.
+/// The file is: `warren-backup 1` and a newline; 4 bytes, the length of the header (big endian); the header
+/// (`warren.v1.BackupHeader`); the state (`warren.v1.StoreSnapshot`); the SHA-256 of all that.
 package struct Backup: Sendable {
   static let magic = Array("warren-backup 1\n".utf8)
   static let digestSize = 32

@@ -27,7 +27,8 @@ package struct BackupReader: Sendable {
     self.keepsState = keepsState
   }
 
-  /// - Throws: `invalidArgument` for what is no backup, `failedPrecondition` for one of a later version, `dataLoss` for a damaged one.
+  /// - Throws: `invalidArgument` for what is no backup, `failedPrecondition` for one of a later version, `dataLoss` for
+  ///   a damaged one.
   package mutating func add(_ piece: [UInt8]) throws(WarrenError) {
     count += piece.count
     var rest = piece[...]
@@ -64,14 +65,18 @@ package struct BackupReader: Sendable {
     guard head.starts(with: magic) else {
       // The same words with another number.
       guard head.starts(with: magic.dropLast(2)) else { throw foreign }
-      throw WarrenError(.failedPrecondition, "\(name) was made by a later version of warren; restore it with that version or a later one")
+      throw WarrenError(
+        .failedPrecondition,
+        "\(name) was made by a later version of warren; restore it with that version or a later one")
     }
     guard head.count >= magic.count + 4 else { return nil }
     let length = head[magic.count..<magic.count + 4].reduce(0) { $0 << 8 | Int($1) }
     guard length <= Self.largestHeader else { throw damaged("its header is too long") }
     let end = magic.count + 4 + length
     guard head.count >= end else { return nil }
-    guard let parsed = try? Warren_V1_BackupHeader(serializedBytes: Array(head[magic.count + 4..<end])), parsed.size <= Self.largestState else {
+    guard let parsed = try? Warren_V1_BackupHeader(serializedBytes: Array(head[magic.count + 4..<end])),
+      parsed.size <= Self.largestState
+    else {
       throw damaged("its header cannot be read")
     }
     digest.update(data: head[..<end])
@@ -82,8 +87,11 @@ package struct BackupReader: Sendable {
   }
 
   private var foreign: WarrenError {
-    WarrenError(.invalidArgument, "\(name) is not a Warren cluster backup; name a file that 'warren cluster backup' wrote")
+    WarrenError(
+      .invalidArgument, "\(name) is not a Warren cluster backup; name a file that 'warren cluster backup' wrote")
   }
   private var short: WarrenError { damaged("it is cut short after \(count) bytes") }
-  private func damaged(_ what: String) -> WarrenError { WarrenError(.dataLoss, "\(name) is a damaged backup; \(what); use another one") }
+  private func damaged(_ what: String) -> WarrenError {
+    WarrenError(.dataLoss, "\(name) is a damaged backup; \(what); use another one")
+  }
 }

@@ -12,7 +12,9 @@ extension RPCError {
     var detail = Warren_V1_ErrorDetail()
     detail.code = error.code.rawValue
     detail.reason = error.reason?.rawValue ?? ""
-    if let hint = error.message.ranges(of: "; ").last { detail.hint = String(error.message[hint.upperBound...]).clipped(toBytes: 1024) }
+    if let hint = error.message.ranges(of: "; ").last {
+      detail.hint = String(error.message[hint.upperBound...]).clipped(toBytes: 1024)
+    }
     let code = Code(error.code)
     let details = (try? Google_Protobuf_Any(message: detail)).map { [ErrorDetails.any($0)] } ?? []
     let status = GoogleRPCStatus(code: code, message: message, details: details)

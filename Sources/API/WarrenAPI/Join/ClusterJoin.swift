@@ -9,7 +9,8 @@ import NIOConcurrencyHelpers
 import SwiftProtobuf
 package import WarrenProto
 
-/// What a machine does once in its life: makes a key, shows a token to a manager that it has verified by that token, and gets a certificate.
+/// What a machine does once in its life: makes a key, shows a token to a manager that it has verified by that token,
+/// and gets a certificate.
 package struct ClusterJoin: Sendable {
   /// What it is afterwards.
   package struct Member: Sendable {
@@ -48,13 +49,15 @@ package struct ClusterJoin: Sendable {
   ///   - node: as it wants to be registered: its id, roles, description, labels and addresses.
   ///   - version: of this warren, for a message.
   ///   - apiVersions: that it speaks.
-  ///   - key: the node's own. Kept on disk before it is asked with, since who asks again with the same key, because an answer was lost, gets
-  ///     the answer again.
+  ///   - key: the node's own. Kept on disk before it is asked with, since who asks again with the same key, because an
+  ///     answer was lost, gets the answer again.
   ///   - patience: with each address, until a manager is found there.
   /// - Throws: `invalidArgument` for a token or address that cannot be one.
   package init(
-    _ addresses: [String], token: String, node: ClusterNode, version: String, apiVersions: ClosedRange<UInt32> = APIVersion.spoken,
-    key: P256.Signing.PrivateKey = P256.Signing.PrivateKey(), patience: Duration = ManagerTLS.usualPatience, now: @escaping @Sendable () -> Timestamp
+    _ addresses: [String], token: String, node: ClusterNode, version: String,
+    apiVersions: ClosedRange<UInt32> = APIVersion.spoken,
+    key: P256.Signing.PrivateKey = P256.Signing.PrivateKey(), patience: Duration = ManagerTLS.usualPatience,
+    now: @escaping @Sendable () -> Timestamp
   ) throws(WarrenError) {
     self.addresses = try ManagerReach(addresses).addresses
     self.token = try JoinSecret(token)
@@ -72,8 +75,8 @@ package struct ClusterJoin: Sendable {
   ]
 
   /// May be called again when it failed: the key stays the same, so that an answer that was lost is given again.
-  /// - Throws: what a manager answered; or, when none answered, one text with a line for each address. With the reason `notTakenIn` where no
-  ///   manager can have taken the node in without its knowing.
+  /// - Throws: what a manager answered; or, when none answered, one text with a line for each address. With the reason
+  ///   `notTakenIn` where no manager can have taken the node in without its knowing.
   package func run() async throws -> Member {
     var failures: [String] = []
     var isRefused = false
@@ -98,11 +101,14 @@ package struct ClusterJoin: Sendable {
       }
     }
     throw WarrenError(
-      isRefused ? .unauthenticated : .unavailable, "no manager admits node \(node.id); \(failures.joined(separator: " | "))",
+      isRefused ? .unauthenticated : .unavailable,
+      "no manager admits node \(node.id); \(failures.joined(separator: " | "))",
       reason: mayBeTakenIn ? nil : .notTakenIn)
   }
 
-  private func join(at address: HostPort, asked: @escaping @Sendable () -> Void) async throws(ManagerDial.Failure) -> Warren_V1_JoinClusterResponse {
+  private func join(at address: HostPort, asked: @escaping @Sendable () -> Void) async throws(ManagerDial.Failure)
+    -> Warren_V1_JoinClusterResponse
+  {
     let request: Warren_V1_JoinClusterRequest
     do {
       let der = try CertificateRequest.make(for: node.id, key: key)
@@ -115,29 +121,40 @@ package struct ClusterJoin: Sendable {
         $0.oldestApiVersion = apiVersions.lowerBound
       }
     } catch { throw .silent(WarrenError(.internalError, "the certificate request cannot be made", cause: error)) }
-    return try await ManagerDial(address, tls: ManagerTLS(joiningWith: token, patience: patience, now: now, believed: asked), timeout: patience * 6)
-      .call {
-        client, options in
-        try await Warren_V1_WarrenAPI.Client(wrapping: client).joinCluster(request, options: options)
-      }
+    return try await ManagerDial(
+      address, tls: ManagerTLS(joiningWith: token, patience: patience, now: now, believed: asked), timeout: patience * 6
+    )
+    .call {
+      client, options in
+      try await Warren_V1_WarrenAPI.Client(wrapping: client).joinCluster(request, options: options)
+    }
   }
 
-  private func member(_ answer: Warren_V1_JoinClusterResponse, _ address: HostPort) throws(ManagerDial.Failure) -> Member {
+  private func member(_ answer: Warren_V1_JoinClusterResponse, _ address: HostPort) throws(ManagerDial.Failure)
+    -> Member
+  {
     do throws(WarrenError) { return try checked(answer, address) } catch { throw .answered(error) }
   }
 
   private func checked(_ answer: Warren_V1_JoinClusterResponse, _ address: HostPort) throws(WarrenError) -> Member {
     guard !answer.issued.chain.isEmpty else {
       throw WarrenError(
-        .failedPrecondition, "the manager is of version \(answer.version), this is \(version); install the same version here and there")
+        .failedPrecondition,
+        "the manager is of version \(answer.version), this is \(version); install the same version here and there")
     }
     let credentials = try NodeCredentials(answer.issued, key: key)
     let identity = credentials.identity
-    guard identity.node == node.id, (identity.role == .manager) == node.roles.contains(.manager), credentials.trust.pins.contains(token.pin) else {
-      throw WarrenError(.dataLoss, "the manager answered with a certificate for \(identity), which was not asked for; it may be damaged; ask another")
+    guard identity.node == node.id, (identity.role == .manager) == node.roles.contains(.manager),
+      credentials.trust.pins.contains(token.pin)
+    else {
+      throw WarrenError(
+        .dataLoss,
+        "the manager answered with a certificate for \(identity), which was not asked for; it may be damaged; ask another"
+      )
     }
     return Member(
-      credentials: credentials, sealingKeys: answer.sealingKeys.isEmpty ? nil : try SealingKeyring(text: answer.sealingKeys),
+      credentials: credentials,
+      sealingKeys: answer.sealingKeys.isEmpty ? nil : try SealingKeyring(text: answer.sealingKeys),
       managers: answer.managers.map(Manager.init), through: address, notes: answer.notes.map(SafeText.singleLine))
   }
 }

@@ -26,9 +26,13 @@ package struct ManagerDial: Sendable {
     self.timeout = timeout
   }
 
-  package func call<Result: Sendable>(_ body: @Sendable @escaping (Client, CallOptions) async throws -> Result) async throws(Failure) -> Result {
+  package func call<Result: Sendable>(_ body: @Sendable @escaping (Client, CallOptions) async throws -> Result)
+    async throws(Failure) -> Result
+  {
     let reach = ManagerReach(address)
-    do { return try await call(reach, body) } catch let error as RPCError where error.detail != nil { throw .answered(WarrenError(error)) } catch {
+    do { return try await call(reach, body) } catch let error as RPCError where error.detail != nil {
+      throw .answered(WarrenError(error))
+    } catch {
       throw .silent(reach.reason ?? Self.meaning(of: error))
     }
   }
@@ -44,11 +48,16 @@ package struct ManagerDial: Sendable {
     switch error {
     case let error as WarrenError: error
     case let error as RPCError where error.code == .unimplemented:
-      WarrenError(.failedPrecondition, "the manager does not know this call; it is of another version; install the same version here and there")
+      WarrenError(
+        .failedPrecondition,
+        "the manager does not know this call; it is of another version; install the same version here and there")
     case let error as RPCError where error.code == .deadlineExceeded:
       WarrenError(.unavailable, "the manager did not answer in time; check its log, then try again")
-    case let error as RPCError where error.code == .cancelled: WarrenError(.cancelled, "the call was cancelled; try again")
-    default: WarrenError(.unavailable, "the connection ended before the manager answered; check its log, then try again", cause: error)
+    case let error as RPCError where error.code == .cancelled:
+      WarrenError(.cancelled, "the call was cancelled; try again")
+    default:
+      WarrenError(
+        .unavailable, "the connection ended before the manager answered; check its log, then try again", cause: error)
     }
   }
 }

@@ -17,11 +17,14 @@ package struct DrainWait {
   /// - Throws: `deadlineExceeded` with what holds it up, `failedPrecondition` when somebody has ended the drain.
   package func run(timeout: Duration) async throws {
     do {
-      try await withDeadline(timeout) { try await withCancellation(when: { try await activation() }) { try await follow() } }
+      try await withDeadline(timeout) {
+        try await withCancellation(when: { try await activation() }) { try await follow() }
+      }
     } catch is DeadlineExceeded {
       throw WarrenError(
         .deadlineExceeded,
-        "\(node) was not drained within \(DurationText.format(timeout)); it continues; see 'warren task list', 'warren node inspect \(node)'")
+        "\(node) was not drained within \(DurationText.format(timeout)); it continues; see 'warren task list', 'warren node inspect \(node)'"
+      )
     }
   }
 
@@ -32,7 +35,8 @@ package struct DrainWait {
       // Whether a manager answers is seen by who follows the tasks.
       let found = try? await client.node(node)
       guard let found, found.availability != .drain else { continue }
-      return WarrenError(.failedPrecondition, "\(node) was not drained; it was activated meanwhile; see 'warren node inspect \(node)'")
+      return WarrenError(
+        .failedPrecondition, "\(node) was not drained; it was activated meanwhile; see 'warren node inspect \(node)'")
     }
   }
 

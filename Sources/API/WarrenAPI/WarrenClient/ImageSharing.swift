@@ -28,7 +28,9 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     } catch {
       try Task.checkCancellation()
       let reason = (error as? RPCError).map { WarrenError($0).message } ?? "it took too long"
-      if hasBegun.withLockedValue({ $0 }) { throw WarrenError(.unavailable, "the image \(reference) was not copied from another node; \(reason)") }
+      if hasBegun.withLockedValue({ $0 }) {
+        throw WarrenError(.unavailable, "the image \(reference) was not copied from another node; \(reason)")
+      }
     }
     return hasBegun.withLockedValue { $0 }
   }

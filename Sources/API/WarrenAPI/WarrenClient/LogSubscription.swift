@@ -32,7 +32,8 @@ package struct LogSubscription: Sendable {
         return try await connect { try await stream(position.resumed(request), $0, options, position) }
       } catch let error where request.follow && Self.isUnavailable(error) {
         guard let heard = position.heard, ContinuousClock.now - heard < Self.reconnectTimeout else { throw error }
-        // A stream that ends right after it opened means that one task's log is unreachable, so the other logs are polled.
+        // A stream that ends right after it opened means that one task's log is unreachable, so the other logs are
+        // polled.
         let isPartial = heard > begun && heard - begun < Self.brief
         if isPartial { await note("\(error)", position) }
         // A daemon that restarts is back in less than a second; asking more often would only keep it from that.

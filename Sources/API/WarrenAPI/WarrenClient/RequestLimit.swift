@@ -3,7 +3,8 @@ package import GRPCCore
 import SwiftProtobuf
 import Synchronization
 
-/// Refuses a message that is larger than a manager takes before it is sent: a manager closes the stream of such a one without a word.
+/// Refuses a message that is larger than a manager takes before it is sent: a manager closes the stream of such a one
+/// without a word.
 package struct RequestLimit: ClientInterceptor {
   /// The most bytes of one message. A service's spec may be far smaller: `ServiceSpec.mostBytes`.
   package static let mostBytes = 4 << 20
@@ -34,7 +35,8 @@ package struct RequestLimit: ClientInterceptor {
   }
 
   private static func refusal(of message: some Sendable, method: String) -> RPCError? {
-    guard let message = message as? any SwiftProtobuf.Message, let bytes = try? message.serializedBytes() as [UInt8] else { return nil }
+    guard let message = message as? any SwiftProtobuf.Message, let bytes = try? message.serializedBytes() as [UInt8]
+    else { return nil }
     let size = bytes.count
     guard size > mostBytes else { return nil }
     return RPCError(

@@ -2,12 +2,14 @@ import GRPCCore
 import WarrenProto
 
 extension ServiceConfig {
-  /// Unary calls end after a while; streams last as long as they last. No call waits for a manager to appear: `WarrenClient.call` does.
+  /// Unary calls end after a while; streams last as long as they last. No call waits for a manager to appear:
+  /// `WarrenClient.call` does.
   static var warren: ServiceConfig {
     let streams = Warren_V1_WarrenAPI.Method.descriptors.filter { $0.type != .unary }
     return ServiceConfig(methodConfig: [
       MethodConfig(names: [.init(service: "")], waitForReady: false, timeout: .seconds(60)),
-      MethodConfig(names: streams.map { .init(service: $0.service.fullyQualifiedService, method: $0.method) }, waitForReady: false),
+      MethodConfig(
+        names: streams.map { .init(service: $0.service.fullyQualifiedService, method: $0.method) }, waitForReady: false),
     ])
   }
 }

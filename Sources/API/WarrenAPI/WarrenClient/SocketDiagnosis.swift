@@ -16,7 +16,9 @@ enum SocketDiagnosis {
   /// Whether warren.service is enabled, or has been started by hand.
   private static var hasUnit: Bool {
     var status = stat()
-    return ["/etc/systemd/system/multi-user.target.wants/", "/run/systemd/units/invocation:"].contains { lstat($0 + "warren.service", &status) == 0 }
+    return ["/etc/systemd/system/multi-user.target.wants/", "/run/systemd/units/invocation:"].contains {
+      lstat($0 + "warren.service", &status) == 0
+    }
   }
 
   func error(on path: String, cause: any Error) -> WarrenError {
@@ -37,7 +39,9 @@ enum SocketDiagnosis {
         "this user may not use the socket \(path); it is for root and the group warren; try again with sudo, "
           + "or join the group, which is equal to root: run 'sudo usermod -aG warren $USER' and log in again")
     case .silent:
-      WarrenError(.unavailable, "no manager answers on \(path); it is starting, stopping or hung; check its log, then try again", cause: cause)
+      WarrenError(
+        .unavailable, "no manager answers on \(path); it is starting, stopping or hung; check its log, then try again",
+        cause: cause)
     }
   }
 }

@@ -1,6 +1,7 @@
 package import GRPCCore
 
-/// Says with each call that it may be answered from what the asked manager knows, however old that is; for when there is no quorum.
+/// Says with each call that it may be answered from what the asked manager knows, however old that is; for when there
+/// is no quorum.
 package struct StaleReads: ClientInterceptor {
   /// The metadata key, with the value `true`.
   package static let key = "warren-stale"

@@ -16,9 +16,12 @@ package struct UsageMeter {
     let previous = Dictionary(rows.map { ([$0.nodeID, $0.containerID], $0) }) { first, _ in first }
     rows = sample.map { row in
       guard let old = previous[[row.nodeID, row.containerID]] else { return row }
-      let elapsed = Double(row.at.seconds) - Double(old.at.seconds) + (Double(row.at.nanos) - Double(old.at.nanos)) / 1e9
+      let elapsed =
+        Double(row.at.seconds) - Double(old.at.seconds) + (Double(row.at.nanos) - Double(old.at.nanos)) / 1e9
       var row = row
-      if elapsed > 0, row.cpuSeconds >= old.cpuSeconds { row.cpuPercent = (row.cpuSeconds - old.cpuSeconds) / elapsed * 100 }
+      if elapsed > 0, row.cpuSeconds >= old.cpuSeconds {
+        row.cpuPercent = (row.cpuSeconds - old.cpuSeconds) / elapsed * 100
+      }
       return row
     }
   }
@@ -28,11 +31,12 @@ package struct UsageMeter {
     let tasks = rows.filter { !$0.taskID.isEmpty && services?.contains($0.service) != false }
     switch grouping {
     case .task:
-      return tasks.sorted { ($0.service, $0.slot, $0.nodeID, $0.taskID) < ($1.service, $1.slot, $1.nodeID, $1.taskID) }.map { task in
-        var task = task
-        (task.name, task.tasks) = ("\(task.service).\(task.slot > 0 ? "\(task.slot)" : task.nodeID)", 1)
-        return task
-      }
+      return tasks.sorted { ($0.service, $0.slot, $0.nodeID, $0.taskID) < ($1.service, $1.slot, $1.nodeID, $1.taskID) }
+        .map { task in
+          var task = task
+          (task.name, task.tasks) = ("\(task.service).\(task.slot > 0 ? "\(task.slot)" : task.nodeID)", 1)
+          return task
+        }
     case .service:
       return Dictionary(grouping: tasks, by: \.service).sorted(on: \.key).map { service, tasks in
         var sum = Self.sum(tasks)
@@ -46,7 +50,9 @@ package struct UsageMeter {
         var sum = Self.sum(byNode[machine.nodeID] ?? [])
         (sum.name, sum.nodeID) = (machine.nodeID, machine.nodeID)
         guard services == nil else { return sum }
-        (sum.cpuSeconds, sum.memoryBytes, sum.memoryLimitBytes) = (machine.cpuSeconds, machine.memoryBytes, machine.memoryLimitBytes)
+        (sum.cpuSeconds, sum.memoryBytes, sum.memoryLimitBytes) = (
+          machine.cpuSeconds, machine.memoryBytes, machine.memoryLimitBytes
+        )
         if machine.hasCpuPercent { sum.cpuPercent = machine.cpuPercent } else { sum.clearCpuPercent() }
         return sum
       }
@@ -56,7 +62,8 @@ package struct UsageMeter {
   private static func sum(_ tasks: [Warren_V1_Usage]) -> Warren_V1_Usage {
     var sum = Warren_V1_Usage()
     let totals: [WritableKeyPath<Warren_V1_Usage, Int64>] = [
-      \.memoryBytes, \.memoryLimitBytes, \.networkReceivedBytes, \.networkSentBytes, \.diskReadBytes, \.diskWrittenBytes,
+      \.memoryBytes, \.memoryLimitBytes, \.networkReceivedBytes, \.networkSentBytes, \.diskReadBytes,
+      \.diskWrittenBytes,
     ]
     for task in tasks {
       for total in totals { sum[keyPath: total] &+= task[keyPath: total] }

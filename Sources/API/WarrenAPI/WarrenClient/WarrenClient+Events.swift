@@ -3,7 +3,8 @@ import GRPCCore
 package import WarrenProto
 
 extension WarrenClient {
-  /// Wake-ups, several changes in one. The stream ends when the daemon cannot be reached any more; the next list says so.
+  /// Wake-ups, several changes in one. The stream ends when the daemon cannot be reached any more; the next list says
+  /// so.
   package func changes(kinds: [Warren_V1_ObjectKind]) -> AsyncStream<Void> {
     let (wakeUps, send) = AsyncStream.makeWakeUps()
     let reader = Task {

@@ -25,8 +25,11 @@ extension WarrenClient {
     }.sorted { $0.spec.name < $1.spec.name }
   }
 
-  /// All pages of the tasks of a service (id or name), or of every service when it is empty; by service and slot, newest first.
-  package func allTasks(service: String, node: String = "", currentOnly: Bool, _ options: CallOptions) async throws -> [Warren_V1_Task] {
+  /// All pages of the tasks of a service (id or name), or of every service when it is empty; by service and slot,
+  /// newest first.
+  package func allTasks(service: String, node: String = "", currentOnly: Bool, _ options: CallOptions) async throws
+    -> [Warren_V1_Task]
+  {
     var request = Warren_V1_ListTasksRequest()
     request.service = service
     request.nodeID = node

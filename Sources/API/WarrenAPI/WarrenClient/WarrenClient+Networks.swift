@@ -7,7 +7,9 @@ extension WarrenClient {
     try await call(needing: .networks) { try await $0.getNetwork(.with { $0.name = name }, options: options) }.network
   }
 
-  package func deleteNetwork(_ network: Warren_V1_Network, _ options: CallOptions) async throws -> Warren_V1_DeleteNetworkResponse {
+  package func deleteNetwork(_ network: Warren_V1_Network, _ options: CallOptions) async throws
+    -> Warren_V1_DeleteNetworkResponse
+  {
     let request = Warren_V1_DeleteNetworkRequest.with {
       $0.id = network.id
       $0.requestID = newRequestID()

@@ -4,7 +4,9 @@ package import WarrenProto
 
 extension WarrenClient {
   /// Makes a call that managers below `level` do not implement. If one of those answers, the error names all of them.
-  package func call<Result: Sendable>(needing level: FeatureLevel, _ body: (Stub) async throws -> Result) async throws -> Result {
+  package func call<Result: Sendable>(needing level: FeatureLevel, _ body: (Stub) async throws -> Result) async throws
+    -> Result
+  {
     do { return try await call(body) } catch let error as WarrenError where error.code == .unimplemented {
       try await require(level, .defaults)
       throw error

@@ -7,7 +7,9 @@ extension WarrenClient {
     try await call { try await $0.getService(.with { $0.id = name }, options: options) }.service
   }
 
-  package func delete(_ service: Warren_V1_Service, _ options: CallOptions) async throws -> Warren_V1_DeleteServiceResponse {
+  package func delete(_ service: Warren_V1_Service, _ options: CallOptions) async throws
+    -> Warren_V1_DeleteServiceResponse
+  {
     let request = Warren_V1_DeleteServiceRequest.with {
       $0.id = service.id
       $0.requestID = newRequestID()

@@ -4,7 +4,8 @@ package import WarrenProto
 
 extension WarrenClient {
   package func volume(_ name: String, _ options: CallOptions) async throws -> Warren_V1_Volume {
-    try await call(needing: .volumes) { try await $0.getVolumeByName(.with { $0.name = name }, options: options) }.volume
+    try await call(needing: .volumes) { try await $0.getVolumeByName(.with { $0.name = name }, options: options) }
+      .volume
   }
 
   /// All pages, by name.

@@ -25,7 +25,8 @@ package struct WarrenClient: Sendable {
 
   /// Connects to the manager on this machine for as long as `body` runs. The connection is made again when it is lost.
   package static func connected<Result: Sendable>(
-    to socketPath: String, patience: Duration = .seconds(2), mayBeStale: Bool = false, isolation: isolated (any Actor)? = #isolation,
+    to socketPath: String, patience: Duration = .seconds(2), mayBeStale: Bool = false,
+    isolation: isolated (any Actor)? = #isolation,
     _ body: (WarrenClient) async throws -> Result
   ) async throws -> Result {
     let executor = EventLoopExecutor(MultiThreadedEventLoopGroup.singleton.next())
@@ -70,16 +71,21 @@ package struct WarrenClient: Sendable {
     _ body: (WarrenClient) async throws -> Result
   ) async throws -> Result {
     let client = client(by: try managers.transport(tls, serviceConfig: .warren), mayBeStale: mayBeStale)
-    return try await client.whileConnected { try await body(WarrenClient(stub: Stub(wrapping: client), way: .network(managers), patience: patience)) }
+    return try await client.whileConnected {
+      try await body(WarrenClient(stub: Stub(wrapping: client), way: .network(managers), patience: patience))
+    }
   }
 
-  private static func client(by transport: HTTP2ClientTransport.Posix, mayBeStale: Bool) -> GRPCClient<HTTP2ClientTransport.Posix> {
+  private static func client(by transport: HTTP2ClientTransport.Posix, mayBeStale: Bool) -> GRPCClient<
+    HTTP2ClientTransport.Posix
+  > {
     GRPCClient(transport: transport, interceptors: [RequestLimit(), StaleReads(isAlwaysAllowed: mayBeStale)])
   }
 
   /// Makes a unary call, again and again within `patience` while no manager answers.
   ///
-  /// A call may have been executed though its answer was lost: one that changes something must carry a request id, made outside `body`.
+  /// A call may have been executed though its answer was lost: one that changes something must carry a request id, made
+  /// outside `body`.
   package func call<Result: Sendable>(
     isolation: isolated (any Actor)? = #isolation, _ body: (Stub) async throws -> Result
   ) async throws -> Result {
@@ -90,7 +96,9 @@ package struct WarrenClient: Sendable {
       do {
         return try await withTaskExecutorPreference(executor) { try await body(stub) }
       } catch let error as RPCError {
-        guard error.code == .unavailable, clock.now + backoff.delay < deadline, mayBecomeAvailable else { throw warrenError(error) }
+        guard error.code == .unavailable, clock.now + backoff.delay < deadline, mayBecomeAvailable else {
+          throw warrenError(error)
+        }
       }
       try await clock.sleep(for: backoff.next())
     }
@@ -125,7 +133,8 @@ package struct WarrenClient: Sendable {
     return switch error.code {
     case .unavailable: silence(error)
     case .cancelled: WarrenError(.cancelled, "the call was cancelled; try again", cause: error.cause)
-    case .deadlineExceeded: WarrenError(.deadlineExceeded, "the manager on \(name) did not answer in time; check its log, then try again")
+    case .deadlineExceeded:
+      WarrenError(.deadlineExceeded, "the manager on \(name) did not answer in time; check its log, then try again")
     default: WarrenError(error)
     }
   }
@@ -135,7 +144,8 @@ package struct WarrenClient: Sendable {
     case .socket(let path, _): SocketDiagnosis(of: path).error(on: path, cause: cause)
     case .network(let managers):
       WarrenError(
-        managers.isRefused ? .unauthenticated : .unavailable, "no manager answers; tried \(managers.report.joined(separator: " | "))")
+        managers.isRefused ? .unauthenticated : .unavailable,
+        "no manager answers; tried \(managers.report.joined(separator: " | "))")
     }
   }
 

@@ -61,7 +61,8 @@ package struct AssignmentAssembly: Sendable {
   /// - Throws: `invalidArgument` for a part that does not fit those before it, or a task that this version cannot read.
   package mutating func add(_ part: Warren_V1_AssignmentPart) throws(WarrenError) -> Assignment? {
     if let partial, partial.isComplete != part.complete {
-      throw WarrenError(.invalidArgument, "the parts of an assignment do not fit together; the manager may be damaged; check its log")
+      throw WarrenError(
+        .invalidArgument, "the parts of an assignment do not fit together; the manager may be damaged; check its log")
     }
     var assignment = partial.take() ?? Assignment()
     assignment.isComplete = part.complete

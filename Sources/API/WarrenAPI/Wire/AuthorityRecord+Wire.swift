@@ -4,7 +4,8 @@ import WarrenProto
 
 extension AuthorityRecord {
   init(wire: Warren_V1_ClusterAuthority) {
-    self.init(roots: wire.roots.map { Array($0) }, links: wire.links.map { Array($0) }, sealedKey: Array(wire.sealedKey))
+    self.init(
+      roots: wire.roots.map { Array($0) }, links: wire.links.map { Array($0) }, sealedKey: Array(wire.sealedKey))
     unknown = UnknownFields(of: wire)
   }
 

@@ -15,11 +15,14 @@ extension Cluster {
     formerManagers = wire.formerManagers.map {
       FormerManager(node: NodeID($0.nodeID), memberID: $0.memberID, raftAddress: $0.raftAddress)
     }
-    if wire.hasRestoredAt { restoration = Restoration(from: Timestamp(wire: wire.restoredFrom), at: Timestamp(wire: wire.restoredAt)) }
+    if wire.hasRestoredAt {
+      restoration = Restoration(from: Timestamp(wire: wire.restoredFrom), at: Timestamp(wire: wire.restoredAt))
+    }
     featureLevel = FeatureLevel(rawValue: wire.featureLevel)
     // A manager that applied such a cluster's log would ignore fields that it does not know.
     if featureLevel > .current {
-      throw WarrenError(.invalidArgument, "the cluster uses \(featureLevel.features), which this version lacks; upgrade Warren here")
+      throw WarrenError(
+        .invalidArgument, "the cluster uses \(featureLevel.features), which this version lacks; upgrade Warren here")
     }
     if !wire.range.isEmpty { range = try ClusterRange(wire.range) }
     if !wire.requestedRange.isEmpty { requestedRange = try ClusterRange(wire.requestedRange) }

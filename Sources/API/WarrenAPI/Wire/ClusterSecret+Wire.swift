@@ -3,7 +3,9 @@ import FoundationEssentials
 package import WarrenProto
 
 extension ClusterSecret.Kind {
-  package init(wire: Warren_V1_SecretKind) throws(WarrenError) { try self.init(wire: wire, default: .secret, field: "SecretKind") }
+  package init(wire: Warren_V1_SecretKind) throws(WarrenError) {
+    try self.init(wire: wire, default: .secret, field: "SecretKind")
+  }
 
   package var wire: Warren_V1_SecretKind { Warren_V1_SecretKind(self) }
 

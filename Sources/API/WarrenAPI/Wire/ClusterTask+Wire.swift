@@ -4,7 +4,8 @@ package import WarrenProto
 extension ClusterTask {
   package init(wire: Warren_V1_Task) throws(WarrenError) {
     self.init(
-      id: TaskID(wire.id), serviceID: ServiceID(wire.serviceID), serviceName: wire.serviceName, slot: Int(wire.slot), revision: wire.revision,
+      id: TaskID(wire.id), serviceID: ServiceID(wire.serviceID), serviceName: wire.serviceName, slot: Int(wire.slot),
+      revision: wire.revision,
       spec: try TaskSpec(wire: wire.spec))
     meta = Meta(wire: wire.meta)
     nodeID = NodeID(wire: wire.nodeID)

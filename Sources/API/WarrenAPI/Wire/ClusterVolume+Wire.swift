@@ -11,7 +11,9 @@ extension ClusterVolume {
     hasData = wire.hasData_p
     bindings = wire.bindings
     if wire.hasOwner { owner = Owner(wire: wire.owner) }
-    if wire.hasTransfer { transfer = Transfer(action: wire.transfer.action, dataID: wire.transfer.dataID, term: wire.transfer.term) }
+    if wire.hasTransfer {
+      transfer = Transfer(action: wire.transfer.action, dataID: wire.transfer.dataID, term: wire.transfer.term)
+    }
     if wire.hold != .unspecified { hold = try Hold(wire: wire.hold, field: "Volume.hold") }
     lastUsers = wire.lastUsers.map { User(service: $0.serviceName, stack: $0.stack, slot: Int($0.slot)) }
     if wire.hasUsedAt { usedAt = Timestamp(wire: wire.usedAt) }

@@ -8,7 +8,9 @@ extension ContainerOptions {
     (dns, dnsSearch, dnsOptions, shmBytes) = (wire.dns, wire.dnsSearch, wire.dnsOptions, wire.shmBytes)
     (hasTTY, keepsStdinOpen, sharesHostPID, sharesHostIPC) = (wire.tty, wire.stdinOpen, wire.hostPid, wire.hostIpc)
     (securityOptions, deviceCgroupRules) = (wire.securityOptions, wire.deviceCgroupRules)
-    (pullPolicy, logMaxBytes, logMaxFiles) = (PullPolicy(rawValue: wire.pullPolicy) ?? .always, wire.logMaxBytes, Int(wire.logMaxFiles))
+    (pullPolicy, logMaxBytes, logMaxFiles) = (
+      PullPolicy(rawValue: wire.pullPolicy) ?? .always, wire.logMaxBytes, Int(wire.logMaxFiles)
+    )
     (dockerAPIPaths, exposedPorts) = (wire.dockerApiPaths, wire.exposedPorts)
     keepsFiles = wire.keepFiles
     unsetEnv = wire.unsetEnv
@@ -30,7 +32,9 @@ extension ContainerOptions {
       ($0.dns, $0.dnsSearch, $0.dnsOptions, $0.shmBytes) = (dns, dnsSearch, dnsOptions, shmBytes)
       ($0.tty, $0.stdinOpen, $0.hostPid, $0.hostIpc) = (hasTTY, keepsStdinOpen, sharesHostPID, sharesHostIPC)
       ($0.securityOptions, $0.deviceCgroupRules) = (securityOptions, deviceCgroupRules)
-      ($0.pullPolicy, $0.logMaxBytes, $0.logMaxFiles) = (pullPolicy == .always ? "" : pullPolicy.rawValue, logMaxBytes, UInt32(clamping: logMaxFiles))
+      ($0.pullPolicy, $0.logMaxBytes, $0.logMaxFiles) = (
+        pullPolicy == .always ? "" : pullPolicy.rawValue, logMaxBytes, UInt32(clamping: logMaxFiles)
+      )
       ($0.dockerApiPaths, $0.exposedPorts) = (dockerAPIPaths, exposedPorts)
       $0.keepFiles = keepsFiles
       $0.unsetEnv = unsetEnv

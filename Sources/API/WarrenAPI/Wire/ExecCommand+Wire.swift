@@ -51,7 +51,9 @@ extension ExecInput {
     case .stdinClosed(let closed):
       if !closed { return nil }
       self = .stdinClosed
-    case .start: throw WarrenError(.invalidArgument, "start was sent twice; it belongs in the first message only; open another call")
+    case .start:
+      throw WarrenError(
+        .invalidArgument, "start was sent twice; it belongs in the first message only; open another call")
     case nil: return nil
     }
   }

@@ -11,7 +11,9 @@ extension HealthCheck {
     case .grpc(let grpc): probe = .grpc(port: try Self.port(grpc.port), service: grpc.service)
     case nil:
       throw WarrenError(
-        .invalidArgument, "HealthCheck.probe is not given, or of a kind that this version of Warren does not know; set it, or upgrade Warren here")
+        .invalidArgument,
+        "HealthCheck.probe is not given, or of a kind that this version of Warren does not know; set it, or upgrade Warren here"
+      )
     }
     self.init(probe)
     if wire.hasInterval { interval = Duration(wire: wire.interval) }
@@ -25,7 +27,9 @@ extension HealthCheck {
 
   private static func port(_ number: UInt32) throws(WarrenError) -> UInt16 {
     guard let port = UInt16(exactly: number) else {
-      throw WarrenError(.invalidArgument, "the health check's port \(number) is not valid; there are no more than 65535; use 1 to 65535")
+      throw WarrenError(
+        .invalidArgument, "the health check's port \(number) is not valid; there are no more than 65535; use 1 to 65535"
+      )
     }
     return port
   }

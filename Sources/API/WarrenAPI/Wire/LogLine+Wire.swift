@@ -5,7 +5,8 @@ package import WarrenProto
 extension LogLine {
   package init(wire: Warren_V1_LogEntry) throws(WarrenError) {
     self.init(
-      at: Timestamp(wire: wire.at), stream: try Stream(wire: wire.stream, default: .stdout, field: "LogEntry.stream"), bytes: Array(wire.line))
+      at: Timestamp(wire: wire.at), stream: try Stream(wire: wire.stream, default: .stdout, field: "LogEntry.stream"),
+      bytes: Array(wire.line))
   }
 
   /// Without whose line it is.

@@ -4,7 +4,9 @@ package import WarrenProto
 
 extension LogQuery {
   package init(wire: Warren_V1_LogOperation) {
-    self.init(follow: wire.follow, tail: wire.hasTail ? Int(wire.tail) : nil, since: wire.hasSince ? Timestamp(wire: wire.since) : nil)
+    self.init(
+      follow: wire.follow, tail: wire.hasTail ? Int(wire.tail) : nil,
+      since: wire.hasSince ? Timestamp(wire: wire.since) : nil)
   }
 
   package func wire(of task: TaskID) -> Warren_V1_LogOperation {

@@ -36,7 +36,8 @@ extension MeshPeer {
   fileprivate init?(wire: Warren_V1_MeshPeer) {
     self.init(
       id: NodeID(wire.nodeID), publicKey: Array(wire.publicKey), port: UInt16(clamping: wire.port), hosts: wire.hosts,
-      blocks: wire.blocks.compactMap { try? IPv4Subnet($0) }, relayLane: wire.relayLane == 0 ? nil : Int(wire.relayLane))
+      blocks: wire.blocks.compactMap { try? IPv4Subnet($0) }, relayLane: wire.relayLane == 0 ? nil : Int(wire.relayLane)
+    )
   }
 
   fileprivate var wire: Warren_V1_MeshPeer {
@@ -50,13 +51,17 @@ extension MeshPeer {
 extension ServiceRecord {
   fileprivate init?(wire: Warren_V1_ServiceRecord) {
     guard let address = IPv4Address(wire.virtualIp) else { return nil }
-    self.init(id: ServiceID(wire.id), name: wire.name, virtualIP: address, networks: wire.networks.map(NetworkAttachment.init(wire:)))
+    self.init(
+      id: ServiceID(wire.id), name: wire.name, virtualIP: address,
+      networks: wire.networks.map(NetworkAttachment.init(wire:)))
     isRoundRobin = wire.roundRobin
   }
 
   fileprivate var wire: Warren_V1_ServiceRecord {
     .with {
-      ($0.id, $0.name, $0.virtualIp, $0.networks, $0.roundRobin) = (id.rawValue, name, virtualIP.description, networks.map(\.wire), isRoundRobin)
+      ($0.id, $0.name, $0.virtualIp, $0.networks, $0.roundRobin) = (
+        id.rawValue, name, virtualIP.description, networks.map(\.wire), isRoundRobin
+      )
     }
   }
 }
@@ -77,7 +82,9 @@ extension TaskEndpoint {
 
   fileprivate var wire: Warren_V1_TaskEndpoint {
     .with {
-      ($0.taskID, $0.serviceID, $0.nodeID, $0.address) = (id.rawValue, service.rawValue, node.rawValue, address.description)
+      ($0.taskID, $0.serviceID, $0.nodeID, $0.address) = (
+        id.rawValue, service.rawValue, node.rawValue, address.description
+      )
       ($0.slot, $0.hostname, $0.networks) = (UInt32(clamping: slot), hostname, networks)
       ($0.meshPorts, $0.state, $0.ownDns) = (meshPorts.map(\.wire), .init(state), hasOwnDNS)
       $0.inStack = isInStack

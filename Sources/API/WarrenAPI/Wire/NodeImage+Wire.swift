@@ -24,7 +24,8 @@ extension NodeImage {
 extension PullProgress {
   package init(wire: Warren_V1_PullImageProgress) {
     self.init(
-      message: wire.message, doneBytes: wire.doneBytes, totalBytes: wire.totalBytes, image: wire.hasImage ? NodeImage(wire: wire.image) : nil)
+      message: wire.message, doneBytes: wire.doneBytes, totalBytes: wire.totalBytes,
+      image: wire.hasImage ? NodeImage(wire: wire.image) : nil)
   }
 
   package func wire(on node: NodeID) -> Warren_V1_PullImageProgress {

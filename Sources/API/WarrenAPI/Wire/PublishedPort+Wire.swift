@@ -27,7 +27,8 @@ extension PublishedPort {
 
   private static func port(_ number: UInt32) throws(WarrenError) -> UInt16 {
     guard let port = UInt16(exactly: number) else {
-      throw WarrenError(.invalidArgument, "published port \(number) is not valid; it is out of range; use ports from 1 to 65535")
+      throw WarrenError(
+        .invalidArgument, "published port \(number) is not valid; it is out of range; use ports from 1 to 65535")
     }
     return port
   }

@@ -5,7 +5,9 @@ extension ResourceUsage {
   package init(wire: Warren_V1_Usage) {
     self.init()
     if !wire.taskID.isEmpty {
-      owner = Owner(task: TaskID(wire.taskID), container: wire.containerID, service: wire.service, stack: wire.stack, slot: Int(wire.slot))
+      owner = Owner(
+        task: TaskID(wire.taskID), container: wire.containerID, service: wire.service, stack: wire.stack,
+        slot: Int(wire.slot))
     }
     (at, cpuSeconds, processes) = (Timestamp(wire: wire.at), wire.cpuSeconds, Int(wire.processes))
     (memoryBytes, memoryLimitBytes) = (wire.memoryBytes, wire.memoryLimitBytes)

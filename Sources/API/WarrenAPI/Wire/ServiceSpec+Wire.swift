@@ -11,7 +11,8 @@ extension ServiceSpec {
         // A mode of a newer version is among the unknown fields: taking it for the default would start the wrong tasks.
         throw WarrenError(
           .invalidArgument,
-          "service \(wire.name.quoted) has no mode that this version of Warren knows; give replicated or global, or upgrade Warren here")
+          "service \(wire.name.quoted) has no mode that this version of Warren knows; give replicated or global, or upgrade Warren here"
+        )
       }
     self.init(name: wire.name, mode: mode, task: try TaskSpec(wire: wire.task))
     labels = wire.labels

@@ -4,7 +4,8 @@ package import WarrenProto
 extension TaskHealth {
   package init(wire: Warren_V1_TaskHealth) throws(WarrenError) {
     self.init(
-      state: try State(wire: wire.state, default: .starting, field: "TaskHealth.state"), isReady: wire.ready, output: wire.output)
+      state: try State(wire: wire.state, default: .starting, field: "TaskHealth.state"), isReady: wire.ready,
+      output: wire.output)
     lastLines = wire.lastLines
     unknown = UnknownFields(of: wire)
   }

@@ -4,7 +4,8 @@ package import WarrenProto
 extension TaskStatus {
   package init(wire: Warren_V1_TaskStatus) throws(WarrenError) {
     self.init(
-      state: try TaskState(wire: wire.state, default: .pending, field: "TaskStatus.state"), attempt: Int(wire.attempt), message: wire.message,
+      state: try TaskState(wire: wire.state, default: .pending, field: "TaskStatus.state"), attempt: Int(wire.attempt),
+      message: wire.message,
       since: Timestamp(wire: wire.since))
     containerID = wire.containerID
     pid = Int(wire.pid)
@@ -15,7 +16,9 @@ extension TaskStatus {
     if wire.hasImageCheck { imageCheck = try HealthCheck(wire: wire.imageCheck) }
     isStandby = wire.standby
     imageDigest = wire.imageDigest
-    (hasMountedVolumes, anonymousVolumes, exposedPorts) = (wire.mountedVolumes, wire.anonymousVolumes, wire.exposedPorts)
+    (hasMountedVolumes, anonymousVolumes, exposedPorts) = (
+      wire.mountedVolumes, wire.anonymousVolumes, wire.exposedPorts
+    )
     if wire.hasNextImage { nextImage = ImageFetch(wire: wire.nextImage) }
     isPostStartDone = wire.postStartDone
     postStartFailure = wire.postStartFailure

@@ -2,8 +2,9 @@ import ClusterModel
 import SwiftProtobuf
 
 extension UnknownFields {
-  /// What a newer version wrote into the message and this one does not know. Groups are left out, and all with them: proto3 has none, so no
-  /// version writes any, and nested deeply enough they make what they are stored in unreadable, since readers count their levels.
+  /// What a newer version wrote into the message and this one does not know. Groups are left out, and all with them:
+  /// proto3 has none, so no version writes any, and nested deeply enough they make what they are stored in unreadable,
+  /// since readers count their levels.
   init(of message: some SwiftProtobuf.Message) {
     let data = message.unknownFields.data
     var flat = BinaryDecodingOptions()

@@ -12,7 +12,8 @@ extension UpdatePolicy {
     if wire.hasDelay { delay = Duration(wire: wire.delay) }
     if wire.order != .unspecified { order = try Order(wire: wire.order, field: "UpdatePolicy.order") }
     if wire.hasMonitor { monitor = Duration(wire: wire.monitor) }
-    failureAction = try FailureAction(wire: wire.failureAction, default: failureAction, field: "UpdatePolicy.failure_action")
+    failureAction = try FailureAction(
+      wire: wire.failureAction, default: failureAction, field: "UpdatePolicy.failure_action")
     maxFailureRatio = wire.maxFailureRatio
     strategy = try Strategy(wire.strategy, keep: wire.keep, weights: wire.canaryWeights, of: "UpdatePolicy")
     unknown = UnknownFields(of: wire)

@@ -14,19 +14,22 @@ extension RawRepresentable where RawValue == UInt8 {
   /// - Parameters:
   ///   - fallback: what "not given" (0) means; nil when the value must be given.
   ///   - field: the field's path for the message, as in api/proto: `TaskSpec.network`.
-  /// - Throws: `invalidArgument` for a number this version does not know. Guessing would change what was asked for, and would overwrite
-  ///   the newer value when the object is stored again.
+  /// - Throws: `invalidArgument` for a number this version does not know. Guessing would change what was asked for, and
+  ///   would overwrite the newer value when the object is stored again.
   init(wire: some SwiftProtobuf.Enum, default fallback: Self? = nil, field: String) throws(WarrenError) {
     let number = wire.rawValue
     if number == 0 {
-      guard let fallback else { throw WarrenError(.invalidArgument, "\(field) is not given; it has no default; set it") }
+      guard let fallback else {
+        throw WarrenError(.invalidArgument, "\(field) is not given; it has no default; set it")
+      }
       self = fallback
     } else if let byte = UInt8(exactly: number), let known = Self(rawValue: byte) {
       self = known
     } else {
       throw WarrenError(
         .invalidArgument,
-        "\(field) has the value \(number), which this version of Warren does not know; a newer version wrote it; upgrade Warren here")
+        "\(field) has the value \(number), which this version of Warren does not know; a newer version wrote it; upgrade Warren here"
+      )
     }
   }
 }

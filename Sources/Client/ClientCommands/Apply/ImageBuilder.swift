@@ -67,8 +67,8 @@ struct ImageBuilder {
       try await LocalProgram.writeOutput(tool, ["save", image], toFile: archive, to: what)
       return image
     }
-    // Docker's format keeps a HEALTHCHECK. With cached layers the same sources give the same id, but buildah 1.28 reuses
-    // an ENV step when an argument in it has changed.
+    // Docker's format keeps a HEALTHCHECK. With cached layers the same sources give the same id, but buildah 1.28
+    // reuses an ENV step when an argument in it has changed.
     arguments += ["--iidfile=\(directory)/id", "--format=docker", "--layers=\(values.isEmpty)"]
     if let text = build.inlineDockerfile {
       try text.write(toFile: "\(directory)/Dockerfile", atomically: false, encoding: .utf8)
@@ -79,7 +79,9 @@ struct ImageBuilder {
     let image = name(String(id.prefix(12)))
     try await LocalProgram.run(tool, ["tag", id, image], to: what)
     try await LocalProgram.run(
-      tool, tool == "buildah" ? ["push", "-q", id, "docker-archive:\(archive):\(image)"] : ["save", "-o", archive, image], to: what)
+      tool,
+      tool == "buildah" ? ["push", "-q", id, "docker-archive:\(archive):\(image)"] : ["save", "-o", archive, image],
+      to: what)
     return image
   }
 

@@ -89,7 +89,10 @@ enum LocalProgram {
         error: .fileDescriptor(.standardError, closeAfterSpawningProcess: false)
       ).terminationStatus
     } catch { throw WarrenError(.failedPrecondition, "cannot \(what); \(name) did not run; install it", cause: error) }
-    if !status.isSuccess { throw WarrenError(.failedPrecondition, "cannot \(what); \(name) failed, and says why above; no service was changed") }
+    if !status.isSuccess {
+      throw WarrenError(
+        .failedPrecondition, "cannot \(what); \(name) failed, and says why above; no service was changed")
+    }
   }
 
   /// Only this user can enter it.
@@ -97,7 +100,8 @@ enum LocalProgram {
     in parent: String = FileManager.default.temporaryDirectory.path, _ body: (String) async throws -> Result
   ) async throws -> Result {
     let directory = "\(parent)/warren-\(UUID())"
-    try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: false, attributes: [.posixPermissions: 0o700])
+    try FileManager.default.createDirectory(
+      atPath: directory, withIntermediateDirectories: false, attributes: [.posixPermissions: 0o700])
     defer { try? FileManager.default.removeItem(atPath: directory) }
     return try await body(directory)
   }

@@ -17,7 +17,8 @@ struct ClusterBackup: AsyncParsableCommand {
         "It works on any manager while the cluster runs, and with --stale without a quorum. The file holds the authority's key in "
         + "clear, so it gives full control of the cluster. Write it to - to encrypt it."))
 
-  @Argument(help: "The file, which must not be there yet, or - for standard output.", completion: .file()) var file: String
+  @Argument(help: "The file, which must not be there yet, or - for standard output.", completion: .file()) var file:
+    String
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
@@ -36,7 +37,9 @@ struct ClusterBackup: AsyncParsableCommand {
     let header = backup.header
     // Without the keys, which are for the file only.
     let shown = Warren_V1_BackupHeader.with {
-      ($0.clusterID, $0.madeAt, $0.nodeID, $0.version) = (header.clusterID, header.madeAt, header.nodeID, header.version)
+      ($0.clusterID, $0.madeAt, $0.nodeID, $0.version) = (
+        header.clusterID, header.madeAt, header.nodeID, header.version
+      )
       ($0.index, $0.term, $0.size) = (header.index, header.term, header.size)
     }
     try format.print(shown, id: file, text: Self.text(backup, file, size: target.size))

@@ -6,7 +6,8 @@ import WarrenProto
 
 struct ClusterInfo: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "info", abstract: "Show the leader and the managers.", discussion: example("warren cluster info", "warren cluster info -o json"))
+    commandName: "info", abstract: "Show the leader and the managers.",
+    discussion: example("warren cluster info", "warren cluster info -o json"))
 
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -19,16 +20,24 @@ struct ClusterInfo: AsyncParsableCommand {
   /// Scripts of the Go original read these lines: they stay as they are.
   static func text(_ info: Warren_V1_GetClusterInfoResponse) -> String {
     var lines = [
-      "Cluster Information:", "  Leader ID: \(info.leaderID)", "  Leader Address: \(info.leaderAddress)", "  Servers: \(info.servers.count)", "",
+      "Cluster Information:", "  Leader ID: \(info.leaderID)", "  Leader Address: \(info.leaderAddress)",
+      "  Servers: \(info.servers.count)", "",
       "Raft Servers:",
     ]
     for server in info.servers {
-      lines += ["  - ID: \(server.id)", "    Address: \(server.address)", "    Suffrage: \(server.suffrage == .learner ? "Nonvoter" : "Voter")"]
+      lines += [
+        "  - ID: \(server.id)", "    Address: \(server.address)",
+        "    Suffrage: \(server.suffrage == .learner ? "Nonvoter" : "Voter")",
+      ]
       if server.healthy, server.hasLastContact {
-        lines.append("    Last Contact: \(Int(Duration(wire: server.lastContact) / .milliseconds(1))) ms ago, \(server.lag) entries behind")
+        lines.append(
+          "    Last Contact: \(Int(Duration(wire: server.lastContact) / .milliseconds(1))) ms ago, \(server.lag) entries behind"
+        )
       }
       if !server.healthy {
-        let since = server.hasLastContact ? "no contact for \(DurationText.format(Duration(wire: server.lastContact)))" : "no contact yet"
+        let since =
+          server.hasLastContact
+          ? "no contact for \(DurationText.format(Duration(wire: server.lastContact)))" : "no contact yet"
         lines.append("    Status: \(since)")
       }
       if server.lag > 1000 { lines.append("    Behind: \(server.lag) entries") }
@@ -36,7 +45,8 @@ struct ClusterInfo: AsyncParsableCommand {
     let unreachable = info.servers.filter { !$0.healthy }.map(\.id)
     if let witness = info.servers.first(where: { unreachable.contains($0.reportedLeaderID) }) {
       lines += [
-        "", "Note: the cluster has its quorum. This manager is cut off from the leader, \(witness.reportedLeaderID), but \(witness.id) reaches it.",
+        "",
+        "Note: the cluster has its quorum. This manager is cut off from the leader, \(witness.reportedLeaderID), but \(witness.id) reaches it.",
         "Do not recover the cluster; ask one of those two.",
       ]
     }

@@ -12,14 +12,17 @@ struct ClusterJoinToken: AsyncParsableCommand {
     var wire: Warren_V1_Role { self == .worker ? .worker : .manager }
     /// How a machine joins with the token.
     func command(_ address: String, _ token: String) -> String {
-      self == .worker ? "warren worker start --manager \(address) --token \(token)" : "warren manager join --leader \(address) --token \(token)"
+      self == .worker
+        ? "warren worker start --manager \(address) --token \(token)"
+        : "warren manager join --leader \(address) --token \(token)"
     }
   }
 
   static let configuration = CommandConfiguration(
     commandName: "join-token", abstract: "Create a join token for workers or managers.",
     discussion: example(
-      "warren cluster join-token worker", "warren cluster join-token manager --ttl 1h", "warren cluster join-token worker --rotate",
+      "warren cluster join-token worker", "warren cluster join-token manager --ttl 1h",
+      "warren cluster join-token worker --rotate",
       note: "Any number of machines can join with a token until it expires."))
 
   @Argument(help: "The role to join in: worker or manager.") var role: Role
@@ -39,7 +42,8 @@ struct ClusterJoinToken: AsyncParsableCommand {
     let text = Self.text(answer.token, role, life: ttl ?? .seconds(86_400), address: answer.managerAddress)
     try format.print(answer, id: answer.token, text: text)
     if format.isText, Terminal.Stream.output.isTerminal {
-      Terminal.note("Add --detach to leave the node to systemd. Where the manager's name does not resolve, write its IP address.")
+      Terminal.note(
+        "Add --detach to leave the node to systemd. Where the manager's name does not resolve, write its IP address.")
     }
   }
 
@@ -62,7 +66,8 @@ struct ClusterJoinToken: AsyncParsableCommand {
   static func words(_ life: Duration) -> String {
     let seconds = life.components.seconds
     let (count, unit) =
-      seconds.isMultiple(of: 3600) ? (seconds / 3600, "hour") : seconds.isMultiple(of: 60) ? (seconds / 60, "minute") : (seconds, "second")
+      seconds.isMultiple(of: 3600)
+      ? (seconds / 3600, "hour") : seconds.isMultiple(of: 60) ? (seconds / 60, "minute") : (seconds, "second")
     return counted(count, unit)
   }
 }

@@ -41,9 +41,12 @@ struct ClusterRotateCA: AsyncParsableCommand {
         }
         // Nothing tells when nodes renew but asking again.
         try await Task.sleep(for: .seconds(1))
-        do { state = try await ask(client, begin: false) } catch let error as WarrenError where error.code == .unauthenticated {
+        do { state = try await ask(client, begin: false) } catch let error as WarrenError
+          where error.code == .unauthenticated
+        {
           // It was signed by the old one.
-          Terminal.line("✓ The old authority is no longer trusted, nor is the context used for this; export another on a manager")
+          Terminal.line(
+            "✓ The old authority is no longer trusted, nor is the context used for this; export another on a manager")
           return
         }
       }

@@ -5,15 +5,21 @@ import WarrenAPI
 
 /// Completion of names asks the daemon; one that does not answer at once yields none.
 extension CompletionKind {
-  static var serviceNames: CompletionKind { names { client, call in try await client.allServices(call).map(\.spec.name) } }
+  static var serviceNames: CompletionKind {
+    names { client, call in try await client.allServices(call).map(\.spec.name) }
+  }
   static var nodeNames: CompletionKind { names { client, call in try await client.allNodes(call).map(\.id) } }
   static var alertNames: CompletionKind { names { client, call in try await client.allAlerts(call).map(\.name) } }
   static var certificateNames: CompletionKind {
     names { client, call in try await client.allCertificates(call).map(\.name) }
   }
   static var networkNames: CompletionKind { names { client, call in try await client.allNetworks(call).map(\.name) } }
-  static var volumeNames: CompletionKind { names { client, call in try await client.allVolumes(call).volumes.map(\.name) } }
-  static var taskNames: CompletionKind { names { client, call in try await client.allTasks(service: "", currentOnly: true, call).map(\.id) } }
+  static var volumeNames: CompletionKind {
+    names { client, call in try await client.allVolumes(call).volumes.map(\.name) }
+  }
+  static var taskNames: CompletionKind {
+    names { client, call in try await client.allTasks(service: "", currentOnly: true, call).map(\.id) }
+  }
   static var imageNames: CompletionKind {
     names { client, call in try await client.images(on: "", call).map(\.reference) }
   }
@@ -22,9 +28,12 @@ extension CompletionKind {
     names { client, call in try await client.allSecrets(kind, call).map(\.name) }
   }
 
-  private static func names(_ fetch: @escaping @Sendable (WarrenClient, CallOptions) async throws -> [String]) -> CompletionKind {
+  private static func names(_ fetch: @escaping @Sendable (WarrenClient, CallOptions) async throws -> [String])
+    -> CompletionKind
+  {
     .custom { arguments, _, prefix in
-      guard let options = try? GlobalOptions.parse(CompletionConnection.arguments(arguments) + ["--timeout", "500ms"]) else { return [] }
+      guard let options = try? GlobalOptions.parse(CompletionConnection.arguments(arguments) + ["--timeout", "500ms"])
+      else { return [] }
       let names = try? await SudoPassword.$mayAsk.withValue(false) {
         // A login through SSH often takes longer than a call may.
         try await options.target().withClient(patience: .zero, loginTimeout: .seconds(5)) {

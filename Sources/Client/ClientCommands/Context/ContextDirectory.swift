@@ -27,7 +27,9 @@ struct ContextDirectory {
   private func file(_ name: String) -> String { "\(contexts)/\(name).json" }
 
   var names: [String] {
-    ((try? FileManager.default.contentsOfDirectory(atPath: contexts)) ?? []).filter { $0.hasSuffix(".json") }.map { String($0.dropLast(5)) }.sorted()
+    ((try? FileManager.default.contentsOfDirectory(atPath: contexts)) ?? []).filter { $0.hasSuffix(".json") }.map {
+      String($0.dropLast(5))
+    }.sorted()
   }
 
   /// Nil: none was chosen.
@@ -52,7 +54,9 @@ struct ContextDirectory {
   func remove(_ name: String) throws(WarrenError) {
     _ = try bytes(name)
     guard unlink(file(name)) == 0 else {
-      throw WarrenError(.failedPrecondition, "context \(name) cannot be removed; \(String(cString: strerror(errno))); check \(file(name))")
+      throw WarrenError(
+        .failedPrecondition,
+        "context \(name) cannot be removed; \(String(cString: strerror(errno))); check \(file(name))")
     }
     if current == name { unlink(currentFile) }
   }
@@ -71,7 +75,8 @@ struct ContextDirectory {
     try Self.check(name)
     if let bytes = try PrivateFile(file(name)).read() { return bytes }
     let known = names.isEmpty ? "none was imported" : "there are \(names.joined(separator: ", "))"
-    throw WarrenError(.notFound, "there is no context \(name); \(known); import one: warren context import \(name) FILE")
+    throw WarrenError(
+      .notFound, "there is no context \(name); \(known); import one: warren context import \(name) FILE")
   }
 
   func prepare() throws(WarrenError) {
@@ -79,7 +84,9 @@ struct ContextDirectory {
     for part in contexts.split(separator: "/") {
       made += "/\(part)"
       if mkdir(made, 0o700) != 0, errno != EEXIST {
-        throw WarrenError(.failedPrecondition, "cannot make \(made); \(String(cString: strerror(errno))); set HOME to a directory of this user")
+        throw WarrenError(
+          .failedPrecondition,
+          "cannot make \(made); \(String(cString: strerror(errno))); set HOME to a directory of this user")
       }
     }
   }
@@ -88,7 +95,8 @@ struct ContextDirectory {
     let isPlain = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
     guard isPlain, !name.isEmpty, name.utf8.count <= 63, !name.hasPrefix("."), name != none else {
       throw WarrenError(
-        .invalidArgument, "\(name.quoted) cannot be a context's name; use 1 to 63 letters, digits, '-', '_' and '.', and not \(none)")
+        .invalidArgument,
+        "\(name.quoted) cannot be a context's name; use 1 to 63 letters, digits, '-', '_' and '.', and not \(none)")
     }
   }
 }

@@ -26,7 +26,9 @@ struct ContextExport: AsyncParsableCommand {
   @Option(help: ArgumentHelp("A stack of the deployer (repeatable).", valueName: "name")) var stack: [String] = []
   @Option(durationHelp: "How long it can be used (default: 90d).")
   var validity: Duration?
-  @Option(help: ArgumentHelp("Address of a manager to write into it, several times (default: those of all managers).", valueName: "host:port"))
+  @Option(
+    help: ArgumentHelp(
+      "Address of a manager to write into it, several times (default: those of all managers).", valueName: "host:port"))
   var address: [String] = []
   @OptionGroup var options: GlobalOptions
 
@@ -64,7 +66,9 @@ struct ContextExport: AsyncParsableCommand {
       return try await stub.issueAdminCertificate(admin, options: call)
     }
     Terminal.warnings(answer.warnings)
-    return try AdminContext(addresses: address.isEmpty ? answer.addresses : address, credentials: try NodeCredentials(answer.issued, key: key))
+    return try AdminContext(
+      addresses: address.isEmpty ? answer.addresses : address, credentials: try NodeCredentials(answer.issued, key: key)
+    )
   }
 
   /// `laptop` for `/root/laptop.json`.

@@ -7,7 +7,8 @@ import WarrenAPI
 
 struct ContextList: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "list", abstract: "List the contexts of this user.", discussion: example("warren context list", "warren context list -o json"),
+    commandName: "list", abstract: "List the contexts of this user.",
+    discussion: example("warren context list", "warren context list -o json"),
     aliases: ["ls"])
 
   @OptionGroup var format: OutputOptions
@@ -24,7 +25,9 @@ struct ContextList: AsyncParsableCommand {
         rows.append(ContextRow(name, isCurrent: isCurrent, context))
         continue
       }
-      do throws(WarrenError) { rows.append(ContextRow(name, isCurrent: isCurrent, try await directory.context(name))) } catch {
+      do throws(WarrenError) {
+        rows.append(ContextRow(name, isCurrent: isCurrent, try await directory.context(name)))
+      } catch {
         rows.append(ContextRow(name, isCurrent: isCurrent, problem: error))
       }
     }
@@ -43,9 +46,13 @@ struct ContextRow: ListDisplayable {
   init(_ name: String, isCurrent: Bool, _ context: AdminContext) {
     let expiry = context.expiresAt.wire.rfc3339
     identifier = name
-    cells = [name, isCurrent ? "yes" : "no", context.cluster.rawValue, context.addresses.joined(separator: ","), expiry, context.serial]
+    cells = [
+      name, isCurrent ? "yes" : "no", context.cluster.rawValue, context.addresses.joined(separator: ","), expiry,
+      context.serial,
+    ]
     payload = [
-      "name": .init(stringValue: name), "inUse": .init(boolValue: isCurrent), "cluster": .init(stringValue: context.cluster.rawValue),
+      "name": .init(stringValue: name), "inUse": .init(boolValue: isCurrent),
+      "cluster": .init(stringValue: context.cluster.rawValue),
       "managers": .init(listValue: .with { $0.values = context.addresses.map { .init(stringValue: $0) } }),
       "expiresAt": .init(stringValue: expiry), "certificate": .init(stringValue: context.serial),
     ]
@@ -65,7 +72,8 @@ struct ContextRow: ListDisplayable {
     identifier = name
     cells = [name, isCurrent ? "yes" : "no", "-", "-", problem.message, "-"]
     payload = [
-      "name": .init(stringValue: name), "inUse": .init(boolValue: isCurrent), "problem": .init(stringValue: problem.message),
+      "name": .init(stringValue: name), "inUse": .init(boolValue: isCurrent),
+      "problem": .init(stringValue: problem.message),
     ]
   }
 }

@@ -4,7 +4,9 @@ import CommandKit
 struct ContextRemove: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "remove", abstract: "Forget a context on this machine.",
-    discussion: example("warren context remove prod", note: "Its certificate stays valid where the file was copied to: see 'warren context revoke'."),
+    discussion: example(
+      "warren context remove prod",
+      note: "Its certificate stays valid where the file was copied to: see 'warren context revoke'."),
     aliases: ["rm"])
 
   @Argument(help: "The context's name.") var name: String

@@ -11,14 +11,19 @@ struct ContextRevoke: AsyncParsableCommand {
     commandName: "revoke", abstract: "Make a context's certificate invalid, wherever its file is.",
     discussion: example(
       "warren context revoke laptop", "warren context revoke --serial 949e3d64e868b4c71d5a0f2b93c6e7a8d4f01b25",
-      note: "Connections that were made with it are cut. The serial number was printed by export; 'warren context list' shows it too."))
+      note:
+        "Connections that were made with it are cut. The serial number was printed by export; 'warren context list' shows it too."
+    ))
 
   @Argument(help: "A context of this user, or else one that the cluster has issued.") var name: String?
-  @Option(help: ArgumentHelp("Serial number of the certificate, for a context that is not here.", valueName: "hex")) var serial: String?
+  @Option(help: ArgumentHelp("Serial number of the certificate, for a context that is not here.", valueName: "hex"))
+  var serial: String?
   @OptionGroup var options: GlobalOptions
 
   func validate() throws {
-    guard (name == nil) != (serial == nil) else { throw ValidationError("name either a context or, with --serial, a certificate") }
+    guard (name == nil) != (serial == nil) else {
+      throw ValidationError("name either a context or, with --serial, a certificate")
+    }
   }
 
   func run() async throws {
@@ -49,7 +54,8 @@ struct ContextRevoke: AsyncParsableCommand {
     Terminal.line("✓ Certificate revoked: \(request.serial)")
   }
 
-  /// - Throws: when it is of another cluster than the one asked, which would revoke it as well, and nothing would come of that.
+  /// - Throws: when it is of another cluster than the one asked, which would revoke it as well, and nothing would come
+  ///   of that.
   private func check(_ context: AdminContext, _ client: WarrenClient) async throws {
     let asked = try await client.call { try await $0.getClusterInfo(.init(), options: options.callOptions) }.clusterID
     if asked == context.cluster.rawValue { return }

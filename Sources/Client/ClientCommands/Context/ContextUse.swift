@@ -4,7 +4,8 @@ import CommandKit
 struct ContextUse: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "use", abstract: "Choose the context for commands that name none.",
-    discussion: example("warren context use prod", "warren context use default", note: "default is the manager on this machine."))
+    discussion: example(
+      "warren context use prod", "warren context use default", note: "default is the manager on this machine."))
 
   @Argument(help: "A context's name, or default for the manager on this machine.") var name: String
 

@@ -14,7 +14,9 @@ struct DashboardCommand: AsyncParsableCommand {
     commandName: "dashboard", abstract: "Serve a web dashboard of the cluster on this machine.",
     discussion: example(
       "warren dashboard", "warren dashboard --context prod --read-only",
-      note: "It listens on 127.0.0.1 until you press Ctrl-C. Anyone on this machine who has the URL has your access to the cluster."))
+      note:
+        "It listens on 127.0.0.1 until you press Ctrl-C. Anyone on this machine who has the URL has your access to the cluster."
+    ))
 
   @Option(help: ArgumentHelp("Port to listen on (default: a free one).", valueName: "port")) var port: UInt16?
   @Flag(help: "Turn off all actions.") var readOnly = false

@@ -8,7 +8,8 @@ package enum DockerCommandLine {
   /// Docker's longer spellings.
   private static let synonyms = [
     ["container", "ls"]: ["ps"], ["container", "list"]: ["ps"], ["image", "ls"]: ["images"],
-    ["image", "list"]: ["images"], ["image", "rm"]: ["rmi"], ["image", "pull"]: ["pull"], ["image", "build"]: ["build"],
+    ["image", "list"]: ["images"], ["image", "rm"]: ["rmi"], ["image", "pull"]: ["pull"],
+    ["image", "build"]: ["build"],
     ["image", "inspect"]: ["inspect", "--type=image"], ["container", "inspect"]: ["inspect", "--type=container"],
     ["system", "info"]: ["info"],
   ]

@@ -4,7 +4,8 @@ import WarrenAPI
 
 struct ImageList: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "list", abstract: "List the images on a node.", discussion: example("warren image list", "warren image list --node edge-3 -q"),
+    commandName: "list", abstract: "List the images on a node.",
+    discussion: example("warren image list", "warren image list --node edge-3 -q"),
     aliases: ["ls"])
 
   @OptionGroup var place: ImageNodeOption

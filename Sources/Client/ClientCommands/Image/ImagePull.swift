@@ -24,12 +24,16 @@ struct ImagePull: AsyncParsableCommand {
         try await stub.pullImage(request, options: call) { try await Self.follow($0, name: request.reference) }
       }
     }
-    guard let pulled else { throw WarrenError(.internalError, "the pull of \(image) ended without a result; see the daemon's log") }
+    guard let pulled else {
+      throw WarrenError(.internalError, "the pull of \(image) ended without a result; see the daemon's log")
+    }
     let text = "✓ Image pulled: \(pulled.reference)\n  Digest: \(pulled.digest)\n"
     try format.print(pulled, id: pulled.reference, text: text)
   }
 
-  static func follow(_ response: StreamingClientResponse<Warren_V1_PullImageProgress>, name: String) async throws -> Warren_V1_Image? {
+  static func follow(_ response: StreamingClientResponse<Warren_V1_PullImageProgress>, name: String) async throws
+    -> Warren_V1_Image?
+  {
     var printer = ProgressPrinter.standardError()
     defer { printer.finish() }
     var image: Warren_V1_Image?

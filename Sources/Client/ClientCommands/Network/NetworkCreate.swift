@@ -10,9 +10,13 @@ struct NetworkCreate: AsyncParsableCommand {
     discussion: example("warren network create frontend", "warren network create backend --internal"))
 
   @Argument(help: "Name: letters, digits, dots, hyphens and underscores.") var name: String
-  @Flag(name: .customLong("internal"), help: "Give its services no way out of the cluster, unless another of their networks does.")
+  @Flag(
+    name: .customLong("internal"),
+    help: "Give its services no way out of the cluster, unless another of their networks does.")
   var isInternal = false
-  @Option(name: .shortAndLong, help: ArgumentHelp("Label it.", valueName: "key=value"), transform: ServiceLabel.init(parsing:))
+  @Option(
+    name: .shortAndLong, help: ArgumentHelp("Label it.", valueName: "key=value"), transform: ServiceLabel.init(parsing:)
+  )
   var label: [ServiceLabel] = []
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions

@@ -6,7 +6,8 @@ import WarrenProto
 
 struct NetworkDelete: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "delete", abstract: "Delete networks that no service is in.", discussion: example("warren network delete backend"),
+    commandName: "delete", abstract: "Delete networks that no service is in.",
+    discussion: example("warren network delete backend"),
     aliases: ["rm"])
 
   @Argument(help: "Names or ids.", completion: .networkNames) var names: [String]

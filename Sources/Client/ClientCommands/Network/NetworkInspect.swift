@@ -5,7 +5,8 @@ import WarrenProto
 
 struct NetworkInspect: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "inspect", abstract: "Show everything about a network.", discussion: example("warren network inspect backend"))
+    commandName: "inspect", abstract: "Show everything about a network.",
+    discussion: example("warren network inspect backend"))
 
   @Argument(help: "Name or id.", completion: .networkNames) var name: String
   @OptionGroup var options: GlobalOptions

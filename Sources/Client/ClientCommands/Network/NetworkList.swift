@@ -19,7 +19,8 @@ struct NetworkList: AsyncParsableCommand {
     var identifier: String { network.id }
 
     var cells: [String] {
-      let services = network.services.count > 5 ? "\(network.services.count) services" : network.services.joined(separator: ",")
+      let services =
+        network.services.count > 5 ? "\(network.services.count) services" : network.services.joined(separator: ",")
       let age = TimeText.age(of: network.meta.createdAt)
       return [network.name, network.internal ? "yes" : "no", services.orDash, network.id, age]
     }

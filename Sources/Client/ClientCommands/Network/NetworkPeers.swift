@@ -27,7 +27,8 @@ struct NetworkPeers: AsyncParsableCommand {
       let tenths = Duration(wire: peer.roundTrip).nanoseconds / 100_000
       return [
         peer.nodeID, peer.peerID, "\(peer.path)", !peer.relayID.isEmpty ? "via \(peer.relayID)" : peer.endpoint.orDash,
-        peer.hasLastHandshake ? "\(TimeText.age(of: peer.lastHandshake)) ago" : "never", peer.hasRoundTrip ? "\(tenths / 10).\(tenths % 10)ms" : "-",
+        peer.hasLastHandshake ? "\(TimeText.age(of: peer.lastHandshake)) ago" : "never",
+        peer.hasRoundTrip ? "\(tenths / 10).\(tenths % 10)ms" : "-",
         "\(peer.mtu)",
       ]
     }

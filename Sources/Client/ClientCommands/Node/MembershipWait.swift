@@ -3,7 +3,8 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Waits until what was decided about a node is so. The manager that is asked may be the one that goes, and falls silent.
+/// Waits until what was decided about a node is so. The manager that is asked may be the one that goes, and falls
+/// silent.
 struct MembershipWait {
   let client: WarrenClient
   var patience = Duration.seconds(30)
@@ -56,7 +57,9 @@ struct MembershipWait {
   private func holds(_ condition: () async throws -> Bool) async throws -> Bool {
     let end = ContinuousClock.now + patience
     while ContinuousClock.now < end {
-      do { if try await condition() { return true } } catch let error as WarrenError where [.unavailable, .deadlineExceeded].contains(error.code) {
+      do { if try await condition() { return true } } catch let error as WarrenError
+        where [.unavailable, .deadlineExceeded].contains(error.code)
+      {
         if client.hasLostItsManager { return false }
       }
       try await Task.sleep(for: Self.interval)

@@ -27,7 +27,8 @@ struct NodeDemote: AsyncParsableCommand {
       for note in answer.notes { Terminal.note("Note: \(note)") }
       var isDone = waiting.detach ? false : try await MembershipWait(client: client).isWorker(id)
       if isDone, answer.node.restartsForRole { isDone = try await awaitRestart(client) }
-      let text = isDone ? "✓ Node is a worker: \(id)\n" : "✓ Node becomes a worker: \(id); its own daemon says when it is one\n"
+      let text =
+        isDone ? "✓ Node is a worker: \(id)\n" : "✓ Node becomes a worker: \(id); its own daemon says when it is one\n"
       try format.print(answer.node, id: id, text: text)
     }
     try await options.sshContext()?.context.warnOfOutsideWorkers()

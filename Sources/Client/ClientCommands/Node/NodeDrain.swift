@@ -17,7 +17,8 @@ struct NodeDrain: AsyncParsableCommand {
   @Argument(help: "Id of the node.", completion: .nodeNames) var id: String
   @Option(durationHelp: "Stop the remaining tasks after this time, replaced or not; 0 for at once (default: 5m).")
   var deadline: Duration?
-  @Flag(help: "First move its volumes to other nodes. Without this, tasks whose data is here stay and keep running.") var moveVolumes = false
+  @Flag(help: "First move its volumes to other nodes. Without this, tasks whose data is here stay and keep running.")
+  var moveVolumes = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var format: OutputOptions
@@ -93,8 +94,8 @@ struct NodeDrain: AsyncParsableCommand {
     }
   }
 
-  /// How long a drain may last: tasks stay until its deadline, and then have their own time to stop. The rest is for managers and workers that are
-  /// slow.
+  /// How long a drain may last: tasks stay until its deadline, and then have their own time to stop. The rest is for
+  /// managers and workers that are slow.
   static func patience(_ grace: Duration, _ tasks: [Warren_V1_Task]) -> Duration {
     grace + (tasks.map { Duration(wire: $0.spec.container.stopGrace) }.max() ?? .zero) + .seconds(300)
   }

@@ -4,7 +4,8 @@ import WarrenAPI
 
 struct NodeList: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "list", abstract: "List the nodes.", discussion: example("warren node list", "warren node list -o json"), aliases: ["ls"])
+    commandName: "list", abstract: "List the nodes.",
+    discussion: example("warren node list", "warren node list -o json"), aliases: ["ls"])
 
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions

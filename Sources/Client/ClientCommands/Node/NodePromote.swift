@@ -26,7 +26,8 @@ struct NodePromote: AsyncParsableCommand {
       let request = Warren_V1_ChangeNodeRoleRequest.with { ($0.id, $0.role) = (id, .manager) }
       let answer = try await client.call { try await $0.changeNodeRole(request, options: options.callOptions) }
       for note in answer.notes { Terminal.note("Note: \(note)") }
-      if !waiting.detach, try await !MembershipWait(client: client, patience: options.timeout ?? .seconds(60)).votes(id) {
+      if !waiting.detach, try await !MembershipWait(client: client, patience: options.timeout ?? .seconds(60)).votes(id)
+      {
         throw WarrenError(
           .deadlineExceeded,
           "node \(id) is to be a manager, and does not vote yet; promotion continues; check its log, and that TCP 7946 "

@@ -15,7 +15,8 @@ struct NodeRow: ListDisplayable {
     let resources = node.description_p.resources
     let runtime = node.description_p.runtimeVersion
     return [
-      node.id, node.roleWords, node.statusWord, CPUCount.text(resources.nanoCpus), ByteCount.text(resources.memoryBytes),
+      node.id, node.roleWords, node.statusWord, CPUCount.text(resources.nanoCpus),
+      ByteCount.text(resources.memoryBytes),
       node.availability == .drain ? "drain" : "active", node.description_p.warrenVersion.orDash, runtime.orDash,
       node.explanation,
     ]
@@ -32,7 +33,9 @@ extension Warren_V1_Node {
       return restartsForRole ? "is changing its role" : "is being upgraded"
     }
     let network = networkProblem.isEmpty ? "" : "outside the cluster network: \(networkProblem)"
-    return ([clockProblem] + (message.isEmpty ? [runtimeProblem, diskPressure, network] : [message])).filter { !$0.isEmpty }.joined(separator: "; ")
+    return ([clockProblem] + (message.isEmpty ? [runtimeProblem, diskPressure, network] : [message])).filter {
+      !$0.isEmpty
+    }.joined(separator: "; ")
   }
 
   /// `manager,worker`.

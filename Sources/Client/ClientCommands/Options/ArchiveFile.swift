@@ -17,7 +17,8 @@ final class ArchiveFile: Sendable {
     var info = stat()
     if fstat(descriptor, &info) == 0, info.st_mode & S_IFMT == S_IFDIR {
       close(descriptor)
-      throw WarrenError(.invalidArgument, "\(name) is a directory; make an archive of it first, for example with 'tar -C \(name) -c .'")
+      throw WarrenError(
+        .invalidArgument, "\(name) is a directory; make an archive of it first, for example with 'tar -C \(name) -c .'")
     }
     (self.name, self.descriptor, size) = (name, descriptor, Int64(info.st_size))
   }

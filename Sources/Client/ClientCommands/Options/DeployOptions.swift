@@ -4,9 +4,14 @@ import WarrenProto
 
 /// What decides how a Compose file is read.
 struct ComposeOptions: ParsableArguments {
-  @Option(help: ArgumentHelp("Take a Compose file's variables from this file instead of .env (repeatable).", valueName: "file"), completion: .file())
+  @Option(
+    help: ArgumentHelp(
+      "Take a Compose file's variables from this file instead of .env (repeatable).", valueName: "file"),
+    completion: .file())
   var envFile: [String] = []
-  @Option(help: ArgumentHelp("Include the services of this Compose profile (repeatable; also COMPOSE_PROFILES).", valueName: "name"))
+  @Option(
+    help: ArgumentHelp(
+      "Include the services of this Compose profile (repeatable; also COMPOSE_PROFILES).", valueName: "name"))
   var profile: [String] = []
 
   var reader: DocumentReader {
@@ -18,8 +23,10 @@ struct ComposeOptions: ParsableArguments {
 
 struct DeployOptions: ParsableArguments {
   @Flag(help: "Show what would change, and change nothing.") var dryRun = false
-  @Flag(help: "Deploy without the keys that Warren does not support. No volume is left out.") var ignoreUnsupported = false
-  @Flag(help: "Build the images of services with 'build', with docker, podman or buildah, and load them.") var build = false
+  @Flag(help: "Deploy without the keys that Warren does not support. No volume is left out.") var ignoreUnsupported =
+    false
+  @Flag(help: "Build the images of services with 'build', with docker, podman or buildah, and load them.") var build =
+    false
   @Option(
     help: ArgumentHelp(
       "Let this machine's files win for this relative path of the Compose file (repeatable).", valueName: "path"),

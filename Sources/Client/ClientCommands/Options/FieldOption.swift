@@ -32,7 +32,9 @@ struct FieldOption: Sendable {
       // Docker's names: `--cap-add` and `--cap-drop` are verbs already.
       let add = field.name.hasPrefix("cap-") ? field.name : "\(field.name)-add"
       let help = ArgumentHelp("Remove what --\(add) adds.", valueName: list.identityName)
-      let options = [repeated(field, "\(field.name)-rm", help, list.remove), repeated(field, add, field.argumentHelp, list.put)]
+      let options = [
+        repeated(field, "\(field.name)-rm", help, list.remove), repeated(field, add, field.argumentHelp, list.put),
+      ]
       return field.traits.contains(.addsFirst) ? options.reversed() : options
     }
   }
@@ -48,7 +50,9 @@ struct FieldOption: Sendable {
     }
   }
 
-  private static func flag(_ field: ServiceField, _ change: @escaping @Sendable (Bool) -> ServiceField.Change) -> FieldOption {
+  private static func flag(_ field: ServiceField, _ change: @escaping @Sendable (Bool) -> ServiceField.Change)
+    -> FieldOption
+  {
     FieldOption(field.name, changes: { $0.wrappedValue.map { [change($0)] } ?? [] }) {
       Flag<Bool?>(name: .customLong(field.name), inversion: .prefixedNo, help: ArgumentHelp(field.help))
     }
@@ -74,7 +78,8 @@ struct FieldOption: Sendable {
       }
     }
     return FieldOption(name, changes: { $0.wrappedValue }) {
-      Option<[ServiceField.Change]>(wrappedValue: [], name: names, help: help, completion: field.completionKind, transform: parse)
+      Option<[ServiceField.Change]>(
+        wrappedValue: [], name: names, help: help, completion: field.completionKind, transform: parse)
     }
   }
 

@@ -4,7 +4,9 @@ import WarrenAPI
 
 extension GlobalOptions {
   /// Runs `body` with a connection to the cluster.
-  func withClient<Result: Sendable>(patience: Duration = .seconds(2), _ body: (WarrenClient) async throws -> Result) async throws -> Result {
+  func withClient<Result: Sendable>(patience: Duration = .seconds(2), _ body: (WarrenClient) async throws -> Result)
+    async throws -> Result
+  {
     try await target().withClient(patience: patience, mayBeStale: stale, loginTimeout: timeout, body)
   }
 

@@ -7,8 +7,9 @@ import WarrenProto
 
 struct LogOptions: ParsableArguments {
   @Flag(name: .shortAndLong, help: "Follow new lines.") var follow = false
-  @Option(name: [.customShort("n"), .long], parsing: .unconditional, help: "Only the last lines of each task.", transform: Self.count) var tail:
-    UInt32?
+  @Option(
+    name: [.customShort("n"), .long], parsing: .unconditional, help: "Only the last lines of each task.",
+    transform: Self.count) var tail: UInt32?
   @Option(help: "Only lines since a time or for an age, for example 10m.", transform: TimeText.parseAllowingLocal)
   var since: Google_Protobuf_Timestamp?
   @Flag(name: .shortAndLong, help: "Show when each line was written.") var timestamps = false

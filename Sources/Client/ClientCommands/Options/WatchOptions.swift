@@ -25,7 +25,9 @@ struct WatchOptions: ParsableArguments {
     try await show(after: AsyncStream { try? await Task.sleep(for: interval) }, render)
   }
 
-  private func show(after wakeUps: @autoclosure () -> AsyncStream<Void>, _ render: () async throws -> String) async throws {
+  private func show(after wakeUps: @autoclosure () -> AsyncStream<Void>, _ render: () async throws -> String)
+    async throws
+  {
     guard watch else { return Terminal.write(try await render()) }
     Terminal.endWithReader()
     var shown = ""

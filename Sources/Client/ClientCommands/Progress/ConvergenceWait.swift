@@ -22,8 +22,8 @@ struct ConvergenceWait {
   let serviceID: String
   let timeout: Duration
 
-  /// Throws `deadlineExceeded` (with the reasons), `cancelled` after Ctrl-C, `internalError` when a task has given up, `notFound` when
-  /// somebody else has deleted the service.
+  /// Throws `deadlineExceeded` (with the reasons), `cancelled` after Ctrl-C, `internalError` when a task has given up,
+  /// `notFound` when somebody else has deleted the service.
   func wait(for start: ServiceProgress) async throws {
     var progress = start
     var printer = ProgressPrinter.standardError()
@@ -91,7 +91,9 @@ struct ConvergenceWait {
     while !Task.isCancelled {
       do {
         try await client.stream { [request] stub in
-          try await stub.watchTasks(request) { response in for try await change in response.messages { send.yield(.change(change)) } }
+          try await stub.watchTasks(request) { response in
+            for try await change in response.messages { send.yield(.change(change)) }
+          }
         }
       } catch let error where ErrorKind(error) == .notFound {
         send.yield(.ended)
@@ -148,14 +150,18 @@ struct ConvergenceWait {
   }
 
   private func interruption(_ progress: ServiceProgress) -> WarrenError {
-    let rest = progress.goal == .gone ? "the service's deletion continues" : "the service stays as declared and keeps converging"
-    return WarrenError(.cancelled, "stopped waiting for \(progress.name); \(rest); see 'warren service ps \(progress.name)'")
+    let rest =
+      progress.goal == .gone ? "the service's deletion continues" : "the service stays as declared and keeps converging"
+    return WarrenError(
+      .cancelled, "stopped waiting for \(progress.name); \(rest); see 'warren service ps \(progress.name)'")
   }
 
   private func timeoutError(_ progress: ServiceProgress) -> WarrenError {
     let reasons = progress.reasons(now: TimeText.now())
     let why = reasons.isEmpty ? "nothing was reported" : reasons.prefix(3).joined(separator: ", ")
-    let state = progress.goal == .gone ? "\(progress.tasks.count) tasks left" : "\(progress.running(now: TimeText.now()))/\(progress.desired) running"
+    let state =
+      progress.goal == .gone
+      ? "\(progress.tasks.count) tasks left" : "\(progress.running(now: TimeText.now()))/\(progress.desired) running"
     return WarrenError(
       .deadlineExceeded,
       "\(progress.name) did not converge in \(DurationText.format(timeout)) (\(state)); \(why); it continues; see 'warren service ps \(progress.name)'"

@@ -24,13 +24,17 @@ struct RolloutPlan {
     if allows != old.spec.task.container.allowNewPrivileges {
       lines.append("Set-uid programs such as sudo would \(allows ? "now" : "no longer") gain privileges.")
     }
-    let replaced = tasks.filter { $0.desiredState == .running && $0.revision != new.revision }.sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
+    let replaced = tasks.filter { $0.desiredState == .running && $0.revision != new.revision }.sorted {
+      ($0.slot, $0.id) < ($1.slot, $1.id)
+    }
     if new.revision == old.revision || replaced.isEmpty {
       lines.append("No task would be replaced.")
     } else {
-      lines.append(Self.words(for: Set(replaced.map(\.displayName)).count, new, replacing: old.spec.task, tasks: replaced))
+      lines.append(
+        Self.words(for: Set(replaced.map(\.displayName)).count, new, replacing: old.spec.task, tasks: replaced))
       for task in replaced {
-        lines.append("  \(task.displayName)  \(task.nodeID?.rawValue ?? "-")  revision \(task.revision) → \(new.revision)")
+        lines.append(
+          "  \(task.displayName)  \(task.nodeID?.rawValue ?? "-")  revision \(task.revision) → \(new.revision)")
       }
     }
     if let (before, after) = Self.replicas(old, new) {
@@ -40,9 +44,13 @@ struct RolloutPlan {
   }
 
   /// How so many tasks would be replaced.
-  private static func words(for slots: Int, _ service: ClusterService, replacing old: TaskSpec, tasks replaced: [ClusterTask]) -> String {
+  private static func words(
+    for slots: Int, _ service: ClusterService, replacing old: TaskSpec, tasks replaced: [ClusterTask]
+  ) -> String {
     let tasks = counted(slots, "task")
-    if service.rollout?.isBlueGreen == true { return "\(tasks) would start beside the old ones, and take over with 'warren service promote':" }
+    if service.rollout?.isBlueGreen == true {
+      return "\(tasks) would start beside the old ones, and take over with 'warren service promote':"
+    }
     let (order, reason) = service.spec.order(
       of: service.spec.update, replacing: [old], anonymousVolume: replaced.flatMap(\.status.anonymousVolumes).first)
     let share = service.rollout?.share(of: slots).map { ", \($0) of them until 'warren service promote'" } ?? ""

@@ -11,8 +11,8 @@ struct RolloutWait {
   let options: GlobalOptions
 
   /// - Returns: the service as it is then.
-  /// - Throws: `failedPrecondition` when it was paused, rolled back or replaced by another, with the reason and the last lines of the container
-  ///   that failed; `deadlineExceeded`, `cancelled` after Ctrl-C.
+  /// - Throws: `failedPrecondition` when it was paused, rolled back or replaced by another, with the reason and the
+  ///   last lines of the container that failed; `deadlineExceeded`, `cancelled` after Ctrl-C.
   @discardableResult
   func wait(for service: Warren_V1_Service) async throws -> Warren_V1_Service {
     let name = service.spec.name
@@ -69,7 +69,8 @@ struct RolloutWait {
     }
   }
 
-  /// Why new tasks do not do what they should yet: no room, an image that takes its time, a restart, ports that do not lead to them.
+  /// Why new tasks do not do what they should yet: no room, an image that takes its time, a restart, ports that do not
+  /// lead to them.
   private func reasons(why service: Warren_V1_Service) async throws -> [String] {
     let tasks = try await client.allTasks(service: service.id, currentOnly: true, .defaults)
     let wanted = tasks.filter { !$0.hasRun && $0.desiredState == .running && $0.revision == service.revision }

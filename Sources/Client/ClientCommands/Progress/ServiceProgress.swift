@@ -19,7 +19,8 @@ struct ServiceProgress {
   var waitingFor: [String] = []
   /// By task, the words it was reported with. One that is tried again and again says the same each time.
   private var told: [String: Set<String>] = [:]
-  /// By task, since when it has been as it is, as far as could be seen from here: its node's clock may be ahead of this one.
+  /// By task, since when it has been as it is, as far as could be seen from here: its node's clock may be ahead of this
+  /// one.
   private var seen: [String: (status: Warren_V1_TaskStatus, at: Google_Protobuf_Timestamp)] = [:]
 
   init(name: String, goal: Goal) {
@@ -74,15 +75,15 @@ struct ServiceProgress {
     }
   }
 
-  /// Whether it has more or fewer slots than it is to have: the managers have still to choose which go, not always the highest, or somebody else
-  /// has scaled it meanwhile.
+  /// Whether it has more or fewer slots than it is to have: the managers have still to choose which go, not always the
+  /// highest, or somebody else has scaled it meanwhile.
   var hasOtherSize: Bool {
     guard case .running(let replicas?) = goal else { return false }
     return Set(wanted.map(\.slot)).count != replicas
   }
 
-  /// How much longer to look before it counts: what cannot run mostly ends in its first moment, and that is worth waiting for. What fails
-  /// later shows in `service ps`.
+  /// How much longer to look before it counts: what cannot run mostly ends in its first moment, and that is worth
+  /// waiting for. What fails later shows in `service ps`.
   func settling(now: Google_Protobuf_Timestamp) -> Duration {
     let ages = wanted.filter { $0.status.state == .running }.map { age(of: $0, now: now) }
     return ages.min().map { .milliseconds(30) - $0 } ?? .zero
@@ -90,7 +91,8 @@ struct ServiceProgress {
 
   /// For how long it has been as it is.
   private func age(of task: Warren_V1_Task, now: Google_Protobuf_Timestamp) -> Duration {
-    let since = seen[task.id].map { min($0.at.sinceEpoch, task.status.since.sinceEpoch) } ?? task.status.since.sinceEpoch
+    let since =
+      seen[task.id].map { min($0.at.sinceEpoch, task.status.since.sinceEpoch) } ?? task.status.since.sinceEpoch
     return now.sinceEpoch - since
   }
 
@@ -111,18 +113,22 @@ struct ServiceProgress {
     }
   }
 
-  /// Tasks that are wanted and not there yet. What an update has not got to run is not waited for where the task before it serves.
+  /// Tasks that are wanted and not there yet. What an update has not got to run is not waited for where the task before
+  /// it serves.
   private func unsettled(now: Google_Protobuf_Timestamp) -> [Warren_V1_Task] {
     let wanted = wanted
     let unsettled = wanted.filter { !isSettled($0, now: now) }
     // Mostly there is one revision, and no need to look at hundreds of names after each change.
-    guard let revision = unsettled.first?.revision, wanted.contains(where: { $0.revision != revision }) else { return unsettled }
+    guard let revision = unsettled.first?.revision, wanted.contains(where: { $0.revision != revision }) else {
+      return unsettled
+    }
     let serving = wanted.filter { !$0.standby && isSettled($0, now: now) }
     let revisions = Dictionary(serving.map { ($0.displayName, $0.revision) }) { $1 }
     return unsettled.filter { revisions[$0.displayName, default: $0.revision] == $0.revision }
   }
 
-  /// A container that was restarted counts once it has stayed up for a while: one that crashes at start looks running for a moment.
+  /// A container that was restarted counts once it has stayed up for a while: one that crashes at start looks running
+  /// for a moment.
   private func isSettled(_ task: Warren_V1_Task, now: Google_Protobuf_Timestamp) -> Bool {
     switch task.status.state {
     case .complete: true

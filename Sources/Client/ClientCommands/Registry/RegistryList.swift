@@ -17,7 +17,9 @@ struct RegistryList: AsyncParsableCommand {
 
     let login: Warren_V1_Secret
     var identifier: String { login.name }
-    var cells: [String] { [login.name, login.username, login.noOffline ? "no" : "yes", TimeText.age(of: login.versionCreatedAt)] }
+    var cells: [String] {
+      [login.name, login.username, login.noOffline ? "no" : "yes", TimeText.age(of: login.versionCreatedAt)]
+    }
   }
 
   func run() async throws {

@@ -18,7 +18,8 @@ struct RegistryLoginCommand: AsyncParsableCommand {
   @OptionGroup var registry: RegistryArgument
   @Option(name: .shortAndLong, help: "User name.") var username: String
   @Flag(help: "Read the password or token from standard input instead of asking for it.") var passwordStdin = false
-  @Flag(help: "Keep it off workers' disks. After a reboot, they pull with it once a manager is reachable.") var noOffline = false
+  @Flag(help: "Keep it off workers' disks. After a reboot, they pull with it once a manager is reachable.")
+  var noOffline = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
@@ -33,7 +34,9 @@ struct RegistryLoginCommand: AsyncParsableCommand {
     }
     let login = try await options.withClient { client in
       do {
-        return try await client.call(needing: .secrets) { try await $0.createSecret(create, options: options.callOptions) }.secret
+        return try await client.call(needing: .secrets) {
+          try await $0.createSecret(create, options: options.callOptions)
+        }.secret
       } catch let error as WarrenError where error.code == .alreadyExists {
         return try await client.call { try await $0.updateSecret(update, options: options.callOptions) }.secret
       }
@@ -49,7 +52,8 @@ struct RegistryLoginCommand: AsyncParsableCommand {
     } else if Terminal.Stream.input.isTerminal {
       password = Data(try PasswordPrompt.ask("Password: "))
     } else {
-      throw WarrenError(.invalidArgument, "there is no terminal to ask for the password on; give it with --password-stdin")
+      throw WarrenError(
+        .invalidArgument, "there is no terminal to ask for the password on; give it with --password-stdin")
     }
     while password.last == UInt8(ascii: "\n") || password.last == UInt8(ascii: "\r") { password.removeLast() }
     guard !password.isEmpty, String(validating: password, as: UTF8.self) != nil else {

@@ -11,7 +11,9 @@ struct RegistryLogout: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let answer = try await options.withClient { try await $0.deleteSecret(.registry, registry.host, options.callOptions) }
+    let answer = try await options.withClient {
+      try await $0.deleteSecret(.registry, registry.host, options.callOptions)
+    }
     try format.print(answer, id: registry.host, text: "✓ Login deleted: \(registry.host)\n")
   }
 }

@@ -11,7 +11,10 @@ protocol SecretNoun: AsyncParsableCommand {
 
 extension SecretNoun {
   static var verbs: [any ParsableCommand.Type] {
-    [SecretCreate<Self>.self, SecretUpdate<Self>.self, SecretList<Self>.self, SecretInspect<Self>.self, SecretDelete<Self>.self]
+    [
+      SecretCreate<Self>.self, SecretUpdate<Self>.self, SecretList<Self>.self, SecretInspect<Self>.self,
+      SecretDelete<Self>.self,
+    ]
   }
 
   /// `Secret`, `Config`.

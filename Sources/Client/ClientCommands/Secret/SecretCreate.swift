@@ -10,13 +10,16 @@ struct SecretCreate<Noun: SecretNoun>: AsyncParsableCommand {
     return CommandConfiguration(
       commandName: "create", abstract: "Store a new \(noun).",
       discussion: example(
-        "warren \(noun) create \(Noun.sample.name) \(Noun.sample.file)", "printf %s \"$VALUE\" | warren \(noun) create \(Noun.sample.name) -",
+        "warren \(noun) create \(Noun.sample.name) \(Noun.sample.file)",
+        "printf %s \"$VALUE\" | warren \(noun) create \(Noun.sample.name) -",
         note: "The value is stored byte for byte, with a final line feed if it has one. It may have up to \(limit)."))
   }
 
   @Argument(help: "Name: letters, digits, dots, hyphens and underscores.") var name: String
   @Argument(help: "File with the value, or - for standard input.", completion: .file()) var file: String
-  @Option(name: .shortAndLong, help: ArgumentHelp("Label it.", valueName: "key=value"), transform: ServiceLabel.init(parsing:))
+  @Option(
+    name: .shortAndLong, help: ArgumentHelp("Label it.", valueName: "key=value"), transform: ServiceLabel.init(parsing:)
+  )
   var label: [ServiceLabel] = []
   @Flag(help: "Keep it off workers' disks. After a reboot, tasks that use it wait for a manager.") var noOffline = false
   @OptionGroup var options: GlobalOptions

@@ -19,7 +19,8 @@ enum SecretInput {
     try kind.validate(size: bytes.count)
     // Most likely a command that failed, or a variable that is not set.
     if bytes.isEmpty, kind != .config {
-      throw WarrenError(.invalidArgument, "\(isInput ? "standard input" : path) is empty; nothing was stored; give a value")
+      throw WarrenError(
+        .invalidArgument, "\(isInput ? "standard input" : path) is empty; nothing was stored; give a value")
     }
     return Data(bytes)
   }

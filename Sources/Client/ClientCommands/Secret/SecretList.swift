@@ -7,7 +7,8 @@ import WarrenProto
 struct SecretList<Noun: SecretNoun>: AsyncParsableCommand {
   static var configuration: CommandConfiguration {
     CommandConfiguration(
-      commandName: "list", abstract: "List the \(Noun.kind.noun)s.", discussion: example("warren \(Noun.kind.noun) list"),
+      commandName: "list", abstract: "List the \(Noun.kind.noun)s.",
+      discussion: example("warren \(Noun.kind.noun) list"),
       aliases: ["ls"])
   }
 

@@ -11,7 +11,8 @@ struct SecretUpdate<Noun: SecretNoun>: AsyncParsableCommand {
       commandName: "update", abstract: "Give a \(noun) a new value, and roll the services that use it.",
       discussion: example(
         "warren \(noun) update \(Noun.sample.name) \(Noun.sample.file)",
-        note: "Each service is updated by its own update policy. 'warren service rollback' returns it to the old value."))
+        note: "Each service is updated by its own update policy. 'warren service rollback' returns it to the old value."
+      ))
   }
 
   @Argument(help: "Name or id.", completion: .secretNames(Noun.kind)) var name: String
@@ -41,9 +42,12 @@ struct SecretUpdate<Noun: SecretNoun>: AsyncParsableCommand {
     }
     try await options.withClient { client in
       if !waiting.detach { try await client.require(.verification, options.callOptions) }
-      let answer = try await client.call(needing: .secrets) { try await $0.updateSecret(request, options: options.callOptions) }
+      let answer = try await client.call(needing: .secrets) {
+        try await $0.updateSecret(request, options: options.callOptions)
+      }
       let secret = answer.secret
-      try format.print(secret, id: secret.id, text: "✓ \(Noun.title) updated: \(secret.name)\n  Version: \(secret.version)\n")
+      try format.print(
+        secret, id: secret.id, text: "✓ \(Noun.title) updated: \(secret.name)\n  Version: \(secret.version)\n")
       let rollouts = answer.services.map { ApplyResult(service: $0) }
       if waiting.detach {
         for rollout in rollouts where format.isText { Terminal.line(rollout.line(isOver: false)) }

@@ -31,10 +31,12 @@ extension Warren_V1_Service {
     let name = spec.name
     switch rollout.state {
     case .staged:
-      return "  Staged: \(rollout.message)\n  Next: 'warren service promote \(name)', or undo with 'warren service rollback \(name)'\n"
+      return
+        "  Staged: \(rollout.message)\n  Next: 'warren service promote \(name)', or undo with 'warren service rollback \(name)'\n"
     case .promoted:
       let keep = DurationText.format(Duration(wire: rollout.keep))
-      return "  The tasks of revision \(rollout.fromRevision) are kept aside for \(keep); 'warren service rollback \(name)' returns to them\n"
+      return
+        "  The tasks of revision \(rollout.fromRevision) are kept aside for \(keep); 'warren service rollback \(name)' returns to them\n"
     default: return ""
     }
   }

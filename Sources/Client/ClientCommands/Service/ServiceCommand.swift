@@ -7,7 +7,8 @@ struct ServiceCommand: AsyncParsableCommand {
     discussion: example("warren service create web --image nginx", "warren service list"),
     subcommands: [
       ServiceCreate.self, ServiceList.self, ServiceInspect.self, ServicePs.self, ServiceScale.self, ServiceUpdate.self,
-      ServiceRollback.self, ServicePause.self, ServiceResume.self, ServicePromote.self, ServiceHistory.self, ServiceLogs.self, ServiceExec.self,
+      ServiceRollback.self, ServicePause.self, ServiceResume.self, ServicePromote.self, ServiceHistory.self,
+      ServiceLogs.self, ServiceExec.self,
       ServiceRun.self, ServiceCp.self, ServiceTop.self,
       ServiceRestart.self, ServiceStop.self, ServiceStart.self, ServiceKill.self,
       ServiceDelete.self,

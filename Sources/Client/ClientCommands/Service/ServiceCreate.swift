@@ -11,13 +11,19 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
     discussion: example(
       "warren service create web --image nginx --replicas 3 --publish 8088:80",
       "warren service create job --image alpine --restart none -- sh -c 'echo hello'",
-      note: "Sizes are powers of 1024 (64MiB, 1g), durations like 500ms, 10s or 1m30s. What follows -- replaces the image's command."))
+      note:
+        "Sizes are powers of 1024 (64MiB, 1g), durations like 500ms, 10s or 1m30s. What follows -- replaces the image's command."
+    ))
 
   @Argument(help: "Name of the service; with --name, its image.") var name: String
-  @Option(name: .customLong("name"), help: ArgumentHelp("Name of the service, as with Docker: --name web nginx.", valueName: "name"))
+  @Option(
+    name: .customLong("name"),
+    help: ArgumentHelp("Name of the service, as with Docker: --name web nginx.", valueName: "name"))
   var dockerName: String?
   @Option(
-    help: ArgumentHelp("Set the variables of a file of KEY=VALUE lines, read as by Docker (repeatable).", valueName: "file"), completion: .file())
+    help: ArgumentHelp(
+      "Set the variables of a file of KEY=VALUE lines, read as by Docker (repeatable).", valueName: "file"),
+    completion: .file())
   var envFile: [String] = []
   @OptionGroup var fields: FieldOptions<AllFields<Self>>
   @OptionGroup var waiting: WaitOptions
@@ -30,12 +36,15 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
     let image: String
     do { image = try spec().task.container.image } catch { throw ValidationError("\(error)") }
     if image.isEmpty { throw ValidationError("Missing expected argument '--image <image>'") }
-    if dockerName != nil, image != name { throw ValidationError("with --name the argument is the image; leave --image out") }
+    if dockerName != nil, image != name {
+      throw ValidationError("with --name the argument is the image; leave --image out")
+    }
   }
 
   /// Everything that was asked for, as one value.
   func spec(fileVariables: [String] = []) throws -> ServiceSpec {
-    var spec = ServiceSpec(name: dockerName ?? name, task: TaskSpec(container: ContainerSpec(image: dockerName == nil ? "" : name)))
+    var spec = ServiceSpec(
+      name: dockerName ?? name, task: TaskSpec(container: ContainerSpec(image: dockerName == nil ? "" : name)))
     spec.task.container.env = fileVariables
     try applyFields(to: &spec)
     return spec

@@ -20,7 +20,9 @@ struct ServiceDelete: AsyncParsableCommand {
 
   func validate() throws {
     if now, !volumes { throw ValidationError("--now needs --volumes") }
-    if volumes, waiting.detach { throw ValidationError("--volumes has to wait until the tasks are gone; leave --detach out") }
+    if volumes, waiting.detach {
+      throw ValidationError("--volumes has to wait until the tasks are gone; leave --detach out")
+    }
   }
 
   func run() async throws {
@@ -58,6 +60,7 @@ extension WarrenClient {
       { return }
       try await Task.sleep(for: .milliseconds(30))
     }
-    throw WarrenError(.deadlineExceeded, "\(service.spec.name) was not deleted in time; deletion continues, see 'warren service list'")
+    throw WarrenError(
+      .deadlineExceeded, "\(service.spec.name) was not deleted in time; deletion continues, see 'warren service list'")
   }
 }

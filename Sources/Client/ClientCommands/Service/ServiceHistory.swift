@@ -6,7 +6,8 @@ import WarrenProto
 struct ServiceHistory: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "history", abstract: "List the revisions of a service, the newest first.",
-    discussion: example("warren service history web", "warren service history web --watch", "warren service rollback web --to 3"))
+    discussion: example(
+      "warren service history web", "warren service history web --watch", "warren service rollback web --to 3"))
 
   @Argument(help: "Name or id of the service.", completion: .serviceNames) var name: String
   @OptionGroup var options: GlobalOptions

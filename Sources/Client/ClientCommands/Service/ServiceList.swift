@@ -4,7 +4,8 @@ import WarrenAPI
 
 struct ServiceList: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "list", abstract: "List the services.", discussion: example("warren service list", "warren service list --watch"), aliases: ["ls"])
+    commandName: "list", abstract: "List the services.",
+    discussion: example("warren service list", "warren service list --watch"), aliases: ["ls"])
 
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions

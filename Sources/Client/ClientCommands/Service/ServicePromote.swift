@@ -6,7 +6,8 @@ struct ServicePromote: AsyncParsableCommand {
     commandName: "promote", abstract: "Promote a staged canary or blue-green rollout.",
     discussion: example(
       "warren service promote web",
-      note: "A canary moves to its next share, or to all tasks. Blue-green switches traffic to the new tasks, and keeps the old ones for a"
+      note:
+        "A canary moves to its next share, or to all tasks. Blue-green switches traffic to the new tasks, and keeps the old ones for a"
         + " while."))
 
   @OptionGroup var rollout: RolloutOptions

@@ -4,7 +4,8 @@ import CommandKit
 struct ServiceResume: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "resume", abstract: "Resume a paused rollout.",
-    discussion: example("warren service resume web", note: "Failed tasks are tried again, and their failures no longer count."))
+    discussion: example(
+      "warren service resume web", note: "Failed tasks are tried again, and their failures no longer count."))
 
   @OptionGroup var rollout: RolloutOptions
 

@@ -10,7 +10,9 @@ struct ServiceRollback: AsyncParsableCommand {
     commandName: "rollback", abstract: "Go back to an earlier revision of a service.",
     discussion: example(
       "warren service rollback web", "warren service rollback web --to 3",
-      note: "The task template is rolled back; replicas, labels and policies stay. 'warren service history' lists the revisions."))
+      note:
+        "The task template is rolled back; replicas, labels and policies stay. 'warren service history' lists the revisions."
+    ))
 
   @Argument(help: "Name or id of the service.", completion: .serviceNames) var name: String
   @Option(help: ArgumentHelp("Which revision (default: the one before).", valueName: "revision")) var to: UInt64?
@@ -34,8 +36,10 @@ struct ServiceRollback: AsyncParsableCommand {
         try await RolloutWait(client: client, options: options).wait(for: service)
         try await client.reportStartedTasks(of: [service], after: findings, options.callOptions)
       }
-      let head = waiting.detach ? "Rollback of \(service.spec.name) has begun" : "✓ Service rolled back: \(service.spec.name)"
-      let text = "\(head)\n  Revision: \(old.revision) → \(service.revision)\n  Image: \(service.spec.task.container.image)\n"
+      let head =
+        waiting.detach ? "Rollback of \(service.spec.name) has begun" : "✓ Service rolled back: \(service.spec.name)"
+      let text =
+        "\(head)\n  Revision: \(old.revision) → \(service.revision)\n  Image: \(service.spec.task.container.image)\n"
       try format.print(service, id: service.id, text: text)
     }
   }

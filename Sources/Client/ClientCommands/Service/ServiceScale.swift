@@ -10,8 +10,11 @@ struct ServiceScale: AsyncParsableCommand {
     commandName: "scale", abstract: "Change the number of replicas.",
     discussion: example("warren service scale web --replicas 5", "warren service scale web=3 api=0 --detach"))
 
-  @Argument(help: "Name or id of the service, or NAME=REPLICAS for each of several.", completion: .serviceNames) var name: [String]
-  @Option(name: .shortAndLong, parsing: .unconditional, help: "How many replicas to run.", transform: ReplicaCount.parse) var replicas: Int?
+  @Argument(help: "Name or id of the service, or NAME=REPLICAS for each of several.", completion: .serviceNames)
+  var name: [String]
+  @Option(
+    name: .shortAndLong, parsing: .unconditional, help: "How many replicas to run.", transform: ReplicaCount.parse)
+  var replicas: Int?
   @OptionGroup var options: GlobalOptions
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var format: OutputOptions
@@ -23,7 +26,9 @@ struct ServiceScale: AsyncParsableCommand {
   func targets() throws -> [(name: String, replicas: Int)] {
     try name.map { text in
       if let replicas, !text.contains("="), name.count == 1 { return (text, replicas) }
-      guard replicas == nil, text.contains("=") else { throw ValueError("give NAME=REPLICAS for each service, or one NAME and --replicas") }
+      guard replicas == nil, text.contains("=") else {
+        throw ValueError("give NAME=REPLICAS for each service, or one NAME and --replicas")
+      }
       return (text.keyAndValue.key, try ReplicaCount.parse(text.keyAndValue.value))
     }
   }
@@ -50,7 +55,9 @@ struct ServiceScale: AsyncParsableCommand {
     let answer = try await client.call { try await $0.updateService(request, options: options.callOptions) }
     let service = answer.service
     try [Finding](wire: answer.findings).printAboutData()
-    try format.print(service, id: service.id, text: "✓ Service scaled: \(service.spec.name)\n  Replicas: \(answer.previousReplicas) → \(replicas)\n")
+    try format.print(
+      service, id: service.id,
+      text: "✓ Service scaled: \(service.spec.name)\n  Replicas: \(answer.previousReplicas) → \(replicas)\n")
     return service
   }
 }

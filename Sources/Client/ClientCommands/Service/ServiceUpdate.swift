@@ -10,9 +10,12 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
   static let configuration = CommandConfiguration(
     commandName: "update", abstract: "Change a service, and replace its tasks a few at a time.",
     discussion: example(
-      "warren service update web --image nginx:1.27", "warren service update web --env-add LOG=debug --update-parallelism 25%",
+      "warren service update web --image nginx:1.27",
+      "warren service update web --env-add LOG=debug --update-parallelism 25%",
       "warren service update web --image nginx:1.28 --plan",
-      note: "Only what is given changes. Tasks are replaced when their template changes, or with --force. What follows -- replaces the command."))
+      note:
+        "Only what is given changes. Tasks are replaced when their template changes, or with --force. What follows -- replaces the command."
+    ))
 
   @Argument(help: "Name or id of the service.", completion: .serviceNames) var name: String
   @OptionGroup var fields: FieldOptions<AllFields<Self>>
@@ -20,7 +23,8 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
   @Flag(help: "Replace all tasks, with new anonymous volumes. The old ones go to the trash.")
   var renewAnonymousVolumes = false
   @Flag(help: "With --renew-anonymous-volumes: delete the old ones at once, not to the trash.") var now = false
-  @Flag(help: "Let replicas that are pinned to a node which is down, draining or removed start elsewhere.") var releasePins = false
+  @Flag(help: "Let replicas that are pinned to a node which is down, draining or removed start elsewhere.")
+  var releasePins = false
   @Flag(help: "Show what would change, task by task, and change nothing.") var plan = false
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
@@ -111,9 +115,13 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
   private func report(_ service: Warren_V1_Service, from old: ClusterService, replaced: Bool) throws {
     let name = service.spec.name
     let isStaged = service.rollout.state == .staged
-    var text = waiting.detach && replaced ? "Update of \(name) has begun\n" : isStaged ? "✓ Update staged: \(name)\n" : "✓ Service updated: \(name)\n"
+    var text =
+      waiting.detach && replaced
+      ? "Update of \(name) has begun\n" : isStaged ? "✓ Update staged: \(name)\n" : "✓ Service updated: \(name)\n"
     if replaced {
-      text += "  Revision: \(old.revision) → \(service.revision)\n  Image: \(service.spec.task.container.image)\n" + service.whatNext
+      text +=
+        "  Revision: \(old.revision) → \(service.revision)\n  Image: \(service.spec.task.container.image)\n"
+        + service.whatNext
     } else {
       text += "  No task had to be replaced\n"
     }

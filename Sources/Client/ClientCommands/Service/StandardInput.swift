@@ -3,9 +3,11 @@ import Dispatch
 import Glibc
 import Synchronization
 
-/// Standard input as a stream of chunks. A read blocks, so it has a thread of its own; the process ends without waiting for it.
+/// Standard input as a stream of chunks. A read blocks, so it has a thread of its own; the process ends without waiting
+/// for it.
 final class StandardInput: Sendable {
-  /// For chunks that were read and not sent on yet: a disk is faster than the network, and all of a large file would be in memory.
+  /// For chunks that were read and not sent on yet: a disk is faster than the network, and all of a large file would be
+  /// in memory.
   private let room = DispatchSemaphore(value: 0)
   /// The errno that ended the chunks.
   private let failure = Atomic<Int32>(0)

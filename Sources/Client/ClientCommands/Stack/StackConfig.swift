@@ -6,7 +6,9 @@ import WarrenAPI
 struct StackConfig: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "config", abstract: "Print Compose files as one: merged, and with their variables filled in.",
-    discussion: example("warren stack config", "warren stack config -c compose.yaml -c production.yaml -o json", note: "It needs no cluster."))
+    discussion: example(
+      "warren stack config", "warren stack config -c compose.yaml -c production.yaml -o json",
+      note: "It needs no cluster."))
 
   @OptionGroup var stack: StackFiles
   @OptionGroup var compose: ComposeOptions

@@ -6,14 +6,18 @@ struct StackDeployCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "deploy", abstract: "Create or update a stack from Compose files, and wait until it runs.",
     discussion: example(
-      "warren stack deploy", "warren stack deploy -c compose.yaml -c production.yaml shop --prune", "warren stack deploy --dry-run",
-      note: "Services, networks, volumes, secrets and configs change in one transaction. Unchanged ones are not touched."),
+      "warren stack deploy", "warren stack deploy -c compose.yaml -c production.yaml shop --prune",
+      "warren stack deploy --dry-run",
+      note:
+        "Services, networks, volumes, secrets and configs change in one transaction. Unchanged ones are not touched."),
     aliases: ["up"])
 
   @OptionGroup var stack: StackFiles
   @OptionGroup var compose: ComposeOptions
   @OptionGroup var deploying: DeployOptions
-  @Flag(help: "Delete the stack's services, networks, secrets and configs that the files no longer have. Volumes are kept.") var prune = false
+  @Flag(
+    help: "Delete the stack's services, networks, secrets and configs that the files no longer have. Volumes are kept.")
+  var prune = false
   @Flag(help: "Take the project over from Docker on this machine, with its images and volumes.") var fromDocker = false
   @Flag(help: "Continue although Docker has the project on this machine.") var ignoreDocker = false
   // Logins are the cluster's, so Swarm's flag has nothing to do.

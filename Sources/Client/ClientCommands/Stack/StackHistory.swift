@@ -22,7 +22,9 @@ struct StackHistory: AsyncParsableCommand {
     let current: Warren_V1_StackDeploy?
 
     var identifier: String { "\(deploy.number)" }
-    var cells: [String] { [identifier, status, TimeText.age(of: deploy.meta.createdAt), deploy.caller.orDash, changes] }
+    var cells: [String] {
+      [identifier, status, TimeText.age(of: deploy.meta.createdAt), deploy.caller.orDash, changes]
+    }
 
     private var status: String {
       if deploy.number == current?.number { return deploy.failed ? "current, incomplete" : "current" }

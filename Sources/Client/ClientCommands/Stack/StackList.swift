@@ -25,7 +25,8 @@ struct StackList: AsyncParsableCommand {
 
     var message: Google_Protobuf_Struct {
       Google_Protobuf_Struct(fields: [
-        "name": .init(stringValue: identifier), "services": .init(listValue: .init(values: services.map { .init(stringValue: $0.spec.name) })),
+        "name": .init(stringValue: identifier),
+        "services": .init(listValue: .init(values: services.map { .init(stringValue: $0.spec.name) })),
         "running": .init(numberValue: Double(running)), "desired": .init(numberValue: Double(desired)),
       ])
     }

@@ -18,7 +18,8 @@ struct StackLogs: AsyncParsableCommand {
 
   func run() async throws {
     let name = try name ?? lookup.name()
-    let all = try await options.withClient { try await $0.services(ofStack: name, options.callOptions) }.map(\.spec.name)
+    let all = try await options.withClient { try await $0.services(ofStack: name, options.callOptions) }.map(
+      \.spec.name)
     let chosen = try services.map { service in
       if let found = ["\(name)_\(service)", service].first(where: all.contains) { return found }
       throw WarrenError(.notFound, "stack \(name) has no service \(service); see: warren stack services \(name)")

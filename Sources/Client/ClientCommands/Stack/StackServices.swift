@@ -4,7 +4,8 @@ import WarrenAPI
 
 struct StackServices: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "services", abstract: "List the services of a stack.", discussion: example("warren stack services shop"))
+    commandName: "services", abstract: "List the services of a stack.",
+    discussion: example("warren stack services shop"))
 
   @Argument(help: ArgumentHelp(StackLookup.nameHelp)) var name: String?
   @OptionGroup var lookup: StackLookup

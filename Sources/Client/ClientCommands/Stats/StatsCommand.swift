@@ -10,12 +10,15 @@ struct StatsCommand: AsyncParsableCommand {
     commandName: "stats", abstract: "Show the CPU, memory, network and disk usage of services, tasks or nodes.",
     discussion: example(
       "warren stats", "warren stats shop --by task", "warren stats --by node --no-stream -o json",
-      note: "100% CPU is one core. Memory includes the page cache. Network and disk are totals since the containers started."))
+      note:
+        "100% CPU is one core. Memory includes the page cache. Network and disk are totals since the containers started."
+    ))
 
   @Argument(help: "Only this service or stack.", completion: .serviceNames) var name: String?
   @Option(help: "What a row is (default: task for one service, else service).") var by: UsageMeter.Grouping?
   @Flag(help: "Print one sample and exit. This is the default when the output is not a terminal.") var noStream = false
-  @Flag(name: [.customShort("w"), .long], help: "Keep printing samples, also when the output is not a terminal.") var watch = false
+  @Flag(name: [.customShort("w"), .long], help: "Keep printing samples, also when the output is not a terminal.")
+  var watch = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
@@ -72,7 +75,9 @@ struct StatsCommand: AsyncParsableCommand {
       return ([service.spec.name], by ?? .task)
     } catch let error as WarrenError where error.code == .notFound {
       let members = try await client.allServices(options.callOptions).filter { $0.stack == name }
-      if members.isEmpty { throw WarrenError(.notFound, "there is no service or stack \(name); see: warren service list") }
+      if members.isEmpty {
+        throw WarrenError(.notFound, "there is no service or stack \(name); see: warren service list")
+      }
       return (Set(members.map(\.spec.name)), by ?? .service)
     }
   }

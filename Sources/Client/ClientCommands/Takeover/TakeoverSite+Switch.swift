@@ -35,7 +35,8 @@ extension TakeoverSite {
     if record.hasDeployed { try await deleteStack() }
     let present = try await presentContainers(of: record)
     for (policy, group) in Dictionary(grouping: present.joined(), by: \.restartPolicy) {
-      try await docker.run(["update", "--restart=\(policy)"] + group.map(\.id), to: "restore Docker's restart policies")
+      try await docker.run(
+        ["update", "--restart=\(policy)"] + group.map(\.id), to: "restore Docker's restart policies")
     }
     for group in present.map({ $0.filter(\.wasRunning) }) where !group.isEmpty {
       try await docker.run(["start"] + group.map(\.id), to: "start Docker's containers")

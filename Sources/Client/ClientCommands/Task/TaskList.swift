@@ -4,7 +4,8 @@ import WarrenAPI
 
 struct TaskList: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "list", abstract: "List the tasks of all services.", discussion: example("warren task list", "warren task list --node edge-1 --all"),
+    commandName: "list", abstract: "List the tasks of all services.",
+    discussion: example("warren task list", "warren task list --node edge-1 --all"),
     aliases: ["ls"])
 
   @Option(help: "Only tasks on this node.", completion: .nodeNames) var node: String?

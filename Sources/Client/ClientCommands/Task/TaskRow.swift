@@ -29,7 +29,9 @@ struct TaskRow: ListDisplayable {
   private var explanation: String {
     let words = task.status.explanation
     guard words.isEmpty, !task.status.state.isTerminal, let node else { return words }
-    if node.state == .down { return "node \(node.id) is down" + (task.isPinned ? "; it waits, because \(task.pinnedData) is there" : "") }
+    if node.state == .down {
+      return "node \(node.id) is down" + (task.isPinned ? "; it waits, because \(task.pinnedData) is there" : "")
+    }
     guard task.status.state == .running else { return node.runtimeProblem }
     let isOnBridge = !task.address.isEmpty && !task.status.address.isEmpty && task.address != task.status.address
     return isOnBridge ? "not in the cluster network yet; 'warren service update --force' moves it" : task.volumeNote

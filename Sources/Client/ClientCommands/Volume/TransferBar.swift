@@ -12,7 +12,9 @@ final class TransferBar: Sendable {
   /// - Parameter total: an estimate; 0 when it is not known.
   func show(_ step: String, _ done: Int64, of total: Int64) {
     printer.withLock {
-      $0.show(name: name, done: Int(done), of: Int(max(total, done, 1)), count: step, reason: done > 0 ? ByteCount.text(done) : nil)
+      $0.show(
+        name: name, done: Int(done), of: Int(max(total, done, 1)), count: step,
+        reason: done > 0 ? ByteCount.text(done) : nil)
     }
   }
 

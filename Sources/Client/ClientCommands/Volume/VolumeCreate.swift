@@ -8,14 +8,21 @@ struct VolumeCreate: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "create", abstract: "Create a volume ahead of its first use, on a certain node or with options.",
     discussion: example(
-      "warren volume create pgdata --node edge-1", "warren volume create media --opt type=nfs --opt o=addr=10.0.0.5,rw --opt device=:/media"))
+      "warren volume create pgdata --node edge-1",
+      "warren volume create media --opt type=nfs --opt o=addr=10.0.0.5,rw --opt device=:/media"))
 
   @Argument(help: "Name: letters, digits, dots, hyphens and underscores.") var name: String
-  @Option(help: ArgumentHelp("The node for its data (default: where its first task is placed).", valueName: "id"), completion: .nodeNames)
+  @Option(
+    help: ArgumentHelp("The node for its data (default: where its first task is placed).", valueName: "id"),
+    completion: .nodeNames)
   var node = ""
-  @Option(help: ArgumentHelp("What to mount, as with Docker's local driver: type, device or o.", valueName: "key=value")) var opt: [String] = []
+  @Option(
+    help: ArgumentHelp("What to mount, as with Docker's local driver: type, device or o.", valueName: "key=value"))
+  var opt: [String] = []
   @Option(name: .shortAndLong, help: "Only local is supported.") var driver = "local"
-  @Option(name: .shortAndLong, help: ArgumentHelp("Label it.", valueName: "key=value"), transform: ServiceLabel.init(parsing:))
+  @Option(
+    name: .shortAndLong, help: ArgumentHelp("Label it.", valueName: "key=value"), transform: ServiceLabel.init(parsing:)
+  )
   var label: [ServiceLabel] = []
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions

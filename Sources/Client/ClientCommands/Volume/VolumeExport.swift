@@ -15,7 +15,8 @@ struct VolumeExport: AsyncParsableCommand {
         + "With --stop the users start again when it ends, also if it is cut off or not read for a minute."))
 
   @Argument(help: "Name or id.", completion: .volumeNames) var name: String
-  @Argument(help: "The file, which must not be there yet, or - for standard output.", completion: .file()) var file: String
+  @Argument(help: "The file, which must not be there yet, or - for standard output.", completion: .file()) var file:
+    String
   @Flag(help: "Stop its users meanwhile, which needs no room for a copy on the node.") var stop = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -39,7 +40,9 @@ struct VolumeExport: AsyncParsableCommand {
     }
     guard let target else { return }
     try target.finish()
-    try format.print(volume, id: file, text: "✓ Volume exported: \(volume.name)\n  File: \(file)\n  Size: \(ByteCount.text(Int64(target.size)))\n")
+    try format.print(
+      volume, id: file,
+      text: "✓ Volume exported: \(volume.name)\n  File: \(file)\n  Size: \(ByteCount.text(Int64(target.size)))\n")
   }
 
   private final class Counter: Sendable {

@@ -10,11 +10,15 @@ struct VolumeImport: AsyncParsableCommand {
     commandName: "import", abstract: "Fill a volume from a tar archive on this machine: plain, gzip or zstd.",
     discussion: example(
       "warren volume import pgdata pgdata.tar --node edge-2", "tar -C ./uploads -c . | warren volume import uploads -",
-      note: "The volume is created if it does not exist. Its users are stopped meanwhile. If the import fails, it is as it was."))
+      note:
+        "The volume is created if it does not exist. Its users are stopped meanwhile. If the import fails, it is as it was."
+    ))
 
   @Argument(help: "Name of the volume.", completion: .volumeNames) var name: String
   @Argument(help: "The archive, or - for standard input.", completion: .file()) var file: String
-  @Option(help: ArgumentHelp("For a volume that has no node yet (default: the one with the fewest tasks).", valueName: "id"), completion: .nodeNames)
+  @Option(
+    help: ArgumentHelp("For a volume that has no node yet (default: the one with the fewest tasks).", valueName: "id"),
+    completion: .nodeNames)
   var node = ""
   @Flag(help: "Move the data that it has to the trash, once the import has succeeded.") var replace = false
   @Flag(help: "With --replace: delete the old data at once, not to the trash.") var now = false

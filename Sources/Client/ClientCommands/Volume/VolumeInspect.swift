@@ -17,7 +17,8 @@ struct VolumeInspect: AsyncParsableCommand {
     let volume = try await options.withClient { try await $0.volume(name, options.callOptions) }
     let row = VolumeRow(volume: volume)
     let head = [
-      ("Name", volume.name), ("ID", volume.id), ("Node", volume.nodeID), ("Services", volume.services.joined(separator: ", ")),
+      ("Name", volume.name), ("ID", volume.id), ("Node", volume.nodeID),
+      ("Services", volume.services.joined(separator: ", ")),
       ("Last users", row.lastUsers), ("Path", volume.path), ("Origin", row.origin), ("Size", row.size),
       ("Note", row.note),
     ]

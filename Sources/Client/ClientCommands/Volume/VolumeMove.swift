@@ -54,7 +54,8 @@ extension Warren_V1_MoveVolumeProgress {
 extension WarrenClient {
   /// Waits until the services that use these volumes run again.
   func awaitUsers(of volumes: [String], _ options: GlobalOptions) async throws {
-    let names = try await allVolumes(options.callOptions).volumes.filter { volumes.contains($0.name) }.flatMap(\.services)
+    let names = try await allVolumes(options.callOptions).volumes.filter { volumes.contains($0.name) }.flatMap(
+      \.services)
     for name in Set(names).sorted() {
       let service = try await service(name, options.callOptions)
       try await wait(for: service, until: .running(replicas: ServiceSpec(wire: service.spec).mode.replicas), options)

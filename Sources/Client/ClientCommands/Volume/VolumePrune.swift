@@ -25,7 +25,9 @@ struct VolumePrune: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       let unused = try await client.allVolumes(options.callOptions).volumes.filter(takes)
-      if !unused.isEmpty { try confirmation.require("Delete \(unused.map(\.name).joined(separator: ", ")), with all data?") }
+      if !unused.isEmpty {
+        try confirmation.require("Delete \(unused.map(\.name).joined(separator: ", ")), with all data?")
+      }
       var deleted: [Warren_V1_Volume] = []
       var answers: [Warren_V1_DeleteVolumeResponse] = []
       defer { for (volume, answer) in zip(deleted, answers) { answer.printNotes(about: volume) } }
@@ -40,7 +42,8 @@ struct VolumePrune: AsyncParsableCommand {
       if !format.isText {
         return try format.print(deleted, rows: deleted.map(VolumeRow.init))
       }
-      Terminal.write(deleted.isEmpty ? "No volume was deleted\n" : deleted.map { "✓ Volume deleted: \($0.name)\n" }.joined())
+      Terminal.write(
+        deleted.isEmpty ? "No volume was deleted\n" : deleted.map { "✓ Volume deleted: \($0.name)\n" }.joined())
     }
   }
 }

@@ -26,7 +26,8 @@ struct VolumeRelease: AsyncParsableCommand {
         try confirmation.require(
           "Forget that \(volume.path) is on node \(volume.nodeID), and start its tasks on any node? The files stay.")
       } else if !volume.nodeID.isEmpty {
-        try confirmation.require("Give up the data of \(volume.name) on node \(volume.nodeID), and start its tasks with an empty volume?")
+        try confirmation.require(
+          "Give up the data of \(volume.name) on node \(volume.nodeID), and start its tasks with an empty volume?")
       }
       let request = Warren_V1_ReleaseVolumeRequest.with {
         $0.id = volume.id

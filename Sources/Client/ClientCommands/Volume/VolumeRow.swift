@@ -14,7 +14,8 @@ struct VolumeRow: ListDisplayable {
   var size: String { volume.hasSizeBytes ? ByteCount.text(volume.sizeBytes) : "" }
 
   var cells: [String] {
-    let services = volume.services.count > 5 ? "\(volume.services.count) services" : volume.services.joined(separator: ",")
+    let services =
+      volume.services.count > 5 ? "\(volume.services.count) services" : volume.services.joined(separator: ",")
     let age = volume.unknown ? "" : TimeText.age(of: volume.meta.createdAt)
     let backup = TimeText.age(of: volume.lastBackupAt)
     let cells = [volume.name, volume.nodeID, services, size, volume.id, age, backup, volume.standbyStatus.cell]
@@ -32,7 +33,9 @@ struct VolumeRow: ListDisplayable {
     }
     if let standby = volume.standbyStatus.note { return standby + (pathNote.map { "; \($0)" } ?? "") }
     if let pathNote { return pathNote }
-    if volume.hasOwner { return "anonymous, \(volume.owner.target)" + (volume.owner.superseded || volume.owner.renewed ? "; replaced" : "") }
+    if volume.hasOwner {
+      return "anonymous, \(volume.owner.target)" + (volume.owner.superseded || volume.owner.renewed ? "; replaced" : "")
+    }
     return ["type", "device"].compactMap { volume.options[$0] }.joined(separator: " ")
   }
 

@@ -3,8 +3,8 @@ import Glibc
 import Manifests
 import NIOConcurrencyHelpers
 
-/// A file that is not there before it is whole: readable by its owner only, on the disk when `finish` returns, and never in the place of
-/// another one.
+/// A file that is not there before it is whole: readable by its owner only, on the disk when `finish` returns, and
+/// never in the place of another one.
 package final class NewFile: Sendable {
   private struct State {
     var descriptor: Int32
@@ -31,7 +31,8 @@ package final class NewFile: Sendable {
     if lstat(path, &info) == 0 { throw Self.taken(path) }
     // Left by one that was killed.
     unlink(temporary)
-    // Without a name nothing of it, and of the keys in it, outlives this process, whatever ends that. Not every file system has such files.
+    // Without a name nothing of it, and of the keys in it, outlives this process, whatever ends that. Not every file
+    // system has such files.
     var descriptor = open(ApplyFiles.directory(of: path), Self.nameless | O_DIRECTORY | O_WRONLY | O_CLOEXEC, 0o600)
     // Its name comes through /proc: without that it could never get one.
     if descriptor >= 0, access("\(openFiles)/\(descriptor)", F_OK) != 0 {
@@ -93,7 +94,8 @@ package final class NewFile: Sendable {
   }
 
   private static func taken(_ path: String) -> WarrenError {
-    WarrenError(.alreadyExists, "\(path) is there already and is not overwritten; name another file, or remove it first")
+    WarrenError(
+      .alreadyExists, "\(path) is there already and is not overwritten; name another file, or remove it first")
   }
 
   private static func failure(_ path: String) -> WarrenError {

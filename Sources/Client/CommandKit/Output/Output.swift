@@ -40,7 +40,9 @@ package enum Output {
     // Its fields come in a random order otherwise.
     if let object = message as? Google_Protobuf_Struct {
       let fields = object.fields.sorted { $0.key < $1.key }
-      return "{" + (try fields.map { try json(Google_Protobuf_Value(stringValue: $0.key)) + ":" + json($0.value) }.joined(separator: ","))
+      return "{"
+        + (try fields.map { try json(Google_Protobuf_Value(stringValue: $0.key)) + ":" + json($0.value) }.joined(
+          separator: ","))
         + "}"
     }
     var options = JSONEncodingOptions()
@@ -74,7 +76,8 @@ package enum Output {
 
   /// Drops the quotes JSON needs where YAML reads the same string without them.
   private static func plainIfSafe(_ scalar: Node.Scalar) -> Node.Scalar {
-    guard scalar.style == .doubleQuoted, !scalar.string.unicodeScalars.contains(where: { $0 != "\n" && SafeText.isUnsafe($0) }),
+    guard scalar.style == .doubleQuoted,
+      !scalar.string.unicodeScalars.contains(where: { $0 != "\n" && SafeText.isUnsafe($0) }),
       Resolver.default.resolveTag(of: .scalar(.init(scalar.string, .implicit, .plain))) == .str
     else {
       return scalar

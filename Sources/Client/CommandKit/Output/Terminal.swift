@@ -25,8 +25,8 @@ package enum Terminal {
   /// The error that standard output was given up for; 0 before.
   private static let failure = Atomic<Int32>(0)
 
-  /// Writes all of `text`. From the first of it that standard output does not take, what goes there is dropped: a change that was begun is not left
-  /// half done because nobody reads about it any more.
+  /// Writes all of `text`. From the first of it that standard output does not take, what goes there is dropped: a
+  /// change that was begun is not left half done because nobody reads about it any more.
   package static func write(_ text: String, to stream: Stream = .output) { write(bytes: Array(text.utf8), to: stream) }
 
   package static func write(bytes: [UInt8], to stream: Stream = .output) {
@@ -55,7 +55,8 @@ package enum Terminal {
 
   package static func show(_ text: String) throws(ExitCode) { try show(bytes: Array(text.utf8)) }
 
-  /// What the process ends with when its work did with `code`. Output that was lost is told and is a failure, but not that its reader had enough.
+  /// What the process ends with when its work did with `code`. Output that was lost is told and is a failure, but not
+  /// that its reader had enough.
   package static func exitCode(after code: Int32) -> Int32 {
     let reason = failure.load(ordering: .relaxed)
     if reason == 0 || reason == EPIPE { return code }
@@ -68,8 +69,8 @@ package enum Terminal {
   /// For people; what is read by programs goes to the standard output.
   package static func note(_ text: String) { line(text, to: .error) }
 
-  /// Ends the process quietly as soon as nobody reads standard output any more. For commands that wait for news: by writing alone they would
-  /// learn of it with the next.
+  /// Ends the process quietly as soon as nobody reads standard output any more. For commands that wait for news: by
+  /// writing alone they would learn of it with the next.
   package static func endWithReader() {
     DispatchQueue(label: "stdout").async {
       // Asks for nothing: a reader's end is told in any case.

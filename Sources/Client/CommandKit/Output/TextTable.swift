@@ -18,7 +18,8 @@ package enum TextTable {
     return ([bold ? ANSI.bold(head) : head] + rows.map(line)).map { $0 + "\n" }.joined()
   }
 
-  /// Control characters (line feeds, escape sequences from a registry's or container's words) would break rows or the terminal.
+  /// Control characters (line feeds, escape sequences from a registry's or container's words) would break rows or the
+  /// terminal.
   package static func singleLine(_ text: String) -> String { SafeText.singleLine(text) }
 
   private static func width(_ text: String) -> Int {
@@ -28,7 +29,8 @@ package enum TextTable {
       default: break
       }
       switch scalar.value {
-      case 0x1100...0x115F, 0x2E80...0xA4CF, 0xAC00...0xD7A3, 0xF900...0xFAFF, 0xFE30...0xFE6F, 0xFF00...0xFF60, 0xFFE0...0xFFE6,
+      case 0x1100...0x115F, 0x2E80...0xA4CF, 0xAC00...0xD7A3, 0xF900...0xFAFF, 0xFE30...0xFE6F, 0xFF00...0xFF60,
+        0xFFE0...0xFFE6,
         0x1F300...0x1FAFF, 0x20000...0x3FFFD:
         return sum + 2
       default: return sum + 1

@@ -20,8 +20,11 @@ package enum TimeText {
   package static func now() -> Google_Protobuf_Timestamp { Timestamp.now.wire }
 
   /// A moment given as RFC 3339 or as an age (`10m` = ten minutes ago).
-  package static func parse(_ text: String, now: Google_Protobuf_Timestamp = now()) throws -> Google_Protobuf_Timestamp {
-    if let time = try? Google_Protobuf_Timestamp(jsonString: "\"\(text.filter { $0 != "\"" && $0 != "\\" })\"") { return time }
+  package static func parse(_ text: String, now: Google_Protobuf_Timestamp = now()) throws -> Google_Protobuf_Timestamp
+  {
+    if let time = try? Google_Protobuf_Timestamp(jsonString: "\"\(text.filter { $0 != "\"" && $0 != "\\" })\"") {
+      return time
+    }
     guard let age = try? DurationText.parse(text) else {
       throw ValueError("'\(text)' is neither a time nor an age; use for example 2026-03-01T09:00:00Z or 10m")
     }

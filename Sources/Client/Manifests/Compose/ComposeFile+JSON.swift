@@ -6,7 +6,8 @@ extension ComposeFile {
     let isShown = { (entry: DocumentValue.Entry) in try services?.contains(entry.key) ?? isEnabled(entry) }
     let name = DocumentValue.Entry(key: "name", keyPlace: root.place, value: root.replaced(by: .text(project.name)))
     let sections = try root.fields().filter { $0.key != "name" && $0.key != "version" }.map { entry in
-      entry.key == "services" ? entry.with(entry.value.replaced(by: .entries(try entry.value.entries().filter(isShown)))) : entry
+      entry.key == "services"
+        ? entry.with(entry.value.replaced(by: .entries(try entry.value.entries().filter(isShown)))) : entry
     }
     return try Self.json(root.replaced(by: .entries([name] + sections)))
   }
@@ -14,7 +15,10 @@ extension ComposeFile {
   private static func json(_ value: DocumentValue) throws -> String {
     if value.isNull { return "null" }
     if value.isList { return "[" + (try value.list().map(json).joined(separator: ",")) + "]" }
-    if value.isMapping { return "{" + (try value.entries().map { "\(try quoted($0.key)):\(try json($0.value))" }.joined(separator: ",")) + "}" }
+    if value.isMapping {
+      return "{" + (try value.entries().map { "\(try quoted($0.key)):\(try json($0.value))" }.joined(separator: ","))
+        + "}"
+    }
     let text = try value.text()
     // A mode from a variable is octal, and would be decimal as a number.
     let isNumber = Int32(text)?.description == text && (value.isLiteral || !value.name.hasSuffix(".mode"))

@@ -9,7 +9,9 @@ struct ComposeFile {
   private let statedName: String?
   private var profiles: Set<String>
 
-  private static let keys = ["services", "networks", "volumes", "secrets", "configs", "name", "version", "include", "models"]
+  private static let keys = [
+    "services", "networks", "volumes", "secrets", "configs", "name", "version", "include", "models",
+  ]
 
   /// A native document has neither key.
   static func isOne(_ document: DocumentValue) -> Bool {
@@ -21,9 +23,14 @@ struct ComposeFile {
     var scope = try reading.scope(in: directory, environmentFiles: reader.environmentFiles, lookup: reader.environment)
     let lookup = scope.variables.lookup
     let path = reader.absolute(directory)
-    let fallback = String((path.split(separator: "/").last ?? "").lowercased().filter(Self.isProjectCharacter).drop { $0 == "_" || $0 == "-" })
+    let fallback = String(
+      (path.split(separator: "/").last ?? "").lowercased().filter(Self.isProjectCharacter).drop {
+        $0 == "_" || $0 == "-"
+      })
     func bind(_ name: String) {
-      scope.variables = ComposeVariables(budget: scope.variables.budget) { $0 == "COMPOSE_PROJECT_NAME" ? name : lookup($0) }
+      scope.variables = ComposeVariables(budget: scope.variables.budget) {
+        $0 == "COMPOSE_PROJECT_NAME" ? name : lookup($0)
+      }
     }
     bind(lookup("COMPOSE_PROJECT_NAME") ?? fallback)
     var stated = try documents.filter(\.isMapping).compactMap { try $0.field("name") }.last
@@ -35,7 +42,9 @@ struct ComposeFile {
       throw WarrenError(.invalidArgument, "the Compose file is empty; begin it with services:")
     }
     (self.root, self.reading) = (root, reading)
-    profiles = Set(reader.profiles.isEmpty ? (lookup("COMPOSE_PROFILES") ?? "").split { $0 == "," || $0 == " " }.map(String.init) : reader.profiles)
+    profiles = Set(
+      reader.profiles.isEmpty
+        ? (lookup("COMPOSE_PROFILES") ?? "").split { $0 == "," || $0 == " " }.map(String.init) : reader.profiles)
     for name in reader.namedServices {
       profiles.formUnion(try root.field("services")?.field(name)?.field("profiles")?.texts() ?? [])
     }
@@ -66,7 +75,9 @@ struct ComposeFile {
         reading.note(entry.value, "is not deployed, because none of its profiles is selected with --profile")
       }
     }
-    if services.isEmpty { throw root.error("every service has a profile, and none is selected; select one with --profile") }
+    if services.isEmpty {
+      throw root.error("every service has a profile, and none is selected; select one with --profile")
+    }
     let siblings = ComposeSiblings(services, allKeys: Set(all.map(\.key)))
     let entries = Dictionary(all.map { ($0.key, $0.value) }) { $1 }
     for service in services {
@@ -86,12 +97,16 @@ struct ComposeFile {
       guard entry.value.isMapping, try entry.value.field("image") ?? entry.value.field("build") != nil else {
         throw DocumentError.unknown(entry, Self.keys)
       }
-      throw DocumentError(entry.keyPlace, "service \(entry.key) is at the top level, as in Compose's retired first format; put it under services")
+      throw DocumentError(
+        entry.keyPlace,
+        "service \(entry.key) is at the top level, as in Compose's retired first format; put it under services")
     }
     if let models = try root.field("models") { try reading.leaveOut(models, "run the model's server as a service") }
     if let stack = reading.set.stack, stack.isEmpty || (try? ClusterNetwork.validate(name: stack + "_default")) == nil {
       throw WarrenError(
-        .invalidArgument, "'\(stack)' is not a stack name; give one of letters, digits, dots, hyphens and underscores: warren stack deploy NAME")
+        .invalidArgument,
+        "'\(stack)' is not a stack name; give one of letters, digits, dots, hyphens and underscores: warren stack deploy NAME"
+      )
     }
     let services = try root.field("services")?.entries() ?? []
     if services.isEmpty { throw root.error("'services' names no service; there is nothing to apply") }

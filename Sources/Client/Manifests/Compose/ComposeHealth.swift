@@ -19,7 +19,8 @@ enum ComposeHealth {
       case "retries": if try field.value.integer() > 0 { timings.retries = min(try field.value.integer(), 1000) }
       case "start_period": timings.startPeriod = try duration(field.value)
       default:
-        throw DocumentError.unknown(field, ["test", "disable", "interval", "timeout", "retries", "start_period", "start_interval"])
+        throw DocumentError.unknown(
+          field, ["test", "disable", "interval", "timeout", "retries", "start_period", "start_interval"])
       }
     }
     if task.ignoresImageHealth { return }
@@ -51,7 +52,9 @@ enum ComposeHealth {
     case "NONE": return nil
     case "CMD" where words.count > 1: return Array(words.dropFirst())
     case "CMD-SHELL" where words.count > 1: return ["/bin/sh", "-c", words.dropFirst().joined(separator: " ")]
-    default: throw value.error("'\(value.name)' is invalid; use [CMD, program, argument…], [CMD-SHELL, line], [NONE], or a line for the shell")
+    default:
+      throw value.error(
+        "'\(value.name)' is invalid; use [CMD, program, argument…], [CMD-SHELL, line], [NONE], or a line for the shell")
     }
   }
 }

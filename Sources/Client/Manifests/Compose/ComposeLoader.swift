@@ -24,7 +24,9 @@ final class ComposeLoader {
     var parts: [DocumentValue] = []
     for var document in documents {
       document.scope = scope
-      guard document.isMapping else { throw document.error("not a Compose file; it must be a mapping with the key services") }
+      guard document.isMapping else {
+        throw document.error("not a Compose file; it must be a mapping with the key services")
+      }
       let included = try document.field("include")?.list().compactMap { try include($0, in: scope) } ?? []
       let entries = try document.entries(keepingResets: true).filter { $0.key != "include" }.map { entry in
         guard entry.key == "services", entry.value.isMapping else { return entry }
@@ -39,13 +41,17 @@ final class ComposeLoader {
   private func include(_ item: DocumentValue, in scope: ComposeScope) throws -> DocumentValue? {
     let fields = item.isMapping ? item : nil
     try fields?.requireKeys(among: ["path", "project_directory", "env_file"])
-    guard let files = try (fields == nil ? item : item.field("path"))?.listOrOne(), let first = try files.first?.path() else {
+    guard let files = try (fields == nil ? item : item.field("path"))?.listOrOne(), let first = try files.first?.path()
+    else {
       throw item.error("an include has no path; give one with path: FILE")
     }
     let own = try reading.scope(
       in: try fields?.field("project_directory")?.path() ?? ApplyFiles.directory(of: first),
-      environmentFiles: try fields?.field("env_file")?.listOrOne().map { try $0.path() } ?? [], lookup: scope.variables.lookup)
-    let loaded = try resolving(reading.reader.absolute(first), at: item) { try load(try files.flatMap(documents), in: own) }
+      environmentFiles: try fields?.field("env_file")?.listOrOne().map { try $0.path() } ?? [],
+      lookup: scope.variables.lookup)
+    let loaded = try resolving(reading.reader.absolute(first), at: item) {
+      try load(try files.flatMap(documents), in: own)
+    }
     return try loaded.map { $0.replaced(by: .entries(try $0.entries().filter { $0.key != "name" })) }
   }
 
@@ -76,7 +82,8 @@ final class ComposeLoader {
     guard let first = bases.first else {
       throw reference.error("service \(service.key) extends '\(name)', which is not in that file; check the name")
     }
-    let own = service.value.replaced(by: .entries(try service.value.entries(keepingResets: true).filter { $0.key != "extends" }))
+    let own = service.value.replaced(
+      by: .entries(try service.value.entries(keepingResets: true).filter { $0.key != "extends" }))
     return try ComposeMerge.merge(first, bases.dropFirst() + [own], at: ["services", service.key])
   }
 
@@ -91,9 +98,12 @@ final class ComposeLoader {
     return services
   }
 
-  private func resolving<Result>(_ what: String, at value: DocumentValue, _ body: () throws -> Result) throws -> Result {
+  private func resolving<Result>(_ what: String, at value: DocumentValue, _ body: () throws -> Result) throws -> Result
+  {
     if open.contains(what) { throw value.error("\(what) includes or extends itself; remove one step of that cycle") }
-    if open.count >= 32 { throw value.error("include and extends are nested too deeply; at most 32 levels are allowed") }
+    if open.count >= 32 {
+      throw value.error("include and extends are nested too deeply; at most 32 levels are allowed")
+    }
     open.append(what)
     defer { open.removeLast() }
     return try body()

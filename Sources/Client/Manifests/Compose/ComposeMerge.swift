@@ -59,10 +59,14 @@ enum ComposeMerge {
     }
     if listsOrOne.contains(key) { return value.replaced(by: .items(try value.listOrOne())) }
     if key == "extra_hosts", value.isMapping {
-      let hosts = try value.fields().flatMap { host in try host.value.listOrOne().map { $0.replaced(by: .text("\(host.key)=\(try $0.text())")) } }
+      let hosts = try value.fields().flatMap { host in
+        try host.value.listOrOne().map { $0.replaced(by: .text("\(host.key)=\(try $0.text())")) }
+      }
       return value.replaced(by: .items(hosts))
     }
-    if key == "build", !value.isMapping { return value.replaced(by: .entries([entry("context", try value.text(), value.place)])) }
+    if key == "build", !value.isMapping {
+      return value.replaced(by: .entries([entry("context", try value.text(), value.place)]))
+    }
     if key == "depends_on", value.isList {
       let defaults = [entry("condition", "service_started", value.place), entry("required", "true", value.place)]
       let entries = try value.pairs().map(entry).map { $0.with(value.replaced(by: .entries(defaults))) }

@@ -25,7 +25,9 @@ struct ComposePort {
       case "protocol": transport = try field.value.text()
       case "mode": isMesh = try field.value.choice([("host", false), ("ingress", true)])
       case "name", "app_protocol": break
-      default: throw DocumentError.unknown(field, ["target", "published", "host_ip", "protocol", "mode", "name", "app_protocol"])
+      default:
+        throw DocumentError.unknown(
+          field, ["target", "published", "host_ip", "protocol", "mode", "name", "app_protocol"])
       }
     }
     if container.isEmpty { throw value.error("a port has no target; give the container's port with target: PORT") }
@@ -42,7 +44,9 @@ struct ComposePort {
       return []
     }
     var ports = try pairs(reading).map { host, container in
-      do { return try PortText.parse("\(address.isEmpty ? "" : "[\(address)]:")\(host):\(container)/\(transport)") } catch {
+      do {
+        return try PortText.parse("\(address.isEmpty ? "" : "[\(address)]:")\(host):\(container)/\(transport)")
+      } catch {
         throw value.error("\(error)")
       }
     }
@@ -60,8 +64,11 @@ struct ComposePort {
   private func pairs(_ reading: ComposeReading) throws -> [(String, String)] {
     let isAssigned = host.isEmpty || host == "0"
     if !host.contains("-"), !container.contains("-") { return [(isAssigned ? "0" : host, container)] }
-    guard let right = Self.range(container), let left = isAssigned ? right : Self.range(host), left.count == right.count || right.count == 1 else {
-      throw value.error("'\(host):\(container)' are not two ranges of as many ports; use for example 3000-3005:3000-3005")
+    guard let right = Self.range(container), let left = isAssigned ? right : Self.range(host),
+      left.count == right.count || right.count == 1
+    else {
+      throw value.error(
+        "'\(host):\(container)' are not two ranges of as many ports; use for example 3000-3005:3000-3005")
     }
     if right.count > TaskSpec.mostPorts {
       try reading.leaveOut(value, "a service publishes at most \(TaskSpec.mostPorts) ports; use network_mode: host")

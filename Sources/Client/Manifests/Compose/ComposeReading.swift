@@ -18,7 +18,9 @@ final class ComposeReading {
   var isStack: Bool { self.set.stack != nil }
 
   func explainingErrors<Result>(_ body: () throws -> Result) throws -> Result {
-    do { return try body() } catch let error as DocumentError { throw sources[error.place.file]?.explaining(error) ?? error }
+    do { return try body() } catch let error as DocumentError {
+      throw sources[error.place.file]?.explaining(error) ?? error
+    }
   }
 
   func leaveOut(_ place: Place, _ what: String, _ hint: String) {
@@ -31,7 +33,9 @@ final class ComposeReading {
     leaveOut(value.place, value.isMapping || value.isList ? value.name : "\(value.name): \(try value.text())", hint)
   }
 
-  func note(_ value: DocumentValue, _ text: String) { set.notes.append(DocumentError(value.place, "'\(value.name.prefix(120))' \(text)")) }
+  func note(_ value: DocumentValue, _ text: String) {
+    set.notes.append(DocumentError(value.place, "'\(value.name.prefix(120))' \(text)"))
+  }
 
   /// For what is accepted, but may not do what the file's author expects.
   func warn(_ value: DocumentValue, _ text: String) {
@@ -39,7 +43,9 @@ final class ComposeReading {
   }
 
   func warnOfMissing(_ name: String, at place: Place) {
-    if missing.insert(name).inserted { set.warnings.append(DocumentError(place, "the variable \(name) is not set; it is taken as empty")) }
+    if missing.insert(name).inserted {
+      set.warnings.append(DocumentError(place, "the variable \(name) is not set; it is taken as empty"))
+    }
   }
 
   /// - Returns: nil when there is no such file.
@@ -60,7 +66,9 @@ final class ComposeReading {
   /// The documents of the file that a value names.
   func documents(namedBy value: DocumentValue) throws -> [DocumentValue] {
     let path = try value.path()
-    guard let text = try text(of: path, value.place) else { throw value.error("the file \(path) does not exist; name a file on this machine") }
+    guard let text = try text(of: path, value.place) else {
+      throw value.error("the file \(path) does not exist; name a file on this machine")
+    }
     let source = DocumentSource(name: path, directory: ApplyFiles.directory(of: path), text: text)
     sources[path] = source
     return try source.documents()
@@ -69,14 +77,19 @@ final class ComposeReading {
   /// - Parameters:
   ///   - environmentFiles: none means the directory's `.env`, if it has one.
   ///   - lookup: counts before those files.
-  func scope(in directory: String, environmentFiles: [String], lookup: @escaping (String) -> String?) throws -> ComposeScope {
-    var scope = ComposeScope(directory: directory, variables: ComposeVariables(budget: budget, lookup: lookup), reading: self)
+  func scope(in directory: String, environmentFiles: [String], lookup: @escaping (String) -> String?) throws
+    -> ComposeScope
+  {
+    var scope = ComposeScope(
+      directory: directory, variables: ComposeVariables(budget: budget, lookup: lookup), reading: self)
     var values: [String: String] = [:]
     // A directory of that name is usually a Python environment.
     let defaults = ["\(directory)/.env"].filter { !reader.isDirectory($0) }
     for path in environmentFiles.isEmpty ? defaults : environmentFiles {
       let entries = try scope.environment(in: path, Place(file: path))
-      if entries == nil, !environmentFiles.isEmpty { throw DocumentError(Place(file: path), "this env file does not exist; check the path") }
+      if entries == nil, !environmentFiles.isEmpty {
+        throw DocumentError(Place(file: path), "this env file does not exist; check the path")
+      }
       for (key, value) in entries ?? [] { values[key] = value }
       scope.variables = ComposeVariables(budget: budget) { [values] in lookup($0) ?? values[$0] }
     }

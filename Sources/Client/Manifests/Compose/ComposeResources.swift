@@ -1,6 +1,7 @@
 import ClusterModel
 
-/// The top-level networks, volumes, secrets and configs of a Compose file. As in Compose, only those that a service uses count.
+/// The top-level networks, volumes, secrets and configs of a Compose file. As in Compose, only those that a service
+/// uses count.
 final class ComposeResources {
   let reading: ComposeReading
   private let root: DocumentValue
@@ -94,7 +95,10 @@ final class ComposeResources {
       switch field.key {
       case "driver":
         isPlugin = try field.value.text() != "local"
-        if isPlugin { try reading.leaveOut(field.value, "without it the volume is a directory on one node; the driver local can mount NFS and CIFS") }
+        if isPlugin {
+          try reading.leaveOut(
+            field.value, "without it the volume is a directory on one node; the driver local can mount NFS and CIFS")
+        }
       case "driver_opts":
         volume.options = VolumeOptions(try ComposeService.labels(field.value))
         guard volume.options.mountOptions.contains("bind"), let device = try field.value.field("device") else { break }
@@ -105,12 +109,15 @@ final class ComposeResources {
     }
     if isPlugin { volume.options = VolumeOptions() }
     for key in volume.options.values.keys where !["type", "device", "o"].contains(key) {
-      reading.leaveOut(declaration.place, "driver_opts.\(key)", "a volume takes type, device and o; a directory has no size limit")
+      reading.leaveOut(
+        declaration.place, "driver_opts.\(key)", "a volume takes type, device and o; a directory has no size limit")
       volume.options.values[key] = nil
     }
     if volume.name.contains("{{") {
       if volume.options.isEmpty { return }
-      throw DocumentError(declaration.place, "a volume whose name has placeholders cannot have driver_opts; create each with 'warren volume create'")
+      throw DocumentError(
+        declaration.place,
+        "a volume whose name has placeholders cannot have driver_opts; create each with 'warren volume create'")
     }
     try volume.validate()
     reading.set.volumes.append(volume)
@@ -122,21 +129,29 @@ final class ComposeResources {
       switch field.key {
       case "file":
         data = try reading.bytes(of: try field.value.path(), field.value.place)
-        if data == nil { throw field.value.error("the file \(try field.value.path()) does not exist; create it, or make the \(kind) external") }
+        if data == nil {
+          throw field.value.error(
+            "the file \(try field.value.path()) does not exist; create it, or make the \(kind) external")
+        }
       case "environment":
         let variable = try field.value.text()
         data = field.value.scope?.variables.lookup(variable).map { Array($0.utf8) }
-        if data == nil { throw field.value.error("the variable \(variable) is not set; set it in the environment or in .env") }
+        if data == nil {
+          throw field.value.error("the variable \(variable) is not set; set it in the environment or in .env")
+        }
       case "content": data = Array(try field.value.text().utf8)
-      case "driver", "driver_opts", "template_driver": reading.leaveOut(field, "give the final value with file or environment")
+      case "driver", "driver_opts", "template_driver":
+        reading.leaveOut(field, "give the final value with file or environment")
       default: throw DocumentError.unknown(field, Self.commonKeys + ["file", "environment", "content"])
       }
     }
     guard let data else {
-      throw DocumentError(declaration.place, "\(kind) \(declaration.name) has no value; give file, environment, content or external")
+      throw DocumentError(
+        declaration.place, "\(kind) \(declaration.name) has no value; give file, environment, content or external")
     }
     try kind.validate(name: declaration.name)
     try kind.validate(size: data.count)
-    reading.set.secrets.append(DeclaredSecret(kind: kind, name: declaration.name, labels: declaration.labels, data: data))
+    reading.set.secrets.append(
+      DeclaredSecret(kind: kind, name: declaration.name, labels: declaration.labels, data: data))
   }
 }

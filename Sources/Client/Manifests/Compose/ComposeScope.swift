@@ -18,7 +18,9 @@ struct ComposeScope {
   }
 
   func path(_ text: String) -> String {
-    if text == "~" || text.hasPrefix("~/"), let home = reading.reader.environment("HOME") { return home + text.dropFirst() }
+    if text == "~" || text.hasPrefix("~/"), let home = reading.reader.environment("HOME") {
+      return home + text.dropFirst()
+    }
     return text.hasPrefix("/") ? text : "\(directory)/\(text.trimmingPrefix("./"))"
   }
 
@@ -28,7 +30,8 @@ struct ComposeScope {
   ) throws -> [EnvironmentFile.Entry]? {
     guard let text = try reading.text(of: path, place) else { return nil }
     if isRaw { return try EnvironmentFile.parseRaw(text, file: path) }
-    return try EnvironmentFile.parse(text, file: path, warn: { reading.set.warnings.append($0) }) { value, earlier, place in
+    return try EnvironmentFile.parse(text, file: path, warn: { reading.set.warnings.append($0) }) {
+      value, earlier, place in
       try fallingBack(on: earlier).fallingBack(on: earlierFiles).expand(value, at: place)
     }
   }

@@ -3,9 +3,12 @@ import ClusterModel
 /// The key `deploy` (https://github.com/compose-spec/compose-spec/blob/main/deploy.md).
 extension ComposeService {
   private static let orders = [("start-first", UpdatePolicy.Order.startFirst), ("stop-first", .stopFirst)]
-  private static let failureActions = [("pause", UpdatePolicy.FailureAction.pause), ("continue", .proceed), ("rollback", .rollback)]
+  private static let failureActions = [
+    ("pause", UpdatePolicy.FailureAction.pause), ("continue", .proceed), ("rollback", .rollback),
+  ]
   private static let conditions = [
-    ("any", RestartPolicy.Condition.any), ("on-failure", .onFailure), ("none", .none), ("no", .none), ("always", .any), ("unless-stopped", .any),
+    ("any", RestartPolicy.Condition.any), ("on-failure", .onFailure), ("none", .none), ("no", .none), ("always", .any),
+    ("unless-stopped", .any),
   ]
 
   mutating func setDeploy(_ value: DocumentValue) throws {
@@ -13,7 +16,8 @@ extension ComposeService {
       switch field.key {
       case "mode":
         (isGlobal, isJob) = try field.value.choice([
-          ("replicated", (false, false)), ("global", (true, false)), ("replicated-job", (false, true)), ("global-job", (true, true)),
+          ("replicated", (false, false)), ("global", (true, false)), ("replicated-job", (false, true)),
+          ("global-job", (true, true)),
         ])
       case "replicas": try setReplicas(field.value)
       case "labels": spec.labels.merge(try Self.labels(field.value)) { $1 }
@@ -27,7 +31,8 @@ extension ComposeService {
         throw DocumentError.unknown(
           field,
           [
-            "mode", "replicas", "labels", "update_config", "rollback_config", "resources", "placement", "restart_policy", "endpoint_mode",
+            "mode", "replicas", "labels", "update_config", "rollback_config", "resources", "placement",
+            "restart_policy", "endpoint_mode",
           ])
       }
     }
@@ -43,7 +48,9 @@ extension ComposeService {
       case "monitor": policy.monitor = try field.value.text(DurationText.parse)
       case "max_failure_ratio": policy.maxFailureRatio = try field.value.ratio()
       case "order": policy.order = try field.value.choice(orders)
-      default: throw DocumentError.unknown(field, ["parallelism", "delay", "failure_action", "monitor", "max_failure_ratio", "order"])
+      default:
+        throw DocumentError.unknown(
+          field, ["parallelism", "delay", "failure_action", "monitor", "max_failure_ratio", "order"])
       }
     }
     return policy
@@ -51,7 +58,9 @@ extension ComposeService {
 
   private mutating func setResources(_ value: DocumentValue) throws {
     for kind in try value.fields() {
-      guard ["limits", "reservations"].contains(kind.key) else { throw DocumentError.unknown(kind, ["limits", "reservations"]) }
+      guard ["limits", "reservations"].contains(kind.key) else {
+        throw DocumentError.unknown(kind, ["limits", "reservations"])
+      }
       var resources = kind.key == "limits" ? spec.task.limits : spec.task.reservations
       for field in try kind.value.fields() {
         switch field.key {
@@ -78,14 +87,17 @@ extension ComposeService {
           if text.hasPrefix("engine.") {
             try reading.leaveOut(item, "label the nodes, and use node.labels.NAME")
           } else {
-            do { spec.task.placement.constraints.append(try Constraint(parsing: text).description) } catch { throw item.error(error.message) }
+            do { spec.task.placement.constraints.append(try Constraint(parsing: text).description) } catch {
+              throw item.error(error.message)
+            }
           }
         }
       case "max_replicas_per_node": spec.task.placement.maxPerNode = try field.value.integer()
       case "preferences":
         for item in try field.value.list().map({ try $0.field("spread") ?? $0 }) {
           guard let label = try? SpreadText.parse(try item.text()) else {
-            reading.note(item, "has no effect without node.labels.NAME, as in Swarm: tasks are spread over the nodes anyway")
+            reading.note(
+              item, "has no effect without node.labels.NAME, as in Swarm: tasks are spread over the nodes anyway")
             continue
           }
           spec.task.placement.spread.append(label)

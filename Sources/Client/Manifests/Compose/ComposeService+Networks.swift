@@ -31,8 +31,11 @@ extension ComposeService {
     }
     let priorities = try entries.map { try $0.value.field("gw_priority")?.integer(Int.min...Int.max) ?? 0 }
     setHostAddress(attachments.map(\.name), priorities: entries.isEmpty ? [0] : priorities, value)
-    for index in attachments.indices where attachments[index].name == "bridge" { attachments[index].name = ClusterNetwork.default.name }
-    spec.task.networks = attachments == [NetworkAttachment(name: ClusterNetwork.default.name)] ? [] : attachments.keepingLast { $0.name }
+    for index in attachments.indices where attachments[index].name == "bridge" {
+      attachments[index].name = ClusterNetwork.default.name
+    }
+    spec.task.networks =
+      attachments == [NetworkAttachment(name: ClusterNetwork.default.name)] ? [] : attachments.keepingLast { $0.name }
   }
 
   /// Docker publishes ports through one network: of those that are not internal, the one with the highest
@@ -97,10 +100,12 @@ extension ComposeService {
   /// The names by which its siblings reach it, besides its own.
   func aliases(among siblings: ComposeSiblings) -> [String] {
     guard spec.task.network == .bridge else { return [] }
-    // Outside a stack all services share one network, in which a host name such as localhost must not take another's place.
+    // Outside a stack all services share one network, in which a host name such as localhost must not take another's
+    // place.
     let hostname = spec.task.container.hostname
     let hostnames = reading.isStack && siblings.namesByKey[hostname] == nil ? [hostname] : []
     let names = [key, containerName] + hostnames + siblings.linkAliases[key, default: []].sorted()
-    return names.filter { $0.lowercased() != spec.name.lowercased() && (try? TaskSpec.validate(alias: $0)) != nil }.keepingLast { $0.lowercased() }
+    return names.filter { $0.lowercased() != spec.name.lowercased() && (try? TaskSpec.validate(alias: $0)) != nil }
+      .keepingLast { $0.lowercased() }
   }
 }

@@ -7,14 +7,22 @@ extension ComposeService {
     "init": { $0.spec.task.container.initProcess = try $1.flag() },
     "cap_add": { $0.spec.task.container.capAdd = try $1.texts(CapabilityName.parse).keepingLast { $0 } },
     "cap_drop": { $0.spec.task.container.capDrop = try $1.texts(CapabilityName.parse).keepingLast { $0 } },
-    "devices": { $0.spec.task.container.devices = try $1.list().compactMap($0.device).keepingLast(by: DeviceText.containerPath) },
+    "devices": {
+      $0.spec.task.container.devices = try $1.list().compactMap($0.device).keepingLast(by: DeviceText.containerPath)
+    },
     "device_cgroup_rules": { $0.options.deviceCgroupRules = try $1.texts() },
     "ulimits": { $0.spec.task.container.ulimits = try ulimits($1) },
     "privileged": { $0.options.isPrivileged = try $1.flag() },
     "security_opt": { service, value in for option in try value.list() { try service.setSecurityOption(option) } },
     "sysctls": { $0.options.sysctls += try $1.pairs().map { "\($0.key)=\($0.value ?? "")" } },
-    "domainname": { service, value in if try value.text() != "" { service.options.sysctls.append("kernel.domainname=\(try value.text())") } },
-    "extra_hosts": { $0.options.extraHosts = try ComposeMerge.longForm(of: $1, "extra_hosts").texts(ExtraHostText.parse).keepingLast { $0 } },
+    "domainname": { service, value in
+      if try value.text() != "" { service.options.sysctls.append("kernel.domainname=\(try value.text())") }
+    },
+    "extra_hosts": {
+      $0.options.extraHosts = try ComposeMerge.longForm(of: $1, "extra_hosts").texts(ExtraHostText.parse).keepingLast {
+        $0
+      }
+    },
     "dns": { $0.options.dns = try words(in: $1) },
     "dns_search": { $0.options.dnsSearch = try words(in: $1) },
     "dns_opt": { $0.options.dnsOptions = try words(in: $1) },
@@ -22,7 +30,9 @@ extension ComposeService {
     "shm_size": { $0.options.shmBytes = try $1.text(ByteSize.parse) },
     "expose": { service, value in
       // Of a range, a proxy would take the first.
-      let ports = try value.listOrOne().compactMap { ExposedPort(try $0.text().replacing(/-[0-9]+/, with: ""))?.description }
+      let ports = try value.listOrOne().compactMap {
+        ExposedPort(try $0.text().replacing(/-[0-9]+/, with: ""))?.description
+      }
       service.options.exposedPorts = Array(ports.keepingLast { $0 }.prefix(ExposedPort.mostOfImage))
     },
     "tty": { $0.options.hasTTY = try $1.flag() },
@@ -41,7 +51,8 @@ extension ComposeService {
         return service.reading.warn(value, "has no effect: nothing is pulled by age; use always, or 'compose pull'")
       }
       service.options.pullPolicy = try value.choice([
-        ("always", .always), ("missing", .missing), ("if_not_present", .missing), ("build", .missing), ("never", .never),
+        ("always", .always), ("missing", .missing), ("if_not_present", .missing), ("build", .missing),
+        ("never", .never),
       ])
     },
     "logging": { try $0.setLogging($1) },
@@ -67,20 +78,29 @@ extension ComposeService {
 
   static let otherKeys: [String: KeyRule] = [
     "environment": .accepted, "env_file": .accepted,
-    "profiles": .accepted, "attach": .accepted, "develop": .accepted, "pull_refresh_after": .accepted, "cpu_period": .accepted,
-    "annotations": .noted("use labels"), "isolation": .noted("it is for Windows"), "cpu_count": .noted("it is for Windows"),
-    "cpu_percent": .noted("it is for Windows"), "cpu_shares": .noted("CPU time is shared by deploy.resources.reservations.cpus"),
+    "profiles": .accepted, "attach": .accepted, "develop": .accepted, "pull_refresh_after": .accepted,
+    "cpu_period": .accepted,
+    "annotations": .noted("use labels"), "isolation": .noted("it is for Windows"),
+    "cpu_count": .noted("it is for Windows"),
+    "cpu_percent": .noted("it is for Windows"),
+    "cpu_shares": .noted("CPU time is shared by deploy.resources.reservations.cpus"),
     "mem_swappiness": .noted("the node's setting counts"), "memswap_limit": .noted("the memory limit includes swap"),
     "oom_score_adj": .noted("all containers have the same"),
     "userns_mode": .unsupported("containers use the node's user ids", harmless: ["", "host"]),
     "runtime": .unsupported("containers run with runc", harmless: ["", "runc"]),
     "cgroup": .unsupported("mount /sys/fs/cgroup to read the node's", harmless: ["", "private"]),
-    "cgroup_parent": .unsupported("limit the service with cpus and mem_limit"), "cpuset": .unsupported("limit the service with cpus"),
-    "cpu_rt_period": .unsupported("limit the service with cpus"), "cpu_rt_runtime": .unsupported("limit the service with cpus"),
-    "blkio_config": .unsupported("put the data on a disk of its own"), "storage_opt": .unsupported("use read_only and a tmpfs with a size"),
-    "oom_kill_disable": .unsupported("raise mem_limit"), "gpus": .unsupported(gpuHint), "mac_address": .unsupported("use network_mode: host"),
-    "uts": .unsupported("use hostname: \"{{.Node.Hostname}}\""), "credential_spec": .unsupported("it is for Windows; use a secret"),
-    "provider": .unsupported("run it as a service with an image"), "models": .unsupported("run the model's server as a service"),
+    "cgroup_parent": .unsupported("limit the service with cpus and mem_limit"),
+    "cpuset": .unsupported("limit the service with cpus"),
+    "cpu_rt_period": .unsupported("limit the service with cpus"),
+    "cpu_rt_runtime": .unsupported("limit the service with cpus"),
+    "blkio_config": .unsupported("put the data on a disk of its own"),
+    "storage_opt": .unsupported("use read_only and a tmpfs with a size"),
+    "oom_kill_disable": .unsupported("raise mem_limit"), "gpus": .unsupported(gpuHint),
+    "mac_address": .unsupported("use network_mode: host"),
+    "uts": .unsupported("use hostname: \"{{.Node.Hostname}}\""),
+    "credential_spec": .unsupported("it is for Windows; use a secret"),
+    "provider": .unsupported("run it as a service with an image"),
+    "models": .unsupported("run the model's server as a service"),
     "use_api_socket": .unsupported("mount the socket under volumes"),
   ]
 
@@ -97,7 +117,9 @@ extension ComposeService {
 
   private func isHost(_ value: DocumentValue) throws -> Bool {
     let text = try value.text()
-    if !["host", "private", "shareable", ""].contains(text) { try reading.leaveOut(value, "use host in both services, on one node") }
+    if !["host", "private", "shareable", ""].contains(text) {
+      try reading.leaveOut(value, "use host in both services, on one node")
+    }
     return text == "host"
   }
 
@@ -115,7 +137,8 @@ extension ComposeService {
   private mutating func setSecurityOption(_ value: DocumentValue) throws {
     let text = SecurityOptionText.canonical(try value.text())
     switch text.keyAndValue {
-    case ("no-new-privileges", let flag): spec.task.container.allowNewPrivileges = try !flag.isEmpty && !value.replaced(by: .text(flag)).flag()
+    case ("no-new-privileges", let flag):
+      spec.task.container.allowNewPrivileges = try !flag.isEmpty && !value.replaced(by: .text(flag)).flag()
     case ("label", "disable"): break
     case ("label", _): reading.warn(value, "has no effect with label: containers get no SELinux label")
     case ("seccomp", "unconfined"), ("systempaths", "unconfined"), ("apparmor", _):
@@ -157,7 +180,9 @@ extension ComposeService {
         guard ["soft", "hard"].contains(field.key) else { throw DocumentError.unknown(field, ["soft", "hard"]) }
         limits[field.key] = try field.value.text()
       }
-      guard let soft = limits["soft"], let hard = limits["hard"] else { throw entry.value.error("'\(entry.value.name)' needs both soft and hard") }
+      guard let soft = limits["soft"], let hard = limits["hard"] else {
+        throw entry.value.error("'\(entry.value.name)' needs both soft and hard")
+      }
       do { return try UlimitText.parse("\(entry.key)=\(soft):\(hard)") } catch { throw entry.value.error("\(error)") }
     }
   }

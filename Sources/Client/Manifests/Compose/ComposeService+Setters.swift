@@ -25,10 +25,14 @@ extension ComposeService {
         "\(["0.0.0.0", "::"].contains($0.hostIP) ? "" : $0.hostIP) \($0.hostPort) \($0.containerPort) \($0.transport)"
       }
     },
-    "volumes": { service, value in service.volumes += try value.list().map { [resources = service.resources] in try ComposeVolume($0, resources) } },
+    "volumes": { service, value in
+      service.volumes += try value.list().map { [resources = service.resources] in try ComposeVolume($0, resources) }
+    },
     "tmpfs": { $0.volumes += try $1.listOrOne().map(ComposeVolume.init(tmpfs:)) },
     "volumes_from": { _, value in
-      if try !value.list().isEmpty { throw value.error("'\(value.name)' has no counterpart in Warren; mount a named volume in both services") }
+      if try !value.list().isEmpty {
+        throw value.error("'\(value.name)' has no counterpart in Warren; mount a named volume in both services")
+      }
     },
     "secrets": { $0.spec.task.container.secrets = try $0.references($1, .secret, directory: "/run/secrets/") },
     "configs": { $0.spec.task.container.configs = try $0.references($1, .config, directory: "/") },
@@ -45,7 +49,9 @@ extension ComposeService {
     "external_links": { service, value in
       for item in try value.list() {
         let (name, alias) = link(try item.text())
-        if name != alias { try service.reading.leaveOut(item, "share an external network, and give that service the alias") }
+        if name != alias {
+          try service.reading.leaveOut(item, "share an external network, and give that service the alias")
+        }
       }
     },
     "network_mode": { try $0.setNetworkMode($1) },
@@ -62,7 +68,9 @@ extension ComposeService {
 
   mutating func setReplicas(_ value: DocumentValue) throws {
     let count = try value.text(ReplicaCount.parse)
-    if let replicas, replicas != count { throw value.error("'scale' and 'deploy.replicas' differ; leave one of the two out") }
+    if let replicas, replicas != count {
+      throw value.error("'scale' and 'deploy.replicas' differ; leave one of the two out")
+    }
     replicas = count
   }
 
@@ -77,9 +85,13 @@ extension ComposeService {
     case ("on-failure", _):
       spec.task.restart.condition = .onFailure
       guard parts.count == 2 else { return }
-      guard let count = Int(parts[1]), count >= 0 else { throw value.error("'\(parts[1])' is not a restart count; use for example on-failure:3") }
+      guard let count = Int(parts[1]), count >= 0 else {
+        throw value.error("'\(parts[1])' is not a restart count; use for example on-failure:3")
+      }
       spec.task.restart.maxAttempts = count
-    default: throw value.error("'\(text)' is invalid for '\(value.name)'; use \"no\", always, on-failure[:N] or unless-stopped")
+    default:
+      throw value.error(
+        "'\(text)' is invalid for '\(value.name)'; use \"no\", always, on-failure[:N] or unless-stopped")
     }
   }
 
@@ -106,12 +118,15 @@ extension ComposeService {
 
   /// `secrets` or `configs`.
   /// - Parameter directory: where a target that is not absolute is.
-  private func references(_ value: DocumentValue, _ kind: ExternalObject.Kind, directory: String) throws -> [SecretReference] {
+  private func references(_ value: DocumentValue, _ kind: ExternalObject.Kind, directory: String) throws
+    -> [SecretReference]
+  {
     try value.list().map { item in
       guard let source = try (item.isMapping ? item.field("source") : item)?.text() else {
         throw item.error("a \(kind) has no source; give one with source: NAME")
       }
-      var reference = SecretReference(name: try resources.name(of: kind, source, at: item.place), target: source, mode: 0o444)
+      var reference = SecretReference(
+        name: try resources.name(of: kind, source, at: item.place), target: source, mode: 0o444)
       for field in item.isMapping ? try item.fields() : [] where field.key != "source" {
         switch field.key {
         case "target": reference.target = try field.value.text()
@@ -126,7 +141,8 @@ extension ComposeService {
         }
       }
       if reading.isStack, reference.mode & 0o004 == 0 { reference.isOwnedByUser = try item.field("uid") == nil }
-      reference.target = reading.reader.absolute(reference.target.hasPrefix("/") ? reference.target : directory + reference.target)
+      reference.target = reading.reader.absolute(
+        reference.target.hasPrefix("/") ? reference.target : directory + reference.target)
       return reference
     }.keepingLast { $0.target }
   }

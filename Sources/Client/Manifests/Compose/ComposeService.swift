@@ -41,7 +41,9 @@ struct ComposeService {
   private static let lateKeys = ["labels", "deploy", "networks", "ports"]
 
   init(_ entry: DocumentValue.Entry, _ resources: ComposeResources) throws {
-    if entry.value.isNull { throw DocumentError(entry.keyPlace, "service \(entry.key) is empty; give it an image at least") }
+    if entry.value.isNull {
+      throw DocumentError(entry.keyPlace, "service \(entry.key) is empty; give it an image at least")
+    }
     (key, place, self.resources) = (entry.key, entry.keyPlace, resources)
     spec = ServiceSpec(name: resources.scoped(entry.key), task: TaskSpec(container: ContainerSpec(image: "")))
     let deploy = try entry.value.field("deploy")?.fields() ?? []
@@ -81,26 +83,31 @@ struct ComposeService {
     options.dockerAPIPaths = volumes.filter(isSocket).map(\.mount.target)
     guard spec.task.usesDockerAPI, let value = try service.field("volumes") else { return }
     volumes.removeAll(where: isSocket)
-    reading.note(value, "gets Warren's read-only Docker API for docker.sock; x-warren-host-socket: true mounts the node's own")
+    reading.note(
+      value, "gets Warren's read-only Docker API for docker.sock; x-warren-host-socket: true mounts the node's own")
   }
 
   private mutating func read(_ field: DocumentValue.Entry, of service: DocumentValue) throws {
     if let set = Self.setters[field.key] ?? Self.optionSetters[field.key] { return try set(&self, field.value) }
     if reading.isStack, let set = Self.stackSetters[field.key] { return try set(&self, field.value) }
     if field.key == "cpu_quota" {
-      let (quota, period) = (try field.value.integer(-1...Int(Int32.max)), try service.field("cpu_period")?.integer(1000...1_000_000))
+      let (quota, period) = (
+        try field.value.integer(-1...Int(Int32.max)), try service.field("cpu_period")?.integer(1000...1_000_000)
+      )
       if quota > 0 { spec.task.limits.nanoCPUs = Int64(quota) * 1_000_000_000 / Int64(period ?? 100_000) }
       return
     }
     guard let rule = Self.otherKeys[field.key] else {
-      throw DocumentError.unknown(field, Array(Self.setters.keys) + Self.optionSetters.keys + Self.otherKeys.keys + ["networks", "cpu_quota"])
+      throw DocumentError.unknown(
+        field, Array(Self.setters.keys) + Self.optionSetters.keys + Self.otherKeys.keys + ["networks", "cpu_quota"])
     }
     switch rule {
     case .accepted: break
     case .noted(let reason): reading.note(field.value, "has no effect: \(reason)")
     case .unsupported(let hint, let harmless):
       let isHarmless =
-        try field.value.isList ? field.value.list().isEmpty : !field.value.isMapping && harmless.contains(field.value.text().lowercased())
+        try field.value.isList
+        ? field.value.list().isEmpty : !field.value.isMapping && harmless.contains(field.value.text().lowercased())
       if !isHarmless { reading.leaveOut(field, hint) }
     }
   }
@@ -114,13 +121,17 @@ struct ComposeService {
 
   func declared(among siblings: ComposeSiblings, project: ComposeProject) throws -> DeclaredService {
     var (spec, build) = (spec, build)
-    build?.repository = "localhost/" + "\(project.name) \(key)".lowercased().split { !$0.isLetter && !$0.isNumber }.joined(separator: "-")
+    build?.repository =
+      "localhost/" + "\(project.name) \(key)".lowercased().split { !$0.isLetter && !$0.isNumber }.joined(separator: "-")
     if spec.task.container.image.isEmpty {
-      guard let build else { throw DocumentError(place, "service \(key) has no image; name one with image: NAME[:TAG], or give build") }
+      guard let build else {
+        throw DocumentError(place, "service \(key) has no image; name one with image: NAME[:TAG], or give build")
+      }
       spec.task.container.image = build.repository
     }
     if isGlobal, replicas != nil {
-      throw DocumentError(place, "service \(key) is global and has replicas; it is one task on every node; leave one of the two out")
+      throw DocumentError(
+        place, "service \(key) is global and has replicas; it is one task on every node; leave one of the two out")
     }
     spec.mode = isGlobal ? .global : .replicated(replicas: replicas ?? 1)
     spec.task.networkAliases = aliases(among: siblings)
@@ -134,7 +145,10 @@ struct ComposeService {
     spec.task.container.mounts = volumes.map(\.mount)
     if let networkOwner {
       guard let owner = siblings.namesByKey[networkOwner.name] ?? siblings.namesByContainerName[networkOwner.name]
-      else { throw DocumentError(networkOwner.place, "'\(networkOwner.name)' is not a service here; use network_mode: service:NAME") }
+      else {
+        throw DocumentError(
+          networkOwner.place, "'\(networkOwner.name)' is not a service here; use network_mode: service:NAME")
+      }
       spec.task.networkOf = owner
     }
     if followsCompose, spec.task.container.hostname.isEmpty {
@@ -147,7 +161,9 @@ struct ComposeService {
     if reading.isStack, !added.contains("ALL") { spec.task.container.capDrop.removeAll(where: added.contains) }
     if isJob || siblings.awaitedJobs.contains(key) {
       // It could never complete if it were restarted after a success.
-      if spec.task.restart.condition == .any { spec.task.restart.condition = statesRestart || isJob ? .onFailure : .none }
+      if spec.task.restart.condition == .any {
+        spec.task.restart.condition = statesRestart || isJob ? .onFailure : .none
+      }
     } else if followsCompose, !statesRestart {
       spec.task.restart.condition = .onFailure
     }
@@ -156,7 +172,8 @@ struct ComposeService {
         let reason =
           siblings.allKeys.contains(dependency.name)
           ? "whose profile is not selected; select it with --profile" : "which is not in this file; add it"
-        throw DocumentError(dependency.place, "service \(key) depends on '\(dependency.name)', \(reason), or leave it out")
+        throw DocumentError(
+          dependency.place, "service \(key) depends on '\(dependency.name)', \(reason), or leave it out")
       }
       spec.startsAfter.append(resources.scoped(dependency.name))
       switch dependency.condition {

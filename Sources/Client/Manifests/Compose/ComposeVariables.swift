@@ -1,5 +1,6 @@
-/// `$VAR`, `${VAR}`, `${VAR:-default}`, `${VAR:?message}`, `${VAR:+other}`, the three without the colon (for which an empty variable counts
-/// as set), and `$$` for a dollar (https://github.com/compose-spec/compose-spec/blob/main/12-interpolation.md).
+/// `$VAR`, `${VAR}`, `${VAR:-default}`, `${VAR:?message}`, `${VAR:+other}`, the three without the colon (for which an
+/// empty variable counts as set), and `$$` for a dollar
+/// (https://github.com/compose-spec/compose-spec/blob/main/12-interpolation.md).
 struct ComposeVariables {
   /// Bounds what one Compose file takes from variables and env files: `B=$A$A` doubles with every line.
   final class Budget {
@@ -23,8 +24,12 @@ struct ComposeVariables {
     return try expand(Array(text.unicodeScalars)[...], depth: 0, missing: missing)
   }
 
-  private func expand(_ text: ArraySlice<Unicode.Scalar>, depth: Int, missing: (String) -> Void) throws(ValueError) -> String {
-    if depth > Self.deepest { throw ValueError("variables are nested too deeply; at most \(Self.deepest) levels are allowed") }
+  private func expand(_ text: ArraySlice<Unicode.Scalar>, depth: Int, missing: (String) -> Void) throws(ValueError)
+    -> String
+  {
+    if depth > Self.deepest {
+      throw ValueError("variables are nested too deeply; at most \(Self.deepest) levels are allowed")
+    }
     var result = ""
     var rest = text
     while let scalar = rest.popFirst() {
@@ -47,8 +52,12 @@ struct ComposeVariables {
   }
 
   /// What stands between `${` and its `}`, which is taken off as well.
-  private func braced(_ rest: inout ArraySlice<Unicode.Scalar>, _ depth: Int, _ missing: (String) -> Void) throws(ValueError) -> String {
-    guard let first = rest.first, Self.beginsName(first) else { throw ValueError("'${' is not followed by a variable; write $$ for a dollar") }
+  private func braced(_ rest: inout ArraySlice<Unicode.Scalar>, _ depth: Int, _ missing: (String) -> Void)
+    throws(ValueError) -> String
+  {
+    guard let first = rest.first, Self.beginsName(first) else {
+      throw ValueError("'${' is not followed by a variable; write $$ for a dollar")
+    }
     let name = Self.name(&rest)
     if rest.first == "}" {
       rest.removeFirst()
@@ -57,7 +66,8 @@ struct ComposeVariables {
     let countsEmpty = rest.first != ":"
     if !countsEmpty { rest.removeFirst() }
     guard let op = rest.popFirst(), "-?+".unicodeScalars.contains(op) else {
-      throw ValueError("'${\(name)' is not ended by }, nor followed by one of :- - :? ? :+ +; for example ${\(name):-default}")
+      throw ValueError(
+        "'${\(name)' is not ended by }, nor followed by one of :- - :? ? :+ +; for example ${\(name):-default}")
     }
     let word = try Self.word(&rest, of: name)
     let found = lookup(name)
@@ -68,7 +78,8 @@ struct ComposeVariables {
     case "-": return try expand(word, depth: depth + 1, missing: missing)
     default:
       let reason = try expand(word, depth: depth + 1, missing: missing)
-      throw ValueError("variable \(name) is required\(reason.isEmpty ? "" : ": \(reason)"); set it in the environment or in .env")
+      throw ValueError(
+        "variable \(name) is required\(reason.isEmpty ? "" : ": \(reason)"); set it in the environment or in .env")
     }
   }
 
@@ -79,7 +90,9 @@ struct ComposeVariables {
   }
 
   /// Up to the `}` that ends it: other variables and braces may stand in it.
-  private static func word(_ rest: inout ArraySlice<Unicode.Scalar>, of name: String) throws(ValueError) -> ArraySlice<Unicode.Scalar> {
+  private static func word(_ rest: inout ArraySlice<Unicode.Scalar>, of name: String) throws(ValueError) -> ArraySlice<
+    Unicode.Scalar
+  > {
     var depth = 0
     let balanced = rest.firstIndex { scalar in
       depth += scalar == "{" ? 1 : scalar == "}" ? -1 : 0

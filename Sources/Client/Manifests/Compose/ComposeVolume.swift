@@ -1,6 +1,7 @@
 import ClusterModel
 
-/// An item of a service's `volumes` or `tmpfs`. What cannot be mounted is an error, so `--ignore-unsupported` never drops one.
+/// An item of a service's `volumes` or `tmpfs`. What cannot be mounted is an error, so `--ignore-unsupported` never
+/// drops one.
 struct ComposeVolume {
   private(set) var mount = Mount(kind: .volume, target: "")
   /// Its source is a path on this machine.
@@ -30,11 +31,14 @@ struct ComposeVolume {
       declared = try declared ?? resources.standby(ofVolume: mount.source)
       if !mount.source.isEmpty { mount.source = try resources.name(of: .volume, mount.source, at: value.place) }
     case .bind:
-      if mount.source.isEmpty { throw value.error("the bind mount at \(mount.target) has no source; give one, or set the variable in it") }
+      if mount.source.isEmpty {
+        throw value.error("the bind mount at \(mount.target) has no source; give one, or set the variable in it")
+      }
       isLocal = !mount.source.hasPrefix("/")
       if mount.source.hasPrefix("~/") { homePath = "~" + String(mount.source.dropFirst()).normalisedPath }
       mount.source = resources.reading.reader.absolute(value.scope?.path(mount.source) ?? mount.source)
-      // A directory in the place of a socket or a device would keep its owner from starting, and neither holds data to pin to.
+      // A directory in the place of a socket or a device would keep its owner from starting, and neither holds data to
+      // pin to.
       let isSystem = ["/run/", "/var/run/", "/dev/", "/sys/", "/proc/"].contains { "\(mount.source)/".hasPrefix($0) }
       if isSystem || mount.source.hasSuffix(".sock") { mount.createsSource = false }
     case .tmpfs: mount.source = ""
@@ -58,23 +62,31 @@ struct ComposeVolume {
     }
     (mount.source, mount.target) = (parts[0], parts[1])
     if let first = mount.source.first, "/.~".contains(first) { (mount.kind, mount.createsSource) = (.bind, true) }
-    for option in parts.count == 3 ? parts[2].split(separator: ",").map(String.init) : [] where !Self.mootOptions.contains(option) {
-      guard MountText.apply(option, to: &mount) else { throw value.error("'\(option)' is not a mount option; use ro, rw, nocopy or a propagation") }
+    for option in parts.count == 3 ? parts[2].split(separator: ",").map(String.init) : []
+    where !Self.mootOptions.contains(option) {
+      guard MountText.apply(option, to: &mount) else {
+        throw value.error("'\(option)' is not a mount option; use ro, rw, nocopy or a propagation")
+      }
     }
     if mount.kind == .bind { mount.noCopy = false }
   }
 
   private mutating func readLong(_ value: DocumentValue, _ reading: ComposeReading) throws {
-    guard let type = try value.field("type") else { throw value.error("a mount has no type; give type: volume, bind or tmpfs") }
+    guard let type = try value.field("type") else {
+      throw value.error("a mount has no type; give type: volume, bind or tmpfs")
+    }
     mount.kind = try type.choice([("volume", .volume), ("bind", .bind), ("tmpfs", .tmpfs)])
     for field in try value.fields() {
       switch field.key {
       case "source": mount.source = try field.value.text()
       case "target": mount.target = try field.value.text()
       case "read_only": mount.readOnly = try field.value.flag()
-      case "bind", "volume", "tmpfs": if field.key == "\(mount.kind)" { for option in try field.value.fields() { try read(option, reading) } }
+      case "bind", "volume", "tmpfs":
+        if field.key == "\(mount.kind)" { for option in try field.value.fields() { try read(option, reading) } }
       case "type", "consistency": break
-      default: throw DocumentError.unknown(field, ["type", "source", "target", "read_only", "tmpfs", "bind", "volume", "consistency"])
+      default:
+        throw DocumentError.unknown(
+          field, ["type", "source", "target", "read_only", "tmpfs", "bind", "volume", "consistency"])
       }
     }
     if !mount.readOnly, mount.recursive == "writable" { mount.recursive = "" }
@@ -95,7 +107,9 @@ struct ComposeVolume {
       default: try reading.leaveOut(option.value, "a bind mount includes the mounts below it")
       }
     case "selinux", "labels": break
-    default: throw DocumentError.unknown(option, ["propagation", "create_host_path", "recursive", "selinux", "nocopy", "subpath", "size", "mode"])
+    default:
+      throw DocumentError.unknown(
+        option, ["propagation", "create_host_path", "recursive", "selinux", "nocopy", "subpath", "size", "mode"])
     }
   }
 }

@@ -1,12 +1,15 @@
-/// What `.env` and the files of `env_file` hold: `KEY=VALUE` lines, with `#` for comments, `export` before the key, and quotes around the value
+/// What `.env` and the files of `env_file` hold: `KEY=VALUE` lines, with `#` for comments, `export` before the key, and
+/// quotes around the value
 /// (https://docs.docker.com/compose/how-tos/environment-variables/variable-interpolation/#env-file-syntax).
 package enum EnvironmentFile {
   /// Nil for a value that is that of the environment: a key alone in its line.
   typealias Entry = (key: String, value: String?)
 
-  /// - Parameter expand: what becomes of a value that is not in single quotes; it is given the variables before it in the file, too.
+  /// - Parameter expand: what becomes of a value that is not in single quotes; it is given the variables before it in
+  ///   the file, too.
   static func parse(
-    _ text: String, file: String, warn: (DocumentError) -> Void = { _ in }, expand: (String, [String: String], Place) throws -> String
+    _ text: String, file: String, warn: (DocumentError) -> Void = { _ in },
+    expand: (String, [String: String], Place) throws -> String
   ) throws -> [Entry] {
     var entries: [Entry] = []
     var known: [String: String] = [:]
@@ -30,7 +33,9 @@ package enum EnvironmentFile {
         let text = try quoted(&rest, quote, &line, place)
         value = quote == "'" ? text : try expand(text, known, place)
         let tail = trimmed(takeLine(&rest))
-        if !tail.isEmpty, tail.first != "#" { warn(DocumentError(place, "the text after the closing quote is not part of \(key), as in Compose")) }
+        if !tail.isEmpty, tail.first != "#" {
+          warn(DocumentError(place, "the text after the closing quote is not part of \(key), as in Compose"))
+        }
       } else {
         value = try expand(String(uncommented(takeLine(&rest))), known, place)
       }
@@ -71,7 +76,9 @@ package enum EnvironmentFile {
 
   private static func key(_ text: Substring.UnicodeScalarView, _ place: Place) throws -> String {
     var key = trimmed(text)
-    if key.starts(with: "export".unicodeScalars), key.dropFirst(6).first.map(isBlank) == true { key = trimmed(key.dropFirst(6)) }
+    if key.starts(with: "export".unicodeScalars), key.dropFirst(6).first.map(isBlank) == true {
+      key = trimmed(key.dropFirst(6))
+    }
     if key.isEmpty || key.contains(where: { $0.properties.isWhitespace || $0 == "\0" }) {
       throw DocumentError(place, "this is not a variable; write KEY=VALUE")
     }
@@ -113,7 +120,9 @@ package enum EnvironmentFile {
     return trimmed(text)
   }
 
-  private static func isBlank(_ scalar: Unicode.Scalar) -> Bool { scalar == " " || scalar == "\t" || scalar == "\u{A0}" }
+  private static func isBlank(_ scalar: Unicode.Scalar) -> Bool {
+    scalar == " " || scalar == "\t" || scalar == "\u{A0}"
+  }
 
   private static func trimmed(_ text: Substring.UnicodeScalarView) -> Substring.UnicodeScalarView {
     var text = text.drop(while: isBlank)

@@ -1,4 +1,5 @@
-/// A service's `build`, as the options that docker, podman and buildah share: https://github.com/compose-spec/compose-spec/blob/main/build.md
+/// A service's `build`, as the options that docker, podman and buildah share:
+/// https://github.com/compose-spec/compose-spec/blob/main/build.md
 package struct ImageBuild: Sendable {
   /// The image's name. Its tag is its id, so a changed image is a changed service.
   package internal(set) var repository = ""
@@ -30,8 +31,10 @@ package struct ImageBuild: Sendable {
         variables = Dictionary(values.map(\.keyAndValue)) { $1 }
       case "labels":
         arguments += try field.value.pairs().filter { !$0.key.isEmpty }.map { "--label=\($0.key)=\($0.value ?? "")" }
-      case "target", "network", "shm_size": arguments.append("--\(field.key.replacing("_", with: "-"))=\(try field.value.text())")
-      case "no_cache", "pull": if try field.value.flag() { arguments.append("--" + field.key.replacing("_", with: "-")) }
+      case "target", "network", "shm_size":
+        arguments.append("--\(field.key.replacing("_", with: "-"))=\(try field.value.text())")
+      case "no_cache", "pull":
+        if try field.value.flag() { arguments.append("--" + field.key.replacing("_", with: "-")) }
       case "context", "cache_from", "cache_to", "isolation", "provenance", "sbom": break
       case "tags": reading.warn(field.value, "has no effect: other services use this build by its service's image")
       case "platforms":

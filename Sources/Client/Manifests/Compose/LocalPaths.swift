@@ -115,7 +115,9 @@ package struct LocalPaths {
       var reference = SecretReference(
         name: name(file), target: use.mount.target + file.path, mode: mode & 0o100 == 0 ? 0o444 : 0o555)
       // The owner and the umask of a checkout mean nothing, unless they keep a file private.
-      if mode & 0o004 == 0 { (reference.uid, reference.gid, reference.mode) = (file.status.st_uid, file.status.st_gid, mode & 0o550) }
+      if mode & 0o004 == 0 {
+        (reference.uid, reference.gid, reference.mode) = (file.status.st_uid, file.status.st_gid, mode & 0o550)
+      }
       set.services[use.service].spec.task.container.configs.append(reference)
     }
     if set.stack != nil, let top = tree.items.first {

@@ -16,7 +16,9 @@ package enum ShellWords {
         word = word ?? ""
       case (let open?, character) where open == character: quote = nil
       case (nil, "\\"):
-        guard let next = rest.popFirst() else { throw ValueError("'\(line)' ends with a backslash; write a list of words instead") }
+        guard let next = rest.popFirst() else {
+          throw ValueError("'\(line)' ends with a backslash; write a list of words instead")
+        }
         append(next)
       case ("\"", "\\"):
         if let next = rest.first, "\"\\$`".contains(next) {

@@ -17,7 +17,8 @@ package enum ApplyFiles {
       for file in try files(at: path) { sources.append(try source(file)) }
       if sources.reduce(0, { $0 + $1.text.utf8.count }) > mostBytes {
         throw WarrenError(
-          .invalidArgument, "\(path) exceeds the total size limit of \(ByteCount.text(Int64(mostBytes))); apply fewer at once")
+          .invalidArgument,
+          "\(path) exceeds the total size limit of \(ByteCount.text(Int64(mostBytes))); apply fewer at once")
       }
     }
     return sources
@@ -33,7 +34,8 @@ package enum ApplyFiles {
       throw WarrenError(.invalidArgument, "\(name) cannot be read; \(error.reason); check its permissions")
     }
     if bytes.count <= mostBytes { return bytes }
-    throw WarrenError(.invalidArgument, "\(name) is too large; at most \(ByteCount.text(Int64(mostBytes))) are read; divide it")
+    throw WarrenError(
+      .invalidArgument, "\(name) is too large; at most \(ByteCount.text(Int64(mostBytes))) are read; divide it")
   }
 
   /// UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it.
@@ -70,14 +72,19 @@ package enum ApplyFiles {
     guard path != "-", isDirectory(path) else { return [path] }
     let names: [String]
     do { names = try FileManager.default.contentsOfDirectory(atPath: path) } catch {
-      throw WarrenError(.invalidArgument, "the directory \(path) cannot be read; \(error.localizedDescription); check its permissions")
+      throw WarrenError(
+        .invalidArgument, "the directory \(path) cannot be read; \(error.localizedDescription); check its permissions")
     }
-    let chosen = names.filter { name in !name.hasPrefix(".") && endings.contains { name.lowercased().hasSuffix($0) } }.sorted()
+    let chosen = names.filter { name in !name.hasPrefix(".") && endings.contains { name.lowercased().hasSuffix($0) } }
+      .sorted()
     if chosen.isEmpty {
-      throw WarrenError(.invalidArgument, "the directory \(path) has no file to apply; its names must end with \(endings.joined(separator: ", "))")
+      throw WarrenError(
+        .invalidArgument,
+        "the directory \(path) has no file to apply; its names must end with \(endings.joined(separator: ", "))")
     }
     if chosen.count > mostFiles {
-      throw WarrenError(.invalidArgument, "the directory \(path) has \(chosen.count) files; at most \(mostFiles) are read")
+      throw WarrenError(
+        .invalidArgument, "the directory \(path) has \(chosen.count) files; at most \(mostFiles) are read")
     }
     return chosen.map { path.hasSuffix("/") ? path + $0 : "\(path)/\($0)" }
   }

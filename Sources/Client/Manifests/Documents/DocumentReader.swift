@@ -32,9 +32,14 @@ package struct DocumentReader {
     return try reading.explainingErrors {
       for source in sources {
         let documents = try source.documents()
-        if documents.isEmpty { throw DocumentError(Place(file: source.name), "there is no service in it; begin with name: NAME and image: IMAGE") }
+        if documents.isEmpty {
+          throw DocumentError(
+            Place(file: source.name), "there is no service in it; begin with name: NAME and image: IMAGE")
+        }
         for document in documents {
-          guard document.isMapping else { throw document.error("a document is one service, or a Compose file: a mapping, as in name: web") }
+          guard document.isMapping else {
+            throw document.error("a document is one service, or a Compose file: a mapping, as in name: web")
+          }
           if ComposeFile.isOne(document) {
             try ComposeFile([document], directory: source.directory, reading).declare()
           } else {
@@ -68,7 +73,9 @@ package struct DocumentReader {
     try withStack(name, from: sources, ComposeOutline.init)
   }
 
-  private func withStack<Result>(_ name: String?, from sources: [DocumentSource], _ body: (ComposeFile) throws -> Result) throws -> Result {
+  private func withStack<Result>(
+    _ name: String?, from sources: [DocumentSource], _ body: (ComposeFile) throws -> Result
+  ) throws -> Result {
     let reading = ComposeReading(self, sources)
     return try reading.explainingErrors {
       let documents = try sources.flatMap { try $0.documents() }
@@ -85,7 +92,8 @@ package struct DocumentReader {
     }
   }
 
-  /// The files that Compose would read here: https://docs.docker.com/compose/how-tos/environment-variables/envvars/#compose_file
+  /// The files that Compose would read here:
+  /// https://docs.docker.com/compose/how-tos/environment-variables/envvars/#compose_file
   /// - Parameter hint: what to do when there is none.
   package func defaultComposeFiles(hint: String = "name a file with -c") throws -> [String] {
     if let list = try setting("COMPOSE_FILE") {
@@ -100,7 +108,8 @@ package struct DocumentReader {
       return [file] + [try first(names.map { $0.replacing(".y", with: ".override.y") })].compactMap(\.self)
     }
     let place = projectDirectory ?? "this directory"
-    throw WarrenError(.invalidArgument, "there is no compose.yaml or docker-compose.yml in \(place) or above it; \(hint)")
+    throw WarrenError(
+      .invalidArgument, "there is no compose.yaml or docker-compose.yml in \(place) or above it; \(hint)")
   }
 
   /// A variable of the process or of the env files; nil when it is empty.
@@ -112,7 +121,9 @@ package struct DocumentReader {
 
   /// The variables of a file as `docker run --env-file` reads it.
   package func variables(inRawFile path: String) throws -> [String] {
-    guard let bytes = try readFile(path) else { throw WarrenError(.invalidArgument, "the env file \(path) does not exist; check the path") }
+    guard let bytes = try readFile(path) else {
+      throw WarrenError(.invalidArgument, "the env file \(path) does not exist; check the path")
+    }
     return try EnvironmentFile.parseRaw(try ApplyFiles.text(bytes, of: path), file: path).compactMap { key, value in
       (value ?? environment(key)).map { "\(key)=\($0)" }
     }

@@ -32,7 +32,9 @@ package struct DocumentSet {
     for service in services {
       let name = service.spec.name
       if let other = places.updateValue(service.place, forKey: name.lowercased()) {
-        throw DocumentError(service.place, "service \(name) is declared already, at \(other); names are unique without regard to case; rename one")
+        throw DocumentError(
+          service.place,
+          "service \(name) is declared already, at \(other); names are unique without regard to case; rename one")
       }
       do throws(WarrenError) {
         try service.spec.validate(checkingImage: ImageText.check)

@@ -1,6 +1,7 @@
 import Yams
 
-/// A value in a document, with where it is. Scalars are texts as they were written: what `on` or `22:22` means is for who asks.
+/// A value in a document, with where it is. Scalars are texts as they were written: what `on` or `22:22` means is for
+/// who asks.
 struct DocumentValue {
   struct Entry {
     let key: String
@@ -41,7 +42,9 @@ struct DocumentValue {
   var isMapping: Bool { if case .entries = content { true } else { content == nil && node.mapping != nil } }
   var isList: Bool { if case .items = content { true } else { content == nil && node.sequence != nil } }
 
-  func replaced(by content: Content) -> DocumentValue { DocumentValue(node: node, file: file, name: name, scope: scope, content: content) }
+  func replaced(by content: Content) -> DocumentValue {
+    DocumentValue(node: node, file: file, name: name, scope: scope, content: content)
+  }
 
   /// A number or a truth value is a text, too: as it was written.
   func text() throws -> String {
@@ -66,14 +69,17 @@ struct DocumentValue {
   func integer(_ range: ClosedRange<Int> = 0...Int(Int32.max)) throws -> Int {
     let text = try text()
     guard let number = Int(text), range.contains(number) else {
-      throw error("'\(text)' is invalid for '\(name)'; use a whole number from \(range.lowerBound) to \(range.upperBound)")
+      throw error(
+        "'\(text)' is invalid for '\(name)'; use a whole number from \(range.lowerBound) to \(range.upperBound)")
     }
     return number
   }
 
   func ratio() throws -> Double {
     let text = try text()
-    guard let number = Double(text), (0...1).contains(number) else { throw error("'\(text)' is invalid for '\(name)'; use a number from 0 to 1") }
+    guard let number = Double(text), (0...1).contains(number) else {
+      throw error("'\(text)' is invalid for '\(name)'; use a number from 0 to 1")
+    }
     return number
   }
 
@@ -87,7 +93,9 @@ struct DocumentValue {
 
   func list() throws -> [DocumentValue] {
     if case .items(let items) = content { return items }
-    guard content == nil, let sequence = node.sequence else { throw error("'\(name)' is a \(kind); it must be a list, as in [a, b]") }
+    guard content == nil, let sequence = node.sequence else {
+      throw error("'\(name)' is a \(kind); it must be a list, as in [a, b]")
+    }
     return sequence.map { with($0, name) }.filter { $0.tag != "!reset" }
   }
 
@@ -103,7 +111,8 @@ struct DocumentValue {
   /// `KEY=VALUE` in a list, or a mapping of keys to values; nil for a key without a value.
   func pairs() throws -> [(key: String, value: String?, place: Place)] {
     if !isList {
-      return try entries().map { entry in (entry.key, entry.value.isNull ? nil : try entry.value.text(), entry.keyPlace) }
+      return try entries().map { entry in (entry.key, entry.value.isNull ? nil : try entry.value.text(), entry.keyPlace)
+      }
     }
     return try list().map { value in
       let text = try value.text()
@@ -132,25 +141,33 @@ struct DocumentValue {
 
   private func entries(_ budget: inout Int) throws -> [Entry] {
     if case .entries(let entries) = content { return entries }
-    guard content == nil, let mapping = node.mapping else { throw error("'\(name)' is a \(kind); it must be a mapping, as in {key: value}") }
+    guard content == nil, let mapping = node.mapping else {
+      throw error("'\(name)' is a \(kind); it must be a mapping, as in {key: value}")
+    }
     var own: [Entry] = []
     var merged: [Entry] = []
     for (key, value) in mapping {
       budget -= 1
       if budget < 0 { throw error("'\(name)' has too many keys; at most \(Self.mostKeys) are allowed") }
       let keyPlace = Place(file: file, key.mark)
-      guard let text = key.scalar?.string else { throw DocumentError(keyPlace, "a key must be a string, as in image: nginx") }
+      guard let text = key.scalar?.string else {
+        throw DocumentError(keyPlace, "a key must be a string, as in image: nginx")
+      }
       guard text == "<<" else {
         own.append(Entry(key: text, keyPlace: keyPlace, value: with(value, name.isEmpty ? text : "\(name).\(text)")))
         continue
       }
-      for source in value.sequence.map(Array.init) ?? [value] { merged += try with(source, source.mapping == nil ? "<<" : name).entries(&budget) }
+      for source in value.sequence.map(Array.init) ?? [value] {
+        merged += try with(source, source.mapping == nil ? "<<" : name).entries(&budget)
+      }
     }
     var known = Set(own.map(\.key))
     return own + merged.filter { known.insert($0.key).inserted }
   }
 
-  private func with(_ node: Node, _ name: String) -> DocumentValue { DocumentValue(node: node, file: file, name: name, scope: scope) }
+  private func with(_ node: Node, _ name: String) -> DocumentValue {
+    DocumentValue(node: node, file: file, name: name, scope: scope)
+  }
 
   private var kind: String { isMapping ? "mapping" : isList ? "list" : "single value" }
 }
@@ -161,7 +178,10 @@ extension DocumentError {
     let keys = keys.sorted()
     let guess = keys.map { ($0.editDistance(to: String(entry.key.prefix(80))), $0) }.min { $0 < $1 }
     let hint =
-      guess.map { $0.0 <= max(2, entry.key.prefix(80).count / 3) ? "did you mean \($0.1)?" : "known are \(keys.joined(separator: ", "))" } ?? ""
+      guess.map {
+        $0.0 <= max(2, entry.key.prefix(80).count / 3)
+          ? "did you mean \($0.1)?" : "known are \(keys.joined(separator: ", "))"
+      } ?? ""
     return DocumentError(entry.keyPlace, "unknown key '\(entry.key.prefix(80))'; \(hint)")
   }
 }

@@ -87,14 +87,17 @@ struct YAMLLimits {
       return "values are nested too deeply, counting aliases; at most \(Self.maximumDepth) levels are allowed"
     }
     guard total.nodes > Self.maximumNodes || total.bytes > Self.maximumBytes else { return nil }
-    return "the file is too large, counting aliases; at most \(Self.maximumNodes) values and \(Self.maximumBytes >> 20) MiB are allowed"
+    return
+      "the file is too large, counting aliases; at most \(Self.maximumNodes) values and \(Self.maximumBytes >> 20) MiB are allowed"
   }
 
   private mutating func finish(_ size: Size, as anchor: String?) {
     if let anchor { anchors[anchor] = size }
     guard var parent = open.popLast() else { return }
     parent.children += 1
-    parent.size = Size(nodes: parent.size.nodes + size.nodes, bytes: parent.size.bytes + size.bytes, depth: max(parent.size.depth, size.depth + 1))
+    parent.size = Size(
+      nodes: parent.size.nodes + size.nodes, bytes: parent.size.bytes + size.bytes,
+      depth: max(parent.size.depth, size.depth + 1))
     open.append(parent)
   }
 }

@@ -35,7 +35,9 @@ extension ServiceField {
     return value(name, name, help, parse: parse, set: set).with { $0.completion = .choices(words) }
   }
 
-  static func flag(_ name: String, _ help: String, set: @escaping @Sendable (inout ServiceSpec, Bool) -> Void) -> ServiceField {
+  static func flag(_ name: String, _ help: String, set: @escaping @Sendable (inout ServiceSpec, Bool) -> Void)
+    -> ServiceField
+  {
     ServiceField(name, name, help, .flag { isOn in { set(&$0, isOn) } })
   }
 

@@ -9,7 +9,8 @@ extension ServiceField {
         + "grpc://:9000, exec:PROGRAM …, shell:LINE; or none.",
       startPeriod: "How long an update waits for the first success, if that is more than its monitor time.")
     + check(
-      "liveness", \.task.liveness, "When it fails the container is restarted by the restart policy. As for --readiness.",
+      "liveness", \.task.liveness,
+      "When it fails the container is restarted by the restart policy. As for --readiness.",
       startPeriod: "Time after the start in which failures do not count (default: 0s).")
     + [
       flag("image-healthcheck", "Use the image's HEALTHCHECK if the service has no check of its own (default: yes).") {
@@ -41,11 +42,13 @@ extension ServiceField {
     return [
       probe.with { $0.key = "\(role).check" },
       setting("interval", "duration", "Time between two checks (default: 10s).", \.interval, DurationText.parse),
-      setting("timeout", "duration", "A check that takes longer has failed (default: 3s).", \.timeout, DurationText.parse),
+      setting(
+        "timeout", "duration", "A check that takes longer has failed (default: 3s).", \.timeout, DurationText.parse),
       setting("retries", "n", "How many checks in a row must fail (default: 3).", \.retries, NumberText.count),
       setting("start-period", "duration", startPeriod, \.startPeriod, DurationText.parse),
       setting(
-        "start-interval", "duration", "Time between two checks before the first success (default: 1s).", \.startInterval,
+        "start-interval", "duration", "Time between two checks before the first success (default: 1s).",
+        \.startInterval,
         DurationText.parse),
     ]
   }

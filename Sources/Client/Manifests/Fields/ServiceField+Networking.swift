@@ -3,7 +3,9 @@ import ClusterModel
 extension ServiceField {
   static let networking: [ServiceField] = [
     list(
-      "publish", "port", "Publish a port on the task's node, or on all with mode=mesh: [[ip:]host:]container[/udp][,mode=mesh].", \.task.ports,
+      "publish", "port",
+      "Publish a port on the task's node, or on all with mode=mesh: [[ip:]host:]container[/udp][,mode=mesh].",
+      \.task.ports,
       PortText.parse, identity: PortText.mapping, parseIdentity: { PortText.mapping(try PortText.parse($0)) }
     ).with { $0.shortName = "p" },
     ServiceField(
@@ -11,12 +13,18 @@ extension ServiceField {
       "Join a network (default: default). Or a mode: host shares the node's network, none has no network, service:NAME shares that of another service, "
         + "bridge is the usual one.",
       .list(
-        ListOperations(append: { try join($0, keepsDefault: false) }, put: { try join($0, keepsDefault: true) }, remove: leave, identityName: "name"))
+        ListOperations(
+          append: { try join($0, keepsDefault: false) }, put: { try join($0, keepsDefault: true) }, remove: leave,
+          identityName: "name"))
     ).with { ($0.traits, $0.completion) = ([.addsFirst], .choices(modes.map(\.key))) },
     list(
-      "network-alias", "name", "A further name of the service in its networks.", \.task.networkAliases, { $0 }, identity: { $0.lowercased() },
+      "network-alias", "name", "A further name of the service in its networks.", \.task.networkAliases, { $0 },
+      identity: { $0.lowercased() },
       parseIdentity: { $0.lowercased() }),
-    choice("endpoint-mode", "vip (the default), or dnsrr: its name resolves to its tasks' addresses.", ["vip": false, "dnsrr": true]) {
+    choice(
+      "endpoint-mode", "vip (the default), or dnsrr: its name resolves to its tasks' addresses.",
+      ["vip": false, "dnsrr": true]
+    ) {
       $0.task.isRoundRobin = $1
     },
   ]
@@ -37,31 +45,46 @@ extension ServiceField {
     do { return try HTTPSName(text) } catch { throw ValueError(error.message) }
   }
 
-  private static let modes: KeyValuePairs<String, TaskSpec.NetworkMode> = ["bridge": .bridge, "host": .host, "none": .none]
+  private static let modes: KeyValuePairs<String, TaskSpec.NetworkMode> = [
+    "bridge": .bridge, "host": .host, "none": .none,
+  ]
 
   /// - Parameter keepsDefault: a service that named no network stays in `default`.
   private static func join(_ name: String, keepsDefault: Bool) throws -> Change {
-    if let mode = modes.first(where: { $0.key == name })?.value { return { ($0.task.network, $0.task.networkOf) = (mode, "") } }
-    if name.hasPrefix("service:") { return { ($0.task.network, $0.task.networkOf) = (.none, String(name.trimmingPrefix("service:"))) } }
+    if let mode = modes.first(where: { $0.key == name })?.value {
+      return { ($0.task.network, $0.task.networkOf) = (mode, "") }
+    }
+    if name.hasPrefix("service:") {
+      return { ($0.task.network, $0.task.networkOf) = (.none, String(name.trimmingPrefix("service:"))) }
+    }
     do { try ClusterNetwork.validate(name: name) } catch { throw ValueError(error.message) }
     return { spec in
-      if keepsDefault, spec.task.networks.isEmpty { spec.task.networks = [NetworkAttachment(name: ClusterNetwork.default.name)] }
-      if !spec.task.networks.contains(where: { $0.name.lowercased() == name.lowercased() }) { spec.task.networks.append(.init(name: name)) }
+      if keepsDefault, spec.task.networks.isEmpty {
+        spec.task.networks = [NetworkAttachment(name: ClusterNetwork.default.name)]
+      }
+      if !spec.task.networks.contains(where: { $0.name.lowercased() == name.lowercased() }) {
+        spec.task.networks.append(.init(name: name))
+      }
     }
   }
 
   /// A service that leaves its last network is in `default`.
   @Sendable private static func leave(_ name: String) -> Change {
     { spec in
-      if name == "service:\(spec.task.networkOf)" || modes.contains(where: { $0.key == name && $0.value == spec.task.network }) {
+      if name == "service:\(spec.task.networkOf)"
+        || modes.contains(where: { $0.key == name && $0.value == spec.task.network })
+      {
         return (spec.task.network, spec.task.networkOf) = (.bridge, "")
       }
       let service = spec.name
       guard spec.task.memberships.contains(where: { $0.name == name.lowercased() }) else {
-        throw FieldError { _ in "service \(service) is not in network \(name); see 'warren service inspect \(service)'" }
+        throw FieldError { _ in "service \(service) is not in network \(name); see 'warren service inspect \(service)'"
+        }
       }
       if spec.task.networks.isEmpty {
-        throw FieldError { "default is the only network of service \(service); give it another with \($0("network-add"))" }
+        throw FieldError {
+          "default is the only network of service \(service); give it another with \($0("network-add"))"
+        }
       }
       spec.task.networks.removeAll { $0.name.lowercased() == name.lowercased() }
       if spec.task.networks == [NetworkAttachment(name: ClusterNetwork.default.name)] { spec.task.networks = [] }

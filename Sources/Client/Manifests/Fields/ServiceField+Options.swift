@@ -8,18 +8,24 @@ extension ServiceField {
   }
 
   static let nodeAccess: [ServiceField] = [
-    flag("privileged", "Give the container all capabilities and devices: it is root on the node.") { $0.task.container.options.isPrivileged = $1 },
+    flag("privileged", "Give the container all capabilities and devices: it is root on the node.") {
+      $0.task.container.options.isPrivileged = $1
+    },
     flag("docker-api", "Mount a read-only Docker API at /var/run/docker.sock, for Traefik, Prometheus and the like.") {
       $0.task.container.options.dockerAPIPaths = $1 ? ["/var/run/docker.sock"] : []
     },
     dockerLogs,
     list(
-      "security-opt", "option", "seccomp=unconfined, systempaths=unconfined or apparmor=PROFILE.", \.task.container.options.securityOptions,
+      "security-opt", "option", "seccomp=unconfined, systempaths=unconfined or apparmor=PROFILE.",
+      \.task.container.options.securityOptions,
       SecurityOptionText.canonical, identityName: "key", identity: { $0.keyAndValue.key }),
-    words("device-cgroup-rule", "rule", "Allow devices by number, for example 'c 189:* rmw'.", \.task.container.options.deviceCgroupRules),
+    words(
+      "device-cgroup-rule", "rule", "Allow devices by number, for example 'c 189:* rmw'.",
+      \.task.container.options.deviceCgroupRules),
     words("group", "group", "A further group of the process, by name or number.", \.task.container.options.groups),
     list(
-      "sysctl", "key=value", "Set a kernel parameter of the container's namespaces.", \.task.container.options.sysctls, { $0 }, identityName: "key",
+      "sysctl", "key=value", "Set a kernel parameter of the container's namespaces.", \.task.container.options.sysctls,
+      { $0 }, identityName: "key",
       identity: { $0.keyAndValue.key }),
     choice("pid", "host shares the node's processes (default: private).", ["private": false, "host": true]) {
       $0.task.container.options.sharesHostPID = $1
@@ -41,11 +47,16 @@ extension ServiceField {
 
   static let names: [ServiceField] = [
     list(
-      "host", "name:address", "Add a line to /etc/hosts; the address host-gateway is the node.", \.task.container.options.extraHosts,
-      ExtraHostText.parse, identity: { $0 }, parseIdentity: { (try? ExtraHostText.parse($0)) ?? $0 }, alias: { $0.keyAndValue.key }),
-    words("dns", "address", "A DNS server for names outside the cluster, instead of the node's.", \.task.container.options.dns),
+      "host", "name:address", "Add a line to /etc/hosts; the address host-gateway is the node.",
+      \.task.container.options.extraHosts,
+      ExtraHostText.parse, identity: { $0 }, parseIdentity: { (try? ExtraHostText.parse($0)) ?? $0 },
+      alias: { $0.keyAndValue.key }),
+    words(
+      "dns", "address", "A DNS server for names outside the cluster, instead of the node's.",
+      \.task.container.options.dns),
     words("dns-search", "domain", "A DNS search domain.", \.task.container.options.dnsSearch),
-    words("dns-option", "option", "An option of resolv.conf, for example ndots:2.", \.task.container.options.dnsOptions),
+    words(
+      "dns-option", "option", "An option of resolv.conf, for example ndots:2.", \.task.container.options.dnsOptions),
   ]
 
   static let logs: [ServiceField] = [
@@ -55,11 +66,15 @@ extension ServiceField {
     ) { $0.task.container.options.logDriver = $1 },
     value(
       "log-tag", "tag", "Its name in the journal (default: the service's).", \.task.container.options.logTag, { $0 }),
-    value("log-max-size", "size", "Size at which a task's log file is rotated.", \.task.container.options.logMaxBytes, ByteSize.parse),
-    value("log-max-files", "n", "How many log files a task keeps.", \.task.container.options.logMaxFiles, NumberText.count),
+    value(
+      "log-max-size", "size", "Size at which a task's log file is rotated.", \.task.container.options.logMaxBytes,
+      ByteSize.parse),
+    value(
+      "log-max-files", "n", "How many log files a task keeps.", \.task.container.options.logMaxFiles, NumberText.count),
   ]
 
-  private static func words(_ name: String, _ valueName: String, _ help: String, _ path: Path<[String]>) -> ServiceField {
+  private static func words(_ name: String, _ valueName: String, _ help: String, _ path: Path<[String]>) -> ServiceField
+  {
     list(name, valueName, help, path, { $0 }, identity: { $0 })
   }
 }

@@ -12,7 +12,10 @@ extension ServiceField {
       "strategy",
       "rolling, blue-green (all new tasks beside the old ones) or canary (a share first), which wait for 'promote' "
         + "(default: rolling).",
-      ["rolling": UpdatePolicy.Strategy.rolling, "blue-green": .blueGreen(keep: .seconds(300)), "canary": .canary(weights: [10])]
+      [
+        "rolling": UpdatePolicy.Strategy.rolling, "blue-green": .blueGreen(keep: .seconds(300)),
+        "canary": .canary(weights: [10]),
+      ]
     ) { spec, strategy in
       // Naming the current strategy keeps its weights or its keep time.
       if spec.update.strategy.word != strategy.word { spec.update.strategy = strategy }
@@ -25,17 +28,24 @@ extension ServiceField {
       field.parseList = { try parse($0.joined(separator: ",")) }
     },
     value(
-      "blue-green-keep", "duration", "How long the old tasks of a blue-green update are kept after its 'promote' (default: 5m).",
+      "blue-green-keep", "duration",
+      "How long the old tasks of a blue-green update are kept after its 'promote' (default: 5m).",
       parse: DurationText.parse
     ) { try $0.refine(.blueGreen(keep: $1), by: "blue-green-keep") },
   ]
 
   private static func policy(_ kind: String, _ path: Path<UpdatePolicy>, actions: String) -> [ServiceField] {
     let fields: [ServiceField] = [
-      value("\(kind)-parallelism", "n|%", "Replace so many tasks at a time (default: 1; 0 for all).", parse: ParallelismText.parse) {
+      value(
+        "\(kind)-parallelism", "n|%", "Replace so many tasks at a time (default: 1; 0 for all).",
+        parse: ParallelismText.parse
+      ) {
         $0[keyPath: path].parallelism = $1
       },
-      value("\(kind)-delay", "duration", "Wait between one replacement and the next (default: 0s).", parse: DurationText.parse) {
+      value(
+        "\(kind)-delay", "duration", "Wait between one replacement and the next (default: 0s).",
+        parse: DurationText.parse
+      ) {
         $0[keyPath: path].delay = $1
       },
       choice(
@@ -50,7 +60,10 @@ extension ServiceField {
         "\(kind)-failure-action", "What to do when new tasks fail: \(actions) (default: pause).",
         ["pause": UpdatePolicy.FailureAction.pause, "rollback": .rollback, "continue": .proceed]
       ) { $0[keyPath: path].failureAction = $1 },
-      value("\(kind)-max-failure-ratio", "ratio", "Which part of the tasks may fail, 0 to 1 (default: 0).", parse: NumberText.ratio) {
+      value(
+        "\(kind)-max-failure-ratio", "ratio", "Which part of the tasks may fail, 0 to 1 (default: 0).",
+        parse: NumberText.ratio
+      ) {
         $0[keyPath: path].maxFailureRatio = $1
       },
     ]
@@ -63,7 +76,9 @@ extension ServiceSpec {
   fileprivate mutating func refine(_ strategy: UpdatePolicy.Strategy, by field: String) throws {
     let current = update.strategy.word
     guard current == strategy.word else {
-      throw FieldError { "\($0(field)) is not possible; the strategy is \(current); set \($0("strategy")) to \(strategy.word) as well" }
+      throw FieldError {
+        "\($0(field)) is not possible; the strategy is \(current); set \($0("strategy")) to \(strategy.word) as well"
+      }
     }
     update.strategy = strategy
   }

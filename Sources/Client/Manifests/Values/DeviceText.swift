@@ -17,5 +17,7 @@ enum DeviceText {
   }
 
   /// Where the container sees the device.
-  static func containerPath(_ text: String) -> String { text.split(separator: ":").prefix(2).last.map(String.init) ?? text }
+  static func containerPath(_ text: String) -> String {
+    text.split(separator: ":").prefix(2).last.map(String.init) ?? text
+  }
 }

@@ -3,7 +3,8 @@ import ClusterModel
 /// Durations as people write them: `10s`, `1m30s`, `500ms`, `2h`, `1d`; a bare number is seconds.
 extension DurationText {
   private static let units: [String: Int64] = [
-    "ns": 1, "us": 1000, "ms": 1_000_000, "s": 1_000_000_000, "m": 60_000_000_000, "h": 3_600_000_000_000, "d": 86_400_000_000_000,
+    "ns": 1, "us": 1000, "ms": 1_000_000, "s": 1_000_000_000, "m": 60_000_000_000, "h": 3_600_000_000_000,
+    "d": 86_400_000_000_000,
   ]
 
   package static func parse(_ text: String) throws -> Duration {
@@ -17,7 +18,8 @@ extension DurationText {
       let unit = rest.prefix { $0.isLetter }
       rest = rest.dropFirst(unit.count)
       let bare = unit.isEmpty && number.count == text.count
-      guard let scale = bare ? 1_000_000_000 : units[String(unit)], let part = Decimal9(number)?.scaled(by: scale) else { throw failure }
+      guard let scale = bare ? 1_000_000_000 : units[String(unit)], let part = Decimal9(number)?.scaled(by: scale)
+      else { throw failure }
       let (sum, overflow) = total.addingReportingOverflow(part)
       guard !overflow else { throw failure }
       total = sum

@@ -1,6 +1,7 @@
 import ClusterModel
 
-/// A check as people write it: `http://:8080/healthz`, `tcp://:5432`, `grpc://:9000/my.Service`, `exec:pg_isready -q`, `shell:test -f /tmp/up`.
+/// A check as people write it: `http://:8080/healthz`, `tcp://:5432`, `grpc://:9000/my.Service`, `exec:pg_isready -q`,
+/// `shell:test -f /tmp/up`.
 enum HealthCheckText {
   private static let usage =
     "use http://:PORT/PATH, tcp://:PORT, grpc://:PORT[/SERVICE], exec:PROGRAM ARGUMENT…, shell:LINE, or none to remove it"
@@ -33,7 +34,9 @@ enum HealthCheckText {
     let place = rest.dropFirst(2)
     let path = place.firstIndex(of: "/").map { String(place[$0...]) } ?? ""
     let authority = place.prefix { $0 != "/" }
-    guard authority.hasPrefix(":") else { throw ValueError("'\(text)' names a host, but checks always go to the container; \(usage)") }
+    guard authority.hasPrefix(":") else {
+      throw ValueError("'\(text)' names a host, but checks always go to the container; \(usage)")
+    }
     guard let port = UInt16(authority.dropFirst()), port > 0 else {
       throw ValueError("'\(authority.dropFirst())' in '\(text)' is not a port; ports are 1 to 65535")
     }

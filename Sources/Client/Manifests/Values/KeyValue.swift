@@ -8,18 +8,24 @@ package enum KeyValue {
     guard !key.contains(where: \.isWhitespace) else {
       throw ValueError("the name that begins with '\(name)' contains white space; use for example LOG_LEVEL=info")
     }
-    guard !text.contains("\0") else { throw ValueError("'\(name)' contains a zero byte, which no process can be given") }
+    guard !text.contains("\0") else {
+      throw ValueError("'\(name)' contains a zero byte, which no process can be given")
+    }
     return text
   }
 
   package static func parseLabel(_ text: String) throws -> (key: String, value: String) {
     let pair = try split(text, what: "a label", example: "zone=a")
-    guard !pair.key.contains(where: \.isWhitespace) else { throw ValueError("the key in '\(text)' contains white space; use for example zone=a") }
+    guard !pair.key.contains(where: \.isWhitespace) else {
+      throw ValueError("the key in '\(text)' contains white space; use for example zone=a")
+    }
     return pair
   }
 
   /// - Parameter shown: what errors name it by, if not all of it.
-  static func split(_ text: String, shown: String? = nil, what: String, example: String) throws -> (key: String, value: String) {
+  static func split(_ text: String, shown: String? = nil, what: String, example: String) throws -> (
+    key: String, value: String
+  ) {
     guard text.contains("="), text.first != "=" else {
       throw ValueError("'\(shown ?? text)' is not \(what): it must be KEY=VALUE, for example \(example)")
     }

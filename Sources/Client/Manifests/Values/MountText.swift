@@ -1,9 +1,10 @@
 import ClusterModel
 
-/// `--mount SOURCE:/TARGET[:OPTIONS]`, where the source is a volume's name or a path of the node; `--mount type=…,target=…`; and
-/// `--tmpfs /TARGET[:size=64MiB]`.
+/// `--mount SOURCE:/TARGET[:OPTIONS]`, where the source is a volume's name or a path of the node; `--mount
+/// type=…,target=…`; and `--tmpfs /TARGET[:size=64MiB]`.
 enum MountText {
-  private static let usage = "use VOLUME:/CONTAINER[:ro], /HOST:/CONTAINER[:ro], or type=volume|bind|tmpfs,source=…,target=/CONTAINER[,readonly]"
+  private static let usage =
+    "use VOLUME:/CONTAINER[:ro], /HOST:/CONTAINER[:ro], or type=volume|bind|tmpfs,source=…,target=/CONTAINER[,readonly]"
   private static let kinds: [String: Mount.Kind] = ["bind": .bind, "tmpfs": .tmpfs, "volume": .volume]
 
   static func parse(_ text: String) throws -> Mount {
@@ -21,14 +22,19 @@ enum MountText {
     let flag = { (name: String) in try boolean(fields[name] ?? "false", in: text) }
     let size = try fields["size"].map { try ByteSize.parse($0) } ?? 0
     var mount = Mount(
-      kind: kind, source: fields["source"] ?? "", target: try absolute(fields["target"], "target", in: text), readOnly: try flag("readonly"),
+      kind: kind, source: fields["source"] ?? "", target: try absolute(fields["target"], "target", in: text),
+      readOnly: try flag("readonly"),
       tmpfsSizeBytes: UInt64(size))
-    (mount.noCopy, mount.createsSource, mount.propagation) = (try flag("nocopy"), try flag("create"), fields["propagation"] ?? "")
+    (mount.noCopy, mount.createsSource, mount.propagation) = (
+      try flag("nocopy"), try flag("create"), fields["propagation"] ?? ""
+    )
     mount.subpath = fields["subpath"] ?? ""
     if let recursive = fields["recursive"], recursive != "enabled" { mount.recursive = recursive }
     if kind == .bind {
       _ = try absolute(fields["source"], "source", in: text)
-      if fields["size"] != nil { throw ValueError("mount '\(text)' is a bind mount, which has no size; leave 'size' out") }
+      if fields["size"] != nil {
+        throw ValueError("mount '\(text)' is a bind mount, which has no size; leave 'size' out")
+      }
     } else if kind == .tmpfs, fields["source"] != nil {
       throw ValueError("mount '\(text)' is a tmpfs, which has no source; leave 'source' out")
     }
@@ -47,7 +53,8 @@ enum MountText {
       } else if option.hasPrefix("size=") {
         mount.tmpfsSizeBytes = UInt64(try ByteSize.parse(String(option.dropFirst(5))))
       } else {
-        throw ValueError("unknown option '\(option)' in tmpfs '\(text)'; use /PATH[:size=64MiB][,ro][,exec][,mode=1777][,uid=N]")
+        throw ValueError(
+          "unknown option '\(option)' in tmpfs '\(text)'; use /PATH[:size=64MiB][,ro][,exec][,mode=1777][,uid=N]")
       }
     }
     return mount
@@ -59,7 +66,8 @@ enum MountText {
     guard (2...3).contains(parts.count), !parts[0].isEmpty else { throw refusal }
     let isPath = parts[0].contains("/") || parts[0].hasPrefix(".") || parts[0].hasPrefix("~")
     let source = isPath ? try absolute(parts[0], "source", in: text) : parts[0]
-    var mount = Mount(kind: isPath ? .bind : .volume, source: source, target: try absolute(parts[1], "target", in: text))
+    var mount = Mount(
+      kind: isPath ? .bind : .volume, source: source, target: try absolute(parts[1], "target", in: text))
     for option in parts.count == 3 ? parts[2].fields(separator: ",") : [] {
       guard apply(String(option), to: &mount) else { throw refusal }
     }
@@ -90,14 +98,17 @@ enum MountText {
     case "recursive", "bind-recursive": return "recursive"
     case "bind-create-src": return "create"
     // The text may hold a password.
-    case "volume-opt", "volume-driver", "volume-label": throw ValueError("'\(key)' is not a mount field; give it to 'warren volume create'")
+    case "volume-opt", "volume-driver", "volume-label":
+      throw ValueError("'\(key)' is not a mount field; give it to 'warren volume create'")
     default: throw ValueError("unknown field '\(key)' in mount '\(text)'; \(usage)")
     }
   }
 
   private static func absolute(_ path: String?, _ name: String, in text: String) throws -> String {
     guard let path, !path.isEmpty else { throw ValueError("mount '\(text)' has no \(name); \(usage)") }
-    guard path.hasPrefix("/") else { throw ValueError("the \(name) '\(path)' of mount '\(text)' must be an absolute path") }
+    guard path.hasPrefix("/") else {
+      throw ValueError("the \(name) '\(path)' of mount '\(text)' must be an absolute path")
+    }
     return path
   }
 

@@ -12,7 +12,9 @@ enum NumberText {
   static func pidsLimit(_ text: String) throws -> Int { text == "-1" ? TaskSpec.mostPids : try count(text) }
 
   static func ratio(_ text: String) throws -> Double {
-    guard let number = Double(text), (0...1).contains(number) else { throw ValueError("'\(text)' is not a number from 0 to 1") }
+    guard let number = Double(text), (0...1).contains(number) else {
+      throw ValueError("'\(text)' is not a number from 0 to 1")
+    }
     return number
   }
 }

@@ -3,7 +3,9 @@ import ClusterModel
 /// `NAME:ADDRESS` or `NAME=ADDRESS`.
 enum ExtraHostText {
   static func parse(_ text: String) throws -> String {
-    guard let separator = text.firstIndex(of: "=") ?? text.firstIndex(of: ":") else { throw ValueError("'\(text)' is not NAME:ADDRESS") }
+    guard let separator = text.firstIndex(of: "=") ?? text.firstIndex(of: ":") else {
+      throw ValueError("'\(text)' is not NAME:ADDRESS")
+    }
     return "\(text[..<separator])=\(text[separator...].dropFirst().filter { !"[] ".contains($0) })"
   }
 }
@@ -22,7 +24,9 @@ enum PlatformText {
 /// `spread=node.labels.NAME`, or the label alone.
 enum SpreadText {
   static func parse(_ text: String) throws -> String {
-    guard let match = text.wholeMatch(of: /(?i)(?:spread=)?node\.labels\.(.+)/) else { throw ValueError("'\(text)' is not spread=node.labels.NAME") }
+    guard let match = text.wholeMatch(of: /(?i)(?:spread=)?node\.labels\.(.+)/) else {
+      throw ValueError("'\(text)' is not spread=node.labels.NAME")
+    }
     return "node.labels.\(match.1)"
   }
 }

@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// `--publish [[IP:]HOST:]CONTAINER[/tcp|/udp][,mode=mesh|host]`; an IPv6 address goes in brackets. Without a host port, or with 0, a
-/// manager assigns one.
+/// `--publish [[IP:]HOST:]CONTAINER[/tcp|/udp][,mode=mesh|host]`; an IPv6 address goes in brackets. Without a host
+/// port, or with 0, a manager assigns one.
 package enum PortText {
   package static func parse(_ text: String) throws -> PublishedPort {
     let parts = text.fields(separator: ",")
@@ -9,7 +9,8 @@ package enum PortText {
     for option in parts.dropFirst() {
       // Swarm calls it ingress.
       guard let isMesh = ["mode=mesh": true, "mode=ingress": true, "mode=host": false][option] else {
-        throw ValueError("unknown option '\(option)' in '\(text)'; use mode=mesh for every node, or mode=host for the task's node")
+        throw ValueError(
+          "unknown option '\(option)' in '\(text)'; use mode=mesh for every node, or mode=host for the task's node")
       }
       port.isMesh = isMesh
     }
@@ -19,7 +20,9 @@ package enum PortText {
   private static func parseMapping(_ text: String) throws -> PublishedPort {
     let usage = "use [IP:]HOST:CONTAINER[/udp], for example 8080:80 or 127.0.0.1:5353:53/udp"
     let halves = text.fields(separator: "/", maxSplits: 1)
-    guard let addresses = halves.first, !addresses.isEmpty else { throw ValueError("'\(text)' is not a published port; \(usage)") }
+    guard let addresses = halves.first, !addresses.isEmpty else {
+      throw ValueError("'\(text)' is not a published port; \(usage)")
+    }
     let transport: PublishedPort.TransportProtocol
     switch halves.count > 1 ? halves[1].lowercased() : "tcp" {
     case "tcp": transport = .tcp
@@ -27,15 +30,19 @@ package enum PortText {
     case let other: throw ValueError("unknown protocol '\(other)' in '\(text)'; only tcp and udp can be published")
     }
     let (address, ports) = try splitAddress(addresses, text: text, usage: usage)
-    guard let last = ports.last, ports.count <= 2 else { throw ValueError("'\(text)' is not a published port; \(usage)") }
+    guard let last = ports.last, ports.count <= 2 else {
+      throw ValueError("'\(text)' is not a published port; \(usage)")
+    }
     let isAssigned = ports.count == 1 || ports[0] == "0"
     var port = PublishedPort(
-      hostIP: address, hostPort: isAssigned ? 0 : try number(ports[0], of: text), containerPort: try number(last, of: text), transport: transport)
+      hostIP: address, hostPort: isAssigned ? 0 : try number(ports[0], of: text),
+      containerPort: try number(last, of: text), transport: transport)
     port.isAssigned = isAssigned
     return port
   }
 
-  private static func splitAddress(_ addresses: Substring, text: String, usage: String) throws -> (String, [Substring]) {
+  private static func splitAddress(_ addresses: Substring, text: String, usage: String) throws -> (String, [Substring])
+  {
     let address: String
     var ports = addresses.fields(separator: ":")
     if addresses.hasPrefix("[") {
@@ -56,7 +63,9 @@ package enum PortText {
     guard let value = Int(part), part.allSatisfy(\.isNumber) else {
       throw ValueError("'\(part)' in '\(text)' is not a port number; ports are 1 to 65535, one at a time")
     }
-    guard let port = UInt16(exactly: value), port > 0 else { throw ValueError("port \(value) in '\(text)' is out of range; ports are 1 to 65535") }
+    guard let port = UInt16(exactly: value), port > 0 else {
+      throw ValueError("port \(value) in '\(text)' is out of range; ports are 1 to 65535")
+    }
     return port
   }
 

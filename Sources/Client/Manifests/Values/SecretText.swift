@@ -1,12 +1,16 @@
 import ClusterModel
 
-/// `--secret NAME[,target=PATH][,uid=N][,gid=N][,mode=0400]`, the same for `--config`, and `--secret-env VARIABLE=NAME`.
+/// `--secret NAME[,target=PATH][,uid=N][,gid=N][,mode=0400]`, the same for `--config`, and `--secret-env
+/// VARIABLE=NAME`.
 enum SecretText {
-  static func parseSecret(_ text: String) throws -> SecretReference { try parse(text, .secret, directory: "/run/secrets/") }
+  static func parseSecret(_ text: String) throws -> SecretReference {
+    try parse(text, .secret, directory: "/run/secrets/")
+  }
   static func parseConfig(_ text: String) throws -> SecretReference { try parse(text, .config, directory: "/") }
 
   static func parseEnvironment(_ text: String) throws -> SecretReference {
-    let (variable, name) = try KeyValue.split(text, what: "a variable and a secret's name", example: "DB_PASSWORD=db-password")
+    let (variable, name) = try KeyValue.split(
+      text, what: "a variable and a secret's name", example: "DB_PASSWORD=db-password")
     // A user may put the password itself there, so no error repeats it.
     guard (try? ClusterSecret.Kind.secret.validate(name: name)) != nil else {
       throw ValueError("what follows '\(variable)=' must be the name of a secret; make one with 'warren secret create'")
@@ -21,8 +25,11 @@ enum SecretText {
     var fields: [String: String] = [:]
     for (index, part) in text.fields(separator: ",").enumerated() {
       let pair = part.fields(separator: "=", maxSplits: 1).map(String.init)
-      let (key, value) = pair.count == 2 ? (pair[0] == "src" ? "source" : pair[0], pair[1]) : (index == 0 ? "source" : "", pair[0])
-      guard ["source", "target", "uid", "gid", "mode"].contains(key) else { throw ValueError("'\(part)' is not understood; \(usage)") }
+      let (key, value) =
+        pair.count == 2 ? (pair[0] == "src" ? "source" : pair[0], pair[1]) : (index == 0 ? "source" : "", pair[0])
+      guard ["source", "target", "uid", "gid", "mode"].contains(key) else {
+        throw ValueError("'\(part)' is not understood; \(usage)")
+      }
       guard fields.updateValue(value, forKey: key) == nil else { throw ValueError("'\(key)' is given twice; \(usage)") }
     }
     guard let name = fields["source"] else { throw ValueError("no \(kind.noun) is named; \(usage)") }
@@ -34,7 +41,8 @@ enum SecretText {
     }
     let target = fields["target"] ?? name
     var reference = SecretReference(
-      name: name, target: target.hasPrefix("/") ? target : directory + target, mode: try number("mode", radix: 8, default: 0o444))
+      name: name, target: target.hasPrefix("/") ? target : directory + target,
+      mode: try number("mode", radix: 8, default: 0o444))
     (reference.uid, reference.gid) = (try number("uid", default: 0), try number("gid", default: 0))
     return reference
   }

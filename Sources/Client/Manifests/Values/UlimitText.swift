@@ -8,7 +8,9 @@ enum UlimitText {
       throw ValueError("unknown ulimit '\(name)'; one of \(LinuxNames.ulimits.sorted().joined(separator: ", "))")
     }
     let parts = values.fields(separator: ":")
-    guard let first = parts.first, parts.count <= 2 else { throw ValueError("ulimit '\(text)' must be NAME=SOFT[:HARD]") }
+    guard let first = parts.first, parts.count <= 2 else {
+      throw ValueError("ulimit '\(text)' must be NAME=SOFT[:HARD]")
+    }
     let soft = try limit(first, in: text)
     let hard = parts.count == 2 ? try limit(parts[1], in: text) : soft
     guard soft <= hard else { throw ValueError("the soft limit of ulimit '\(text)' is above its hard limit") }
@@ -17,7 +19,9 @@ enum UlimitText {
 
   private static func limit(_ part: Substring, in text: String) throws -> UInt64 {
     if part == "-1" || part == "unlimited" { return .max }
-    guard let value = UInt64(part) else { throw ValueError("'\(part)' in ulimit '\(text)' is not a number; use a number or unlimited") }
+    guard let value = UInt64(part) else {
+      throw ValueError("'\(part)' in ulimit '\(text)' is not a number; use a number or unlimited")
+    }
     return value
   }
 }

@@ -31,7 +31,8 @@ package struct PathChoice: Error, CustomStringConvertible {
   {
     guard survey.state(of: path, on: node) ?? .missing != .missing else {
       throw WarrenError(
-        .failedPrecondition, "node \(node) is not a worker that is up, or lacks \(path); to start empty there, create it")
+        .failedPrecondition,
+        "node \(node) is not a worker that is up, or lacks \(path); to start empty there, create it")
     }
     let existing = transaction.view.service(named: service)
     for var other in PathRecords(transaction.view.volumes)[path] where other.nodeID != node {

@@ -12,7 +12,9 @@ package struct VolumeMovePlan: Sendable {
   /// - Parameter node: nil for its standby's node, or else the fitting node with the fewest tasks.
   /// - Throws: `failedPrecondition` saying what keeps the volume where it is.
   package init(moving volume: ClusterVolume, to node: ClusterNode?, in view: StoreView) throws(WarrenError) {
-    func refusal(_ reason: String) -> WarrenError { WarrenError(.failedPrecondition, "volume \(volume.name) cannot be moved; \(reason)") }
+    func refusal(_ reason: String) -> WarrenError {
+      WarrenError(.failedPrecondition, "volume \(volume.name) cannot be moved; \(reason)")
+    }
     let remedy = view.failoverAdvice(for: volume)
     if volume.isPath, let remedy { throw refusal("it is a path; \(remedy)") }
     if volume.isPath { try volume.requireOwnData(toBe: "moved") }
@@ -31,7 +33,9 @@ package struct VolumeMovePlan: Sendable {
     }
     let pathRemedy = remedy ?? "make that a volume first"
     for user in group.users where user.service.spec.task.pinsSlots {
-      guard let bind = user.service.spec.task.writableBinds.first, user.service.pins[user.slot] != node?.id else { continue }
+      guard let bind = user.service.spec.task.writableBinds.first, user.service.pins[user.slot] != node?.id else {
+        continue
+      }
       throw refusal("\(user.displayName) also writes to \(bind.source) of its node; \(pathRemedy)")
     }
     let paths = PathRecords(view.volumes)
@@ -45,12 +49,16 @@ package struct VolumeMovePlan: Sendable {
       if view.unfinishedOperation(.drainNode, of: node.id.rawValue) != nil { return "node \(node.id) is draining" }
       if tied.contains(where: { $0.standby != nil }), let obstacle = node.obstacleToStandbys { return obstacle }
       for user in group.users {
-        let broken = user.service.spec.task.placement.constraints.first { (try? Constraint(parsing: $0).matches(node)) != true }
+        let broken = user.service.spec.task.placement.constraints.first {
+          (try? Constraint(parsing: $0).matches(node)) != true
+        }
         if let broken { return "\(user.displayName) may not run on node \(node.id) (\(broken))" }
       }
       return nil
     }
-    if let node, node.id != volume.nodeID, let reason = obstacle(node) { throw refusal("\(reason); choose another node") }
+    if let node, node.id != volume.nodeID, let reason = obstacle(node) {
+      throw refusal("\(reason); choose another node")
+    }
     let standby = view.standbyGroup(of: volume.id)?.standbyNode.flatMap(view.node)
     let preferred = node ?? standby.flatMap { obstacle($0) == nil ? $0 : nil }
     guard let chosen = preferred?.id ?? view.emptiestNode(where: { $0.id != volume.nodeID && obstacle($0) == nil })

@@ -48,7 +48,9 @@ extension StoreView {
       }
     }
     for service in services where !service.volumeSources.isEmpty {
-      for volume in names(usedBy: service).compactMap({ volume(named: $0) }) { users[volume.id, default: []].insert(service.spec.name) }
+      for volume in names(usedBy: service).compactMap({ volume(named: $0) }) {
+        users[volume.id, default: []].insert(service.spec.name)
+      }
     }
     return users.mapValues { $0.sorted() }
   }
@@ -166,7 +168,8 @@ package enum VolumeUsage {
         "node \(node.id) stays; \(task) can run nowhere else, because its data is there\(names.isEmpty ? "" : " (volumes: \(list))"); "
           + "run 'warren node drain \(node.id) --move-volumes' first, or use --force")
     }
-    return names.isEmpty ? [] : ["these volumes stay on the disk of \(node.id): \(list); their tasks wait until 'warren volume release'"]
+    return names.isEmpty
+      ? [] : ["these volumes stay on the disk of \(node.id): \(list); their tasks wait until 'warren volume release'"]
   }
 
   /// The volumes that a worker's report changes: those that have data now, and anonymous ones that its node has made.

@@ -12,7 +12,9 @@ extension Dispatcher {
         .cluster, .node, .service, .task, .secret, .volume, .network, .standbyGroup, .backupDestination, .certificate,
         .acmeAccount,
       ])
-      for node in sessions.keys where (sessions[node]?.toldUntil ?? 0) < view.index { sessions[node]?.sendAll(view, of: node) }
+      for node in sessions.keys where (sessions[node]?.toldUntil ?? 0) < view.index {
+        sessions[node]?.sendAll(view, of: node)
+      }
       expectAll(consume view)
       do {
         while true {
@@ -44,15 +46,19 @@ extension Dispatcher {
         case .node(let old?, nil):
           if isNews(event, to: old.id) { endSession(ofRemoved: old.id) }
         case .node(let old?, let new?) where old.state != .down && new.state == .down:
-          // That was decided while its worker was away, and stored after it had returned. With another session it is ready again.
+          // That was decided while its worker was away, and stored after it had returned. With another session it is
+          // ready again.
           if isNews(event, to: new.id) {
-            sessions[new.id]?.end(WarrenError(.unavailable, "Node \(new.id) was marked down just as it returned. Open another session."))
+            sessions[new.id]?.end(
+              WarrenError(.unavailable, "Node \(new.id) was marked down just as it returned. Open another session."))
           }
         case .node(let old?, let new?) where old.isManager != new.isManager:
           // It opens another, and learns that its certificate is of the former role.
           if isNews(event, to: new.id) {
             sessions[new.id]?.end(
-              WarrenError(.unavailable, "Node \(new.id) has another role now. Renew its certificate, and open a session with that."))
+              WarrenError(
+                .unavailable,
+                "Node \(new.id) has another role now. Renew its certificate, and open a session with that."))
           }
           // One that was a manager only is to open its first, and may never do so.
           isAnyExpected = true

@@ -5,13 +5,14 @@ import ManagerCore
 import NodeMembership
 
 extension Dispatcher {
-  /// A worker that lost all managers tries them again after 8 s at the latest, and each that is silent costs it 2 s more: a new leader must not
-  /// expect it earlier. With a leader, those that are silent are a minority.
+  /// A worker that lost all managers tries them again after 8 s at the latest, and each that is silent costs it 2 s
+  /// more: a new leader must not expect it earlier. With a leader, those that are silent are a minority.
   static func freshGrace(managers: Int) -> Duration { .seconds(10 + 2 * ((max(managers, 1) - 1) / 2)) }
   /// After a recovery or restoration people may have to tell workers where the manager is now.
   private static let refoundedGrace = Duration.seconds(600)
 
-  /// What is left of that: the number of a new group of managers is the time in milliseconds when it was founded, by the clock of its founder.
+  /// What is left of that: the number of a new group of managers is the time in milliseconds when it was founded, by
+  /// the clock of its founder.
   static func refoundedGrace(of view: StoreView, now: Timestamp) -> Duration {
     guard let founder = view.cluster?.founder, founder > 0 else { return .zero }
     let age = now - Timestamp(seconds: Int64(clamping: founder / 1000))
@@ -24,7 +25,8 @@ extension Dispatcher {
     await waitForOrderedRestart(of: node)
     try? await clock.sleep(for: absence.grace)
     await LeaderLoop("mark-node-down", of: node.rawValue, in: loops, retryDelay: .seconds(1)).run {
-      // What was decided for another node may be about this one too; decided again, it would be stored after the first of them had returned.
+      // What was decided for another node may be about this one too; decided again, it would be stored after the first
+      // of them had returned.
       let turn = await decisions.enter()
       defer { turn.leave() }
       guard !Task.isCancelled, absences[node]?.number == absence.number else { return .done }
@@ -68,7 +70,8 @@ extension Dispatcher {
     for node in nodes { logger.warning("node.down", metadata: ["node": "\(node)"]) }
   }
 
-  /// After a start (and after a change of leader) every worker gets a fresh grace. A node that is a manager only has no session to miss.
+  /// After a start (and after a change of leader) every worker gets a fresh grace. A node that is a manager only has no
+  /// session to miss.
   func expectAll(_ view: StoreView) {
     let grace = max(usualGrace, Self.refoundedGrace(of: view, now: store.now()))
     for node in view.nodes where node.state == .ready && node.isWorker {
@@ -76,11 +79,14 @@ extension Dispatcher {
     }
   }
 
-  /// The first worker is there after a time without any: it was this manager that was away, and the others are on their way.
+  /// The first worker is there after a time without any: it was this manager that was away, and the others are on their
+  /// way.
   func expectOthers() {
     for (node, absence) in absences where absence.grace < usualGrace { noteAbsence(of: node, grace: usualGrace) }
   }
 
   /// Of a worker that may have lost all managers.
-  var usualGrace: Duration { max(downAfter, Self.freshGrace(managers: store.view.nodes.count(where: \.isLastingManager))) }
+  var usualGrace: Duration {
+    max(downAfter, Self.freshGrace(managers: store.view.nodes.count(where: \.isLastingManager)))
+  }
 }

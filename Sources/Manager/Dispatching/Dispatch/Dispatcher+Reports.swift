@@ -8,8 +8,8 @@ import Orchestration
 extension Dispatcher {
   /// Stores what a worker says about its tasks; returns once it is durable.
   ///
-  /// Only steps forward are taken (`TaskStatus.mayBeFollowed`). A task that is to be removed and has ended is removed. For a task that does
-  /// not exist the worker is told to remove it.
+  /// Only steps forward are taken (`TaskStatus.mayBeFollowed`). A task that is to be removed and has ended is removed.
+  /// For a task that does not exist the worker is told to remove it.
   /// - Throws: `permissionDenied`, and stores nothing, when one of the tasks is another node's.
   package func report(node: NodeID, _ updates: [TaskStatusUpdate]) async throws {
     if updates.isEmpty { return }
@@ -17,7 +17,9 @@ extension Dispatcher {
     for update in updates {
       if let owner = view.task(update.taskID)?.nodeID, owner != node {
         throw WarrenError(
-          .permissionDenied, "Node \(node) reported on task \(update.taskID), which is on node \(owner). Nothing was stored; report own tasks only.")
+          .permissionDenied,
+          "Node \(node) reported on task \(update.taskID), which is on node \(owner). Nothing was stored; report own tasks only."
+        )
       }
     }
     try await withCheckedThrowingContinuation { continuation in
@@ -48,7 +50,9 @@ extension Dispatcher {
     let updates = batch.flatMap { report in report.updates.map { StatusReport(node: report.node, update: $0) } }
     var rest = updates[...]
     while !rest.isEmpty {
-      let done = try await store.update(in: term) { [now = store.now] in try StatusReport.apply(rest, to: &$0, now: now()) }
+      let done = try await store.update(in: term) { [now = store.now] in
+        try StatusReport.apply(rest, to: &$0, now: now())
+      }
       rest = rest.dropFirst(done)
     }
     let view = store.view
@@ -63,7 +67,9 @@ struct StatusReport {
   var update: TaskStatusUpdate
 
   /// Applies reports in order as far as one transaction can hold them; returns how many were dealt with.
-  static func apply(_ reports: some Collection<StatusReport>, to transaction: inout StoreTransaction, now: Timestamp) throws -> Int {
+  static func apply(_ reports: some Collection<StatusReport>, to transaction: inout StoreTransaction, now: Timestamp)
+    throws -> Int
+  {
     var budget = TransactionBudget()
     for (position, report) in reports.enumerated() {
       guard let task = transaction.view.task(report.update.taskID), task.nodeID == report.node else { continue }

@@ -7,8 +7,8 @@ import NodeMembership
 package import Protection
 import ServiceLifecycle
 
-/// Connects workers with the store: assignments go out as the store changes, reports come in and are stored in batches, and a worker that
-/// stays away has its node marked down.
+/// Connects workers with the store: assignments go out as the store changes, reports come in and are stored in batches,
+/// and a worker that stays away has its node marked down.
 ///
 /// Who is connected is known here only, never in the store: an idle cluster writes nothing.
 package actor Dispatcher {
@@ -58,7 +58,8 @@ package actor Dispatcher {
   ///   - clock: for the grace of absent workers.
   ///   - downAfter: how long a worker may be away before its node counts as down.
   package init(
-    store: ClusterStore, term: UInt64? = nil, clock: any Clock<Duration> = .continuous, downAfter: Duration = .seconds(10),
+    store: ClusterStore, term: UInt64? = nil, clock: any Clock<Duration> = .continuous,
+    downAfter: Duration = .seconds(10),
     sealer: SecretSealer = .unavailable, grantor: LeaderGrantor? = nil, failures: LoopFailures = LoopFailures(),
     reportBackups: @escaping ReportBackups = { _, _ in }, logger: Logger
   ) {
@@ -78,11 +79,13 @@ package actor Dispatcher {
   ///
   /// A session the node already has ends: the newer one is the worker's.
   /// - Parameters:
-  ///   - isHere: whether it is this machine's worker. Others come only after they were admitted, and not after they were removed.
+  ///   - isHere: whether it is this machine's worker. Others come only after they were admitted, and not after they
+  ///     were removed.
   ///   - isManager: what the certificate of the session says.
-  ///   - silence: asked when the session ends: how long nothing had been heard of the worker by then. The grace of its node is shorter by that.
-  /// - Throws: `invalidArgument` when the node's id or labels are not valid; `failedPrecondition` when it is no node of the cluster; what
-  ///   storing the node throws.
+  ///   - silence: asked when the session ends: how long nothing had been heard of the worker by then. The grace of its
+  ///     node is shorter by that.
+  /// - Throws: `invalidArgument` when the node's id or labels are not valid; `failedPrecondition` when it is no node of
+  ///   the cluster; what storing the node throws.
   package func openSession(
     node: ClusterNode, isHere: Bool = true, isManager: Bool? = nil,
     silence: @escaping @Sendable () -> Duration = { .zero }
@@ -99,11 +102,13 @@ package actor Dispatcher {
         .unavailable, "Node \(node.id) has another role now. Renew its certificate, and open a session with that.")
     }
     let number = nextNumber()
-    let (stream, continuation) = WorkerSession.Stream.makeStream(bufferingPolicy: .bufferingOldest(WorkerSession.unreadLimit))
+    let (stream, continuation) = WorkerSession.Stream.makeStream(
+      bufferingPolicy: .bufferingOldest(WorkerSession.unreadLimit))
     let id = node.id
     let eventSink = eventSink
     continuation.onTermination = { _ in eventSink.yield(.sessionEnded(id, number: number)) }
-    var session = WorkerSession(number: number, continuation: continuation, silence: silence) { [sealer, logger] value, view in
+    var session = WorkerSession(number: number, continuation: continuation, silence: silence) {
+      [sealer, logger] value, view in
       do { return try sealer.credentials(value, in: view) ?? sealer.open(value, in: view) } catch {
         logger.error("secret.not-opened", metadata: ["value": "\(value)", "node": "\(id)", "error": "\(error)"])
         return nil
@@ -119,16 +124,20 @@ package actor Dispatcher {
     older?.end(
       WarrenError(
         .cancelled,
-        "Another session of node \(id) took over. If another machine has a copy of its data directory, empty that copy and let the machine join."))
+        "Another session of node \(id) took over. If another machine has a copy of its data directory, empty that copy and let the machine join."
+      ))
     logger.info("session.opened", metadata: ["node": "\(id)", "session": "\(number)"])
     return stream
   }
 
   /// Takes in what a worker with a session found out about its node since.
   /// - Parameter isHere: as for `openSession`.
-  /// - Throws: `failedPrecondition` when the node has no session, or is no node of the cluster any more; what storing the node throws.
+  /// - Throws: `failedPrecondition` when the node has no session, or is no node of the cluster any more; what storing
+  ///   the node throws.
   package func update(node: ClusterNode, isHere: Bool = true) async throws {
-    guard sessions[node.id] != nil else { throw WarrenError(.failedPrecondition, "Node \(node.id) has no session here. Open one.") }
+    guard sessions[node.id] != nil else {
+      throw WarrenError(.failedPrecondition, "Node \(node.id) has no session here. Open one.")
+    }
     try await register(node, isHere: isHere)
   }
 
@@ -137,15 +146,19 @@ package actor Dispatcher {
     try node.validate()
     try await store.update { transaction in
       let stored = transaction.view.node(node.id)
-      if stored == nil, !isHere || node.keys.contains(where: { transaction.view.cluster?.removedKeys.contains($0) == true }) {
-        throw WarrenError(.failedPrecondition, "Node \(node.id) was removed from the cluster. To use it again, join it again.")
+      if stored == nil,
+        !isHere || node.keys.contains(where: { transaction.view.cluster?.removedKeys.contains($0) == true })
+      {
+        throw WarrenError(
+          .failedPrecondition, "Node \(node.id) was removed from the cluster. To use it again, join it again.")
       }
       if let key = node.description.underlay?.publicKey, key != stored?.description.underlay?.publicKey,
         let other = transaction.view.nodes.first(where: { $0.description.underlay?.publicKey == key })
       {
         throw WarrenError(
           .failedPrecondition,
-          "node \(node.id) has the WireGuard key of node \(other.id); remove security/mesh-key from its data directory, and restart it")
+          "node \(node.id) has the WireGuard key of node \(other.id); remove security/mesh-key from its data directory, and restart it"
+        )
       }
       var registered = NodeRegistration.arrived(node, stored: stored, hasManagerCertificate: isManager)
       registered.meta = stored?.meta ?? Meta()
@@ -162,7 +175,9 @@ package actor Dispatcher {
   }
 
   private func checkRunning() throws(WarrenError) {
-    if isStopped { throw WarrenError(.unavailable, "This manager is shutting down. Open a session to another, or try again.") }
+    if isStopped {
+      throw WarrenError(.unavailable, "This manager is shutting down. Open a session to another, or try again.")
+    }
   }
 
   func nextNumber() -> UInt64 {

@@ -15,9 +15,11 @@ struct NetworkChange {
     switch change {
     case .cluster(let old, let new): records = [old, new, view.cluster].map { $0?.networkRecord }
     case .node(let old, let new): records = [old, new, new.flatMap { view.node($0.id) }].map { $0?.networkRecord }
-    case .service(let old, let new): records = [old, new, new.flatMap { view.service($0.id) }].map { $0?.networkRecord }
+    case .service(let old, let new):
+      records = [old, new, new.flatMap { view.service($0.id) }].map { $0?.networkRecord }
     case .task(let old, let new): records = [old, new, new.flatMap { view.task($0.id) }].map { $0?.networkRecord }
-    case .network(let old, let new): records = [old, new, new.flatMap { view.network(named: $0.name) }].map { $0?.networkRecord }
+    case .network(let old, let new):
+      records = [old, new, new.flatMap { view.network(named: $0.name) }].map { $0?.networkRecord }
     default: return nil
     }
     if records[0] == records[1] { return nil }

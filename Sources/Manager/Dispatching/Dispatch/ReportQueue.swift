@@ -1,7 +1,7 @@
 import ClusterModel
 
-/// Reports waiting to be stored. While one batch is being committed the next one collects, so a burst costs few commits and a single
-/// report no waiting.
+/// Reports waiting to be stored. While one batch is being committed the next one collects, so a burst costs few commits
+/// and a single report no waiting.
 struct ReportQueue {
   struct Report {
     var node: NodeID

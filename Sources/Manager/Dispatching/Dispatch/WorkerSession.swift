@@ -11,7 +11,8 @@ import Raft
 struct WorkerSession {
   typealias Stream = AsyncThrowingStream<Assignment, any Error>
 
-  /// Messages a worker may leave unread before its session is ended; it opens another then and starts from the complete set.
+  /// Messages a worker may leave unread before its session is ended; it opens another then and starts from the complete
+  /// set.
   static let unreadLimit = 1024
 
   /// Unique among the sessions of this manager.
@@ -71,7 +72,8 @@ struct WorkerSession {
   ///   - changes: nil when nothing of the node's own changed.
   ///   - view: at `index` or later.
   mutating func send(
-    _ changes: NodeChanges?, shared: [NetworkChange], catalog: Changes<CatalogRecord>, until index: LogIndex, of node: NodeID, in view: StoreView
+    _ changes: NodeChanges?, shared: [NetworkChange], catalog: Changes<CatalogRecord>, until index: LogIndex,
+    of node: NodeID, in view: StoreView
   ) {
     // A node gets and loses the catalog as a whole, with the rest of its state.
     if changes != nil, hasCatalog != CatalogProjection.needsCatalog(node, in: view) { return sendAll(view, of: node) }
@@ -82,7 +84,8 @@ struct WorkerSession {
     }
     if hasCatalog { assignment.catalog = catalog }
     if let changes {
-      assignment.tasks = Changes(updated: changes.updated.values.sorted { $0.id < $1.id }, removed: changes.removed.sorted())
+      assignment.tasks = Changes(
+        updated: changes.updated.values.sorted { $0.id < $1.id }, removed: changes.removed.sorted())
       for (index, task) in assignment.tasks.updated.enumerated() {
         assignment.tasks.updated[index].lingers = CatalogProjection.lingers(task, reach: reach, in: view)
       }
@@ -146,7 +149,9 @@ struct WorkerSession {
   }
 
   /// Records that the worker is to have these secrets, and returns the difference to what it has.
-  private mutating func grant(_ wanted: [SecretValue.ID: NodeState.SecretGrant], _ view: StoreView) -> Changes<NodeSecret> {
+  private mutating func grant(_ wanted: [SecretValue.ID: NodeState.SecretGrant], _ view: StoreView) -> Changes<
+    NodeSecret
+  > {
     let removed = granted.keys.filter { wanted[$0] == nil }.sorted()
     let updated = wanted.keys.filter { granted[$0] != wanted[$0] }.sorted().compactMap { openSecret($0, view) }
     for id in removed + updated.map(\.id) { granted[id] = wanted[id] }
@@ -158,7 +163,8 @@ struct WorkerSession {
 
   private func send(_ assignment: Assignment) {
     if case .dropped = continuation.yield(assignment) {
-      end(WarrenError(.resourceExhausted, "The worker left \(Self.unreadLimit) assignments unread. Open a new session."))
+      end(
+        WarrenError(.resourceExhausted, "The worker left \(Self.unreadLimit) assignments unread. Open a new session."))
     }
   }
 
@@ -176,7 +182,8 @@ struct NodeChanges {
     if let new, new.isPlaced, let node = new.nodeID {
       // A task that has ended no longer needs its secrets and networks.
       if new.status.state.isTerminal, changes[node] == nil { changes[node] = NodeChanges() }
-      if let was, was.desiredState == new.desiredState, was.revision == new.revision, was.spec == new.spec, was.isStandby == new.isStandby,
+      if let was, was.desiredState == new.desiredState, was.revision == new.revision, was.spec == new.spec,
+        was.isStandby == new.isStandby,
         was.startsAfter == new.startsAfter, was.address == new.address, was.sealedVolumes == new.sealedVolumes,
         was.paths == new.paths, was.awaitsVerification == new.awaitsVerification, was.nextImage == new.nextImage,
         was.control == new.control

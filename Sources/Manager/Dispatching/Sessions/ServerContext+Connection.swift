@@ -2,8 +2,11 @@ import ClusterModel
 package import GRPCCore
 
 extension ServerContext {
-  /// Runs `body` and cancels it when the client is gone, its deadline passes, or the server stops: gRPC tells, but does not cancel the task.
-  package func whileConnected<Result: Sendable>(_ body: @Sendable @escaping () async throws -> Result) async throws -> Result {
+  /// Runs `body` and cancels it when the client is gone, its deadline passes, or the server stops: gRPC tells, but does
+  /// not cancel the task.
+  package func whileConnected<Result: Sendable>(_ body: @Sendable @escaping () async throws -> Result) async throws
+    -> Result
+  {
     try await withCancellation(
       when: { [cancellation] in
         try await cancellation.cancelled

@@ -20,8 +20,8 @@ struct SessionGate {
     case request(Request, number: UInt64)
   }
 
-  /// Requests a worker may leave unanswered: ours sends the next report when the last was taken in, and now and then its node beside it.
-  /// Two more are for its leases and its backups.
+  /// Requests a worker may leave unanswered: ours sends the next report when the last was taken in, and now and then
+  /// its node beside it. Two more are for its leases and its backups.
   static let mostRequests = 6
   /// Heartbeats between two of ours: four times as many as a worker sends that is told to send as often as we do.
   static let mostHeartbeats = 16
@@ -51,7 +51,10 @@ struct SessionGate {
     missed = 0
     switch message.message {
     case .open(let open):
-      if isOpen { throw WarrenError(.invalidArgument, "node \(peer) opened its session twice; the worker may be damaged; restart it") }
+      if isOpen {
+        throw WarrenError(
+          .invalidArgument, "node \(peer) opened its session twice; the worker may be damaged; restart it")
+      }
       isOpen = true
       return .open(try own(ClusterNode(wire: open.node)))
     case .node(let update): return try admit(read(update), number: update.number)
@@ -85,7 +88,9 @@ struct SessionGate {
   }
 
   private mutating func admit(_ request: Request, number: UInt64) throws(WarrenError) -> Action {
-    guard isOpen else { throw WarrenError(.failedPrecondition, "node \(peer) has no session here; open comes first; send it") }
+    guard isOpen else {
+      throw WarrenError(.failedPrecondition, "node \(peer) has no session here; open comes first; send it")
+    }
     requests += 1
     if requests > Self.mostRequests { throw flood("requests") }
     return .request(request, number: number)
@@ -106,7 +111,8 @@ struct SessionGate {
   }
 
   private func flood(_ what: String) -> WarrenError {
-    WarrenError(.resourceExhausted, "node \(peer) sends too many \(what) at once; the worker may be damaged; restart it")
+    WarrenError(
+      .resourceExhausted, "node \(peer) sends too many \(what) at once; the worker may be damaged; restart it")
   }
 
   private func own(_ node: ClusterNode) throws(WarrenError) -> ClusterNode {
@@ -116,6 +122,8 @@ struct SessionGate {
       node.keys = []
       return node
     }
-    throw WarrenError(.permissionDenied, "node \(peer) may not act for node \(node.id); start the worker of that node with its own certificate")
+    throw WarrenError(
+      .permissionDenied,
+      "node \(peer) may not act for node \(node.id); start the worker of that node with its own certificate")
   }
 }

@@ -1,6 +1,7 @@
 /// How often the two ends of a worker's session let each other know that they are there.
 package struct SessionTiming: Sendable, Equatable {
-  /// Who hears nothing for so many of the other's intervals takes it for gone. The worker counts so, too: see worker.proto.
+  /// Who hears nothing for so many of the other's intervals takes it for gone. The worker counts so, too: see
+  /// worker.proto.
   static let patience = 3
 
   /// Rarely: what a worker's silence leads to has to wait for the grace of its node anyway.

@@ -7,8 +7,8 @@ package import WarrenProto
 
 /// `warren.v1.WorkerSessions` as a manager serves it: the sessions of workers on other machines.
 ///
-/// Serve it on a transport that knows who connects, that bounds the size of messages (`RequestLimit.mostBytes`), and beneath the interceptor
-/// that turns errors into statuses.
+/// Serve it on a transport that knows who connects, that bounds the size of messages (`RequestLimit.mostBytes`), and
+/// beneath the interceptor that turns errors into statuses.
 package struct WorkerSessionService: Warren_V1_WorkerSessions.SimpleServiceProtocol {
   /// The node whose worker makes a call; throws when the caller is no worker.
   package typealias Identify = @Sendable (ServerContext) throws -> NodeID
@@ -46,14 +46,16 @@ package struct WorkerSessionService: Warren_V1_WorkerSessions.SimpleServiceProto
   }
 
   package func session(
-    request: RPCAsyncSequence<Warren_V1_WorkerMessage, any Error>, response: RPCWriter<Warren_V1_ManagerMessage>, context: ServerContext
+    request: RPCAsyncSequence<Warren_V1_WorkerMessage, any Error>, response: RPCWriter<Warren_V1_ManagerMessage>,
+    context: ServerContext
   ) async throws {
     let peer = try identify(context)
     try await context.whileConnected { try await HostedSession(of: peer, at: self, response: response).run(request) }
   }
 
   package func operate(
-    request: RPCAsyncSequence<Warren_V1_OperationOutput, any Error>, response: RPCWriter<Warren_V1_OperationInput>, context: ServerContext
+    request: RPCAsyncSequence<Warren_V1_OperationOutput, any Error>, response: RPCWriter<Warren_V1_OperationInput>,
+    context: ServerContext
   ) async throws {
     let peer = try identify(context)
     try await context.whileConnected {

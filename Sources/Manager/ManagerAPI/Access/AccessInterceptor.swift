@@ -24,8 +24,8 @@ struct AccessInterceptor: ServerInterceptor {
   let now: @Sendable () -> Timestamp
   /// For how long who failed has to wait: `now` may be set back.
   let uptime: @Sendable () -> ContinuousClock.Instant
-  /// Brings the store to where the cluster is: asked for before somebody is turned away for what the store says, who may have joined through
-  /// another manager a moment ago.
+  /// Brings the store to where the cluster is: asked for before somebody is turned away for what the store says, who
+  /// may have joined through another manager a moment ago.
   let refresh: @Sendable () async throws -> Void
   private let throttle = NIOLockedValueBox(JoinThrottle())
   private let recordedContexts = NIOLockedValueBox<[String: ContinuousClock.Instant]>([:])
@@ -78,7 +78,9 @@ struct AccessInterceptor: ServerInterceptor {
     if isDue { await audit.record(refusal, of: context.descriptor.method, by: identity.auditName, serial: serial) }
   }
 
-  private static func peer(at gate: ConnectionGate, _ context: ServerContext) async -> Result<VerifiedCertificate?, CertificateRefusal> {
+  private static func peer(at gate: ConnectionGate, _ context: ServerContext) async -> Result<
+    VerifiedCertificate?, CertificateRefusal
+  > {
     let shown = (context.transportSpecific as? HTTP2ServerTransport.Posix.Context)?.peerCertificate
     do throws(CertificateRefusal) {
       return .success(try await gate.peer(remote: context.remotePeer, local: context.localPeer, shown: try? shown?.der))
@@ -103,8 +105,8 @@ struct AccessInterceptor: ServerInterceptor {
       try await checkStanding(peer, mayChangeRole: policy.has(.allowsChangedRole) && forwarded.isEmpty)
       if !forwarded.isEmpty { certificate = try await forwardedCertificate(metadata, of: caller) }
     }
-    // Whoever has a copy of the authority's key can make himself an administrator, and would have a certificate of the next one, or a token, before
-    // this one is replaced. Who began the replacement may watch it.
+    // Whoever has a copy of the authority's key can make himself an administrator, and would have a certificate of the
+    // next one, or a token, before this one is replaced. Who began the replacement may watch it.
     if let certificate, !certificate.identity.role.isNode, !policy.has(.allowsOldAuthority),
       trust.isOutdated(certificate)
     {
@@ -155,7 +157,9 @@ struct AccessInterceptor: ServerInterceptor {
       do { try await refresh() } catch {
         throw (error as? WarrenError) ?? WarrenError(.unavailable, "the cluster's state cannot be read", cause: error)
       }
-      do throws(CertificateRefusal) { try trust.standing.check(peer, mayChangeRole: mayChangeRole) } catch { throw error.error }
+      do throws(CertificateRefusal) { try trust.standing.check(peer, mayChangeRole: mayChangeRole) } catch {
+        throw error.error
+      }
     }
     try await trust.keepKey(of: peer)
   }
@@ -182,7 +186,8 @@ struct AccessInterceptor: ServerInterceptor {
     return response
   }
 
-  /// `ipv4:10.0.0.1:4711` without its port. Not `IPAddressText.source`: a node that is refused for good must not slow its neighbours down.
+  /// `ipv4:10.0.0.1:4711` without its port. Not `IPAddressText.source`: a node that is refused for good must not slow
+  /// its neighbours down.
   private static func source(_ context: ServerContext) -> String {
     let peer = context.remotePeer
     return peer.lastIndex(of: ":").map { String(peer[..<$0]) } ?? peer

@@ -4,7 +4,8 @@ package import ClusterSecurity
 package import GRPCCore
 package import GRPCSupport
 
-/// Whose call is being served, and how much of it they may have: made by `AccessInterceptor`, there for whatever comes after it.
+/// Whose call is being served, and how much of it they may have: made by `AccessInterceptor`, there for whatever comes
+/// after it.
 package struct AuthorizedCall: Sendable {
   /// Of the task that serves the call, from the interceptors behind the access check to the end of the response.
   @TaskLocal package static var current: AuthorizedCall?
@@ -12,8 +13,8 @@ package struct AuthorizedCall: Sendable {
   package let method: String
   package let caller: Caller
   package internal(set) var scope: AccessRule.Scope
-  /// The caller's own, also of one whose call another manager passed on. Nil for root and strangers, and for calls that were passed on in
-  /// which it is of no use.
+  /// The caller's own, also of one whose call another manager passed on. Nil for root and strangers, and for calls that
+  /// were passed on in which it is of no use.
   package let certificate: VerifiedCertificate?
   /// The address that the call came from, without its port.
   package let source: String
@@ -38,7 +39,8 @@ package struct AuthorizedCall: Sendable {
     }
     if call.scope == .everything || call.context != nil { return nil }
     guard let identity = call.caller.identity else {
-      throw WarrenError(.permissionDenied, "\(call.method) requires a node as its caller; this is a bug in warren; report it")
+      throw WarrenError(
+        .permissionDenied, "\(call.method) requires a node as its caller; this is a bug in warren; report it")
     }
     return identity.node
   }
@@ -47,13 +49,15 @@ package struct AuthorizedCall: Sendable {
   /// - Throws: `permissionDenied` when nobody checked whose call it is, or the caller is no node.
   package static func callingNode() throws(WarrenError) -> NodeID {
     if let identity = current?.caller.identity, identity.role.isNode { return identity.node }
-    throw WarrenError(.permissionDenied, "only a node can open a session; start a worker on the machine: warren worker start")
+    throw WarrenError(
+      .permissionDenied, "only a node can open a session; start a worker on the machine: warren worker start")
   }
 }
 
 /// Passing calls on to the leader.
 extension AuthorizedCall {
-  /// What names the caller beside a call that this manager passes on. The leader believes it because a manager's certificate says it.
+  /// What names the caller beside a call that this manager passes on. The leader believes it because a manager's
+  /// certificate says it.
   /// - Parameter manager: this one.
   package func forwarding(by manager: NodeIdentity) throws -> Metadata {
     var metadata = Metadata()

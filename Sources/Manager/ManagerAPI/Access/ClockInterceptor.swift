@@ -14,7 +14,8 @@ struct ClockInterceptor: ServerInterceptor {
     request: StreamingServerRequest<Input>, context: ServerContext,
     next: @Sendable (StreamingServerRequest<Input>, ServerContext) async throws -> StreamingServerResponse<Output>
   ) async throws -> StreamingServerResponse<Output> {
-    let dependsOnTime = if case .local = origin { try RPCPolicy.of(context.descriptor.method).has(.issuesCredentials) } else { true }
+    let dependsOnTime =
+      if case .local = origin { try RPCPolicy.of(context.descriptor.method).has(.issuesCredentials) } else { true }
     if dependsOnTime { try overview().requireCorrectClock(now: now()) }
     return try await next(request, context)
   }

@@ -5,8 +5,8 @@ package import ClusterTLS
 package import RaftTransport
 import ServiceLifecycle
 
-/// Cuts the connections of nodes that were removed or joined anew, and of certificates that were revoked or are of an authority that was replaced,
-/// when the store says so.
+/// Cuts the connections of nodes that were removed or joined anew, and of certificates that were revoked or are of an
+/// authority that was replaced, when the store says so.
 package struct StandingWatch: Service {
   private let store: ClusterStore
   private let gate: ConnectionGate

@@ -28,17 +28,26 @@ package final class StoredTrust: Sendable {
   }
 
   /// Whether it was signed by an authority that is being replaced.
-  func isOutdated(_ peer: VerifiedCertificate) -> Bool { trust.map { $0.isRotating && !$0.hasSigned(peer.certificate) } ?? false }
+  func isOutdated(_ peer: VerifiedCertificate) -> Bool {
+    trust.map { $0.isRotating && !$0.hasSigned(peer.certificate) } ?? false
+  }
 
   package var standing: Standing { store.view.standing }
 
-  /// Stores the key of a worker whose record is from a backup that is older than the key (`Standing`): from then on the node has this one only.
+  /// Stores the key of a worker whose record is from a backup that is older than the key (`Standing`): from then on the
+  /// node has this one only.
   /// - Throws: `unauthenticated` when it is another machine's node by now; what storing it throws.
   func keepKey(of peer: VerifiedCertificate) async throws {
-    guard peer.identity.role == .worker, store.view.node(peer.identity.node)?.keys.contains(peer.keyFingerprint) == false else { return }
+    guard peer.identity.role == .worker,
+      store.view.node(peer.identity.node)?.keys.contains(peer.keyFingerprint) == false
+    else { return }
     try await store.update { transaction in
-      do throws(CertificateRefusal) { try transaction.view.standing.check(peer, mayChangeRole: true) } catch { throw error.error }
-      guard var node = transaction.view.node(peer.identity.node), !node.keys.contains(peer.keyFingerprint) else { return }
+      do throws(CertificateRefusal) { try transaction.view.standing.check(peer, mayChangeRole: true) } catch {
+        throw error.error
+      }
+      guard var node = transaction.view.node(peer.identity.node), !node.keys.contains(peer.keyFingerprint) else {
+        return
+      }
       (node.keys, node.keysSince) = ([peer.keyFingerprint], transaction.view.cluster?.restoration?.at)
       try transaction.put(node)
     }

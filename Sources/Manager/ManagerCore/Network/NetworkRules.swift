@@ -9,7 +9,9 @@ package enum NetworkRules {
     service.spec.task = try PortAssignment.assigningPorts(of: spec.task, in: view)
     service.virtualIP = AddressRules.freeVirtualIP(for: id, in: view)
     if service.virtualIP == nil, let range = view.cluster?.range {
-      throw WarrenError(.resourceExhausted, "service \(spec.name) was not created; all virtual IPs of \(range) are taken; delete a service")
+      throw WarrenError(
+        .resourceExhausted,
+        "service \(spec.name) was not created; all virtual IPs of \(range) are taken; delete a service")
     }
     return service
   }
@@ -32,7 +34,8 @@ package enum NetworkRules {
     let published = PortIndex(transaction.view.services.filter { $0.id != service }.flatMap(\.spec.task.ports))
     for port in added {
       guard let holder = transaction.view.holder(of: port, other: service, published: published) else { continue }
-      throw WarrenError(.alreadyExists, "port \(port.displayText) is taken by \(holder); nothing was changed; publish another port")
+      throw WarrenError(
+        .alreadyExists, "port \(port.displayText) is taken by \(holder); nothing was changed; publish another port")
     }
   }
 
@@ -47,7 +50,9 @@ package enum NetworkRules {
 
   /// - Throws: `failedPrecondition` naming the services that are in it.
   package static func delete(_ network: ClusterNetwork, in transaction: inout StoreTransaction) throws {
-    if network == .default { throw WarrenError(.failedPrecondition, "network default cannot be deleted; services that name none are in it") }
+    if network == .default {
+      throw WarrenError(.failedPrecondition, "network default cannot be deleted; services that name none are in it")
+    }
     if let users = transaction.view.networkUsers()[network.name.lowercased()] {
       throw WarrenError(
         .failedPrecondition,
@@ -62,7 +67,9 @@ extension StoreView {
   package func findNetwork(_ text: String, orID: Bool = true) throws(WarrenError) -> ClusterNetwork {
     if text.lowercased() == ClusterNetwork.default.name { return .default }
     if let network = network(named: text) ?? (orID ? networks[Identifier(text)] : nil) { return network }
-    throw WarrenError(.notFound, "network \(text.quoted) does not exist; create it with 'warren network create', or see: warren network list")
+    throw WarrenError(
+      .notFound,
+      "network \(text.quoted) does not exist; create it with 'warren network create', or see: warren network list")
   }
 
   /// By lower-case name of the network: the sorted names of the services that are in it by their template, by a task
@@ -72,7 +79,9 @@ extension StoreView {
     for service in services {
       let live = tasksAndRuns(ofService: service.id).filter { !$0.status.state.isTerminal }.map(\.spec)
       let templates = service.templatesInUse + live
-      for name in Set(templates.flatMap { $0.memberships.map(\.name) }) { users[name, default: []].append(service.spec.name) }
+      for name in Set(templates.flatMap { $0.memberships.map(\.name) }) {
+        users[name, default: []].append(service.spec.name)
+      }
     }
     return users.mapValues { $0.sorted() }
   }

@@ -34,7 +34,8 @@ package enum PortAssignment {
     result.ports = []
     for var port in template.ports {
       let isSame = { [port] (other: PublishedPort) in
-        other.isAssigned && (other.containerPort, other.transport, other.hostIP) == (port.containerPort, port.transport, port.hostIP)
+        other.isAssigned
+          && (other.containerPort, other.transport, other.hostIP) == (port.containerPort, port.transport, port.hostIP)
       }
       if done[port.containerPort]?.contains(where: isSame) == true, port.isAssigned { continue }
       if port.hostPort == 0 {

@@ -39,8 +39,8 @@ package struct SecretSealer: Sendable {
 }
 
 extension SealingKeyring {
-  /// Seals with a key that every manager has: the one that sealed the authority's. The first key of a promoted worker is
-  /// its own, which no other manager can use.
+  /// Seals with a key that every manager has: the one that sealed the authority's. The first key of a promoted worker
+  /// is its own, which no other manager can use.
   package func shared(in view: StoreView) -> SealingKeyring {
     view.cluster?.authority.map { sealing(like: $0.sealedKey) } ?? self
   }

@@ -86,6 +86,8 @@ package final class ConnectedWorkers: Sendable {
   package func ended(_ number: UInt64, on node: NodeID) { table.withLockedValue { $0.ended(number, on: node) } }
 
   package static func lost(_ node: NodeID) -> WarrenError {
-    WarrenError(.unavailable, "the connection to node \(node) was lost in the middle; what was asked for is not complete; try again")
+    WarrenError(
+      .unavailable,
+      "the connection to node \(node) was lost in the middle; what was asked for is not complete; try again")
   }
 }

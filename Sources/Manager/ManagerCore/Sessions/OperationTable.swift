@@ -33,7 +33,9 @@ package struct OperationTable {
   func hasSession(_ node: NodeID) -> Bool { sessions[node] != nil }
 
   /// Returns those whose wait was for the node's former session; nil when the node has a later one already.
-  mutating func connect(_ node: NodeID, session: UInt64, _ sink: ConnectedWorkers.Messages.Continuation) -> [Continuation]? {
+  mutating func connect(_ node: NodeID, session: UInt64, _ sink: ConnectedWorkers.Messages.Continuation)
+    -> [Continuation]?
+  {
     let former = sessions[node]
     if let former, former.number > session { return nil }
     sessions[node] = Session(number: session, sink: sink)
@@ -55,7 +57,8 @@ package struct OperationTable {
     guard let session = sessions[node] else { return ConnectedWorkers.lost(node) }
     if session.operations.count >= ConnectedWorkers.mostOperations {
       return WarrenError(
-        .resourceExhausted, "node \(node) already runs \(session.operations.count) requests, which is its limit; try again later")
+        .resourceExhausted,
+        "node \(node) already runs \(session.operations.count) requests, which is its limit; try again later")
     }
     sessions[node]?.operations.insert(start.number)
     waiting[start.number] = operation
@@ -65,7 +68,9 @@ package struct OperationTable {
 
   mutating func claim(_ number: UInt64) -> Waiting? { waiting.removeValue(forKey: number) }
 
-  mutating func claim(_ number: UInt64, by node: NodeID) -> Waiting? { waiting[number]?.node == node ? claim(number) : nil }
+  mutating func claim(_ number: UInt64, by node: NodeID) -> Waiting? {
+    waiting[number]?.node == node ? claim(number) : nil
+  }
 
   mutating func ended(_ number: UInt64, on node: NodeID) {
     guard sessions[node]?.operations.remove(number) != nil else { return }

@@ -21,7 +21,9 @@ struct RemoteNode: NodeOperations {
     }
   }
 
-  func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<ExecOutput, any Error> {
+  func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<
+    ExecOutput, any Error
+  > {
     let outputs = try await workers.begin(.exec(command.wire(in: task)), on: node) { writer in
       for await part in input { try await writer.write(.with { $0.exec = part.wire }) }
     }
@@ -72,7 +74,9 @@ struct RemoteNode: NodeOperations {
     }
   }
 
-  func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<PullProgress, any Error> {
+  func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<
+    PullProgress, any Error
+  > {
     try await workers.begin(.pullImage(.with { $0.reference = reference }), on: node, login: login).stream { output in
       if case .progress(let progress) = output { PullProgress(wire: progress) } else { nil }
     }

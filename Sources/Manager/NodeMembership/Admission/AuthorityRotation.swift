@@ -4,7 +4,8 @@ package import ClusterStore
 import Logging
 package import ManagerCore
 
-/// Replacing the cluster's authority: begun by a person, ended by the leader when every node has shown a certificate of the new one.
+/// Replacing the cluster's authority: begun by a person, ended by the leader when every node has shown a certificate of
+/// the new one.
 package enum AuthorityRotation {
   /// How far it is.
   package struct State: Sendable, Equatable {
@@ -46,7 +47,8 @@ package enum AuthorityRotation {
 }
 
 extension NodeAdmission {
-  /// From now on certificates are signed by a new authority, and those of the old one count until all nodes have one of the new.
+  /// From now on certificates are signed by a new authority, and those of the old one count until all nodes have one of
+  /// the new.
   ///
   /// Changes nothing while that is under way: who asks may do so again because the first answer was lost.
   package func rotateAuthority() async throws {

@@ -18,7 +18,10 @@ package struct NodeAdmission: Sendable {
   package let sealingKeys: @Sendable () throws -> SealingKeyring
 
   /// - Parameter sealingKeys: this manager's; it is told to throw when it has none.
-  package init(store: ClusterStore, now: @escaping @Sendable () -> Timestamp, sealingKeys: @escaping @Sendable () throws -> SealingKeyring) {
+  package init(
+    store: ClusterStore, now: @escaping @Sendable () -> Timestamp,
+    sealingKeys: @escaping @Sendable () throws -> SealingKeyring
+  ) {
     self.store = store
     self.now = now
     self.sealingKeys = sealingKeys
@@ -33,19 +36,23 @@ package struct NodeAdmission: Sendable {
       let authority = try Self.authority(in: view, keys)
       let stored = view.node(node.id)
       let grant = try Admission(cluster: authority.cluster, trust: authority.trust, now: now()).join(
-        token: token, request: request, node: node.id, roles: node.roles, tokens: JoinTokens(Array(view.tokens)), stored: stored,
+        token: token, request: request, node: node.id, roles: node.roles, tokens: JoinTokens(Array(view.tokens)),
+        stored: stored,
         removedKeys: view.cluster?.removedKeys ?? [])
       if let stored, stored.isManager != (grant.identity.role == .manager) {
         throw WarrenError(
           .alreadyExists,
-          "node \(node.id) is in the cluster with another role; remove it first: warren node remove \(node.id), or use another --node-id")
+          "node \(node.id) is in the cluster with another role; remove it first: warren node remove \(node.id), or use another --node-id"
+        )
       }
       if stored == nil {
         if grant.identity.role == .manager { try Self.checkAddresses(of: node, in: view) }
         var new = node
         (new.blocks, new.relayLane, new.description.underlay) = ([], nil, nil)
         new.faults = nil
-        (new.meta, new.keys, new.authority, new.availability, new.state) = (Meta(), grant.keys, authority.pin.text, .active, .down)
+        (new.meta, new.keys, new.authority, new.availability, new.state) = (
+          Meta(), grant.keys, authority.pin.text, .active, .down
+        )
         new.keysSince = view.cluster?.restoration?.at
         new.message = "it has joined and has not reported yet"
         new.memberID = grant.identity.role == .manager ? try Self.nextMemberID(for: node, &transaction) : 0
@@ -58,7 +65,9 @@ package struct NodeAdmission: Sendable {
   /// - Throws: when another manager, which is up, is reached there: nodes that look for one would find the other.
   private static func checkAddresses(of node: ClusterNode, in view: StoreView) throws(WarrenError) {
     for other in view.nodes where other.memberID != 0 && other.state == .ready {
-      for (address, theirs, option) in [(node.apiAddress, other.apiAddress, "--api-addr"), (node.raftAddress, other.raftAddress, "--bind-addr")]
+      for (address, theirs, option) in [
+        (node.apiAddress, other.apiAddress, "--api-addr"), (node.raftAddress, other.raftAddress, "--bind-addr"),
+      ]
       where !address.isEmpty && address == theirs {
         throw WarrenError(
           .alreadyExists,
@@ -83,7 +92,8 @@ package struct NodeAdmission: Sendable {
   }
 
   /// A node with a certificate of this cluster, perhaps one that has run out.
-  /// - Parameter asNewMember: a manager that lost its log gets a new number among the members of Raft: under the old one it may have voted.
+  /// - Parameter asNewMember: a manager that lost its log gets a new number among the members of Raft: under the old
+  ///   one it may have voted.
   package func renew(_ peer: VerifiedCertificate, request: [UInt8], asNewMember: Bool = false) async throws -> Issued {
     let keys = try sealingKeys()
     return try await store.update { transaction in
@@ -94,7 +104,8 @@ package struct NodeAdmission: Sendable {
         peer, request: request, stored: view.node(peer.identity.node), standing: view.standing)
       if var node = view.node(grant.identity.node) {
         (node.keys, node.keysSince) = (grant.keys, view.cluster?.restoration?.at)
-        // Not of the new certificate: its answer may be lost, and a node without it would be locked out when the old authority goes.
+        // Not of the new certificate: its answer may be lost, and a node without it would be locked out when the old
+        // authority goes.
         if authority.trust.hasSigned(peer.certificate) { node.authority = authority.pin.text }
         if asNewMember { node.memberID = try Self.newMemberID(of: node, &transaction) }
         try transaction.put(node)
@@ -105,18 +116,25 @@ package struct NodeAdmission: Sendable {
 
   /// - Throws: while the node's role is not decided: it could be another a moment later.
   private static func checkSettled(_ node: ClusterNode) throws(WarrenError) {
-    if node.leaving { throw WarrenError(.failedPrecondition, "node \(node.id) is being removed from the cluster; wait until that is done") }
+    if node.leaving {
+      throw WarrenError(
+        .failedPrecondition, "node \(node.id) is being removed from the cluster; wait until that is done")
+    }
     if node.memberID != 0, !node.isManager {
-      throw WarrenError(.failedPrecondition, "node \(node.id) is still being taken out of the managers; wait until that is done")
+      throw WarrenError(
+        .failedPrecondition, "node \(node.id) is still being taken out of the managers; wait until that is done")
     }
   }
 
   private static func newMemberID(of node: ClusterNode, _ transaction: inout StoreTransaction) throws -> UInt64 {
     guard node.isManager else {
-      throw WarrenError(.failedPrecondition, "node \(node.id) is not a manager, so it cannot rejoin as one; start it: warren start")
+      throw WarrenError(
+        .failedPrecondition, "node \(node.id) is not a manager, so it cannot rejoin as one; start it: warren start")
     }
     guard transaction.view.nodes.contains(where: { $0.id != node.id && $0.isManager && !$0.leaving }) else {
-      throw WarrenError(.failedPrecondition, "\(node.id) is the only manager; there is no other copy of its log; see: warren cluster recover")
+      throw WarrenError(
+        .failedPrecondition,
+        "\(node.id) is the only manager; there is no other copy of its log; see: warren cluster recover")
     }
     return try nextMemberID(for: node, &transaction)
   }
@@ -128,7 +146,9 @@ package struct NodeAdmission: Sendable {
     let request = try CertificateRequest(der: der)
     let authority = try Self.authority(in: store.view, try sealingKeys())
     guard validity >= .seconds(60), validity <= AdminContext.longestValidity else {
-      throw WarrenError(.invalidArgument, "the context's lifetime is out of range; it is from a minute to ten years; leave it out for 90 days")
+      throw WarrenError(
+        .invalidArgument,
+        "the context's lifetime is out of range; it is from a minute to ten years; leave it out for 90 days")
     }
     let identity = try NodeIdentity(cluster: authority.cluster, node: request.node, role: .init(role))
     let chain = try authority.issue(identity, for: request.publicKey, now: now(), validity: validity)
@@ -147,7 +167,8 @@ package struct NodeAdmission: Sendable {
     }
     // Kept as long as the certificate could be of use.
     let last = now() + AdminContext.longestValidity
-    let entry = RevokedCertificate(serial: serial, subject: String(subject.prefix(200)), expiresAt: min(expiresAt ?? last, last))
+    let entry = RevokedCertificate(
+      serial: serial, subject: String(subject.prefix(200)), expiresAt: min(expiresAt ?? last, last))
     try await store.update { transaction in
       guard var cluster = transaction.view.cluster else { throw Self.noAuthority }
       cluster.contexts.removeAll { $0.serial == serial }
@@ -159,9 +180,13 @@ package struct NodeAdmission: Sendable {
   }
 
   /// A new token for nodes of this role.
-  package func token(for role: ClusterNode.Role, life: Duration, rotate: Bool) async throws -> (secret: JoinSecret, expiresAt: Timestamp) {
+  package func token(for role: ClusterNode.Role, life: Duration, rotate: Bool) async throws -> (
+    secret: JoinSecret, expiresAt: Timestamp
+  ) {
     try await store.update { transaction in
-      guard let pin = try transaction.view.cluster?.authority.map({ try TrustBundle($0) })?.pins.first else { throw Self.noAuthority }
+      guard let pin = try transaction.view.cluster?.authority.map({ try TrustBundle($0) })?.pins.first else {
+        throw Self.noAuthority
+      }
       var generator = SystemRandomNumberGenerator()
       let issue = try JoinTokens(Array(transaction.view.tokens)).issue(
         for: role, life: life, rotate: rotate, pin: pin, now: now(), using: &generator)
@@ -171,7 +196,9 @@ package struct NodeAdmission: Sendable {
     }
   }
 
-  private func issue(_ grant: Admission.Grant, _ authority: CertificateAuthority, _ keys: SealingKeyring) throws -> Issued {
+  private func issue(_ grant: Admission.Grant, _ authority: CertificateAuthority, _ keys: SealingKeyring) throws
+    -> Issued
+  {
     Issued(
       chain: try authority.issue(grant.identity, for: grant.request.publicKey, now: now()), trust: authority.trust,
       sealingKeys: grant.identity.role == .manager ? keys : nil)

@@ -5,7 +5,9 @@ package import ClusterStore
 extension StoreView {
   /// What it says of those who hold certificates.
   package var standing: Standing {
-    Standing(revoked: cluster?.revoked ?? [], removedKeys: cluster?.removedKeys ?? [], restoration: cluster?.restoration) {
+    Standing(
+      revoked: cluster?.revoked ?? [], removedKeys: cluster?.removedKeys ?? [], restoration: cluster?.restoration
+    ) {
       node($0).map(Standing.Node.init)
     }
   }

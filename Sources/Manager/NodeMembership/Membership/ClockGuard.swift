@@ -35,12 +35,14 @@ package struct ClockGuard: Service {
 }
 
 extension RaftOverview {
-  /// Set when a majority of the voters is further from the member's clock than certificates allow, all in one direction.
+  /// Set when a majority of the voters is further from the member's clock than certificates allow, all in one
+  /// direction.
   /// - Parameter now: by this manager's clock.
   package func clockProblem(of member: MemberID, now: Timestamp) -> String? {
     let times = clocks.merging([own: now]) { $1 }
     guard let time = times[member] else { return nil }
-    let far = configuration.voters.compactMap { times[$0] }.sorted().map { ClockDifference(there: time, here: $0) }.filter { !$0.isBearable }
+    let far = configuration.voters.compactMap { times[$0] }.sorted().map { ClockDifference(there: time, here: $0) }
+      .filter { !$0.isBearable }
     let sides = [far.filter { $0.lead > .zero }, far.filter { $0.lead < .zero }]
     guard let majority = sides.first(where: { $0.count > configuration.voters.count / 2 }) else { return nil }
     let (wrong, right) = majority[majority.count / 2].times
@@ -50,6 +52,7 @@ extension RaftOverview {
   /// - Throws: `unavailable` while this manager's clock is wrong.
   package func requireCorrectClock(now: Timestamp) throws(WarrenError) {
     guard let problem = clockProblem(of: own, now: now) else { return }
-    throw WarrenError(.unavailable, "this manager neither checks nor signs certificates; \(problem), or ask another manager")
+    throw WarrenError(
+      .unavailable, "this manager neither checks nor signs certificates; \(problem), or ask another manager")
   }
 }

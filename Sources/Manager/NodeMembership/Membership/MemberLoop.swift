@@ -5,7 +5,8 @@ import Logging
 package import ManagerCore
 package import Raft
 
-/// Sees to it, while this manager leads, that the members of Raft are the managers of the store, and that the store says which are away.
+/// Sees to it, while this manager leads, that the members of Raft are the managers of the store, and that the store
+/// says which are away.
 package struct MemberLoop {
   let loops: LoopContext
   let log: RaftMember
@@ -61,7 +62,8 @@ package struct MemberLoop {
   private func conclude(_ former: [ClusterNode]) async throws {
     for node in former {
       try await store.update(in: loops.term) { transaction in
-        guard var stored = transaction.view.node(node.id), stored.memberID == node.memberID, !stored.isLastingManager else { return }
+        guard var stored = transaction.view.node(node.id), stored.memberID == node.memberID, !stored.isLastingManager
+        else { return }
         if stored.leaving { return try NodeRemoval.removeNode(stored, in: &transaction) }
         (stored.memberID, stored.forced, stored.apiAddress, stored.raftAddress) = (0, false, "", "")
         try transaction.put(stored)

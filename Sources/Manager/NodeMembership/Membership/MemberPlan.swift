@@ -2,10 +2,11 @@ import ClusterModel
 import Consensus
 import Raft
 
-/// What the leader changes next, so that the members of Raft become the managers of the store: one step at a time, each from what is, so that
-/// a crash or another leader in between changes nothing. Pure.
+/// What the leader changes next, so that the members of Raft become the managers of the store: one step at a time, each
+/// from what is, so that a crash or another leader in between changes nothing. Pure.
 ///
-/// A new manager begins as a learner, which counts in no quorum, and becomes a voter once it has proved itself (`LearnerTrial`).
+/// A new manager begins as a learner, which counts in no quorum, and becomes a voter once it has proved itself
+/// (`LearnerTrial`).
 struct MemberPlan {
   enum Step: Equatable {
     case change(ConfigurationChange)
@@ -52,7 +53,9 @@ struct MemberPlan {
   }
 
   private var promotion: Step? {
-    overview.configuration.learners.first { proven.contains($0) }.map { .change(ConfigurationChange([.init(.addVoter, $0)])) }
+    overview.configuration.learners.first { proven.contains($0) }.map {
+      .change(ConfigurationChange([.init(.addVoter, $0)]))
+    }
   }
 
   private var seat: Step? {
@@ -64,7 +67,9 @@ struct MemberPlan {
   }
 
   /// How many more voters may be lost.
-  private func tolerance(of voters: MemberSet) -> Int { voters.count { overview.isActive($0) } - (voters.count / 2 + 1) }
+  private func tolerance(of voters: MemberSet) -> Int {
+    voters.count { overview.isActive($0) } - (voters.count / 2 + 1)
+  }
 
   private func keepsQuorum(without member: MemberID) -> Bool {
     var rest = voters

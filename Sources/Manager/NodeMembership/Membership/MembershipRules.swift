@@ -36,7 +36,8 @@ package struct MembershipRules {
     if node.state == .ready, !isMember, !isOwnWish {
       throw WarrenError(
         .failedPrecondition,
-        "node \(node.id) is up; a worker is removed when it is down; let it leave by itself (there: warren leave), stop its daemon, or use --force")
+        "node \(node.id) is up; a worker is removed when it is down; let it leave by itself (there: warren leave), stop its daemon, or use --force"
+      )
     }
     return notes
   }
@@ -50,13 +51,18 @@ package struct MembershipRules {
     if node.leaving { throw Self.isLeaving(node) }
     if node.isManager { return [] }
     if node.memberID != 0 {
-      throw WarrenError(.failedPrecondition, "node \(node.id) is still being taken out of the managers; try again in a moment")
+      throw WarrenError(
+        .failedPrecondition, "node \(node.id) is still being taken out of the managers; try again in a moment")
     }
     guard node.state == .ready else {
-      throw WarrenError(.failedPrecondition, "node \(node.id) is down, so it cannot become a manager; start it there first: warren start")
+      throw WarrenError(
+        .failedPrecondition,
+        "node \(node.id) is down, so it cannot become a manager; start it there first: warren start")
     }
     for task in view.tasks(onNode: node.id) where !task.status.state.isTerminal {
-      if let port = task.spec.ports.first(where: { $0.transport == .tcp && Self.ports.contains($0.hostPort) && !$0.hostIP.hasPrefix("127.") }) {
+      if let port = task.spec.ports.first(where: {
+        $0.transport == .tcp && Self.ports.contains($0.hostPort) && !$0.hostIP.hasPrefix("127.")
+      }) {
         throw WarrenError(
           .failedPrecondition,
           "service \(task.serviceName) publishes port \(port.hostPort) on node \(node.id), where others would look for the manager; "
@@ -67,18 +73,22 @@ package struct MembershipRules {
   }
 
   private static func isLeaving(_ node: ClusterNode) -> WarrenError {
-    WarrenError(.failedPrecondition, "node \(node.id) is being removed from the cluster; wait until that is done, then rejoin it")
+    WarrenError(
+      .failedPrecondition, "node \(node.id) is being removed from the cluster; wait until that is done, then rejoin it")
   }
 
   /// The managers that are to stay, but for this one.
-  private func lasting(without node: NodeID?) -> [ClusterNode] { view.nodes.filter { $0.isLastingManager && $0.memberID != 0 && $0.id != node } }
+  private func lasting(without node: NodeID?) -> [ClusterNode] {
+    view.nodes.filter { $0.isLastingManager && $0.memberID != 0 && $0.id != node }
+  }
 
   private func withoutManager(_ node: ClusterNode, force: Bool, doing: String) throws(WarrenError) -> [String] {
     let rest = lasting(without: node.id)
     guard !rest.isEmpty else {
       throw WarrenError(
         .failedPrecondition,
-        "\(node.id) is the only manager; without one there is no cluster; make a manager of another node first: warren node promote NODE")
+        "\(node.id) is the only manager; without one there is no cluster; make a manager of another node first: warren node promote NODE"
+      )
     }
     // A learner has no vote; whether it is there does not matter yet.
     let voters = rest.filter { overview.configuration.voters.contains($0.member) }
@@ -93,7 +103,9 @@ package struct MembershipRules {
     // Without anybody to lead after it, it could not go.
     if force, !voters.isEmpty { return ["it was forced: \(consequence)"] }
     let remedy =
-      missing.first.map { "start \(missing.joined(separator: ", ")) again, or remove it first: warren node remove \($0)" }
+      missing.first.map {
+        "start \(missing.joined(separator: ", ")) again, or remove it first: warren node remove \($0)"
+      }
       ?? "wait until another has caught up, or let one join"
     throw WarrenError(.failedPrecondition, "\(consequence); \(remedy)")
   }

@@ -1,19 +1,21 @@
 package import ClusterModel
 package import ClusterStore
 
-/// What becomes of the stored node when its worker comes or goes. Pure; the caller stores only what differs, so that a worker that
-/// reconnects to an idle cluster writes nothing.
+/// What becomes of the stored node when its worker comes or goes. Pure; the caller stores only what differs, so that a
+/// worker that reconnects to an idle cluster writes nothing.
 package enum NodeRegistration {
   /// The node as it is to be stored after its worker announced it.
   ///
-  /// Whether a node is a manager was decided when it joined, or by people: its worker's word does not change it. Availability belongs to people
-  /// and is kept, as are labels they set; a worker's own labels win over stored ones of the same name.
+  /// Whether a node is a manager was decided when it joined, or by people: its worker's word does not change it.
+  /// Availability belongs to people and is kept, as are labels they set; a worker's own labels win over stored ones of
+  /// the same name.
   /// - Parameter hasManagerCertificate: nil if the worker has shown no certificate with this announcement.
   package static func arrived(
     _ announced: ClusterNode, stored: ClusterNode?, hasManagerCertificate: Bool? = nil
   ) -> ClusterNode {
     var node = stored ?? announced
-    node.roles = stored.map { announced.roles.subtracting([.manager]).union($0.roles.intersection([.manager])) } ?? announced.roles
+    node.roles =
+      stored.map { announced.roles.subtracting([.manager]).union($0.roles.intersection([.manager])) } ?? announced.roles
     node.labels.merge(announced.labels) { _, new in new }
     node.description = announced.description
     if !announced.apiAddress.isEmpty { node.apiAddress = announced.apiAddress }
@@ -36,8 +38,9 @@ package enum NodeRegistration {
     announced.memberID == (stored.isManager ? stored.memberID : 0)
   }
 
-  /// The first worker that is back after all were down tells that the managers had been cut off from them, or all had been without power. The
-  /// others on which tasks may still run get as much time to come back as after a change of leader, before the first one gets those tasks.
+  /// The first worker that is back after all were down tells that the managers had been cut off from them, or all had
+  /// been without power. The others on which tasks may still run get as much time to come back as after a change of
+  /// leader, before the first one gets those tasks.
   package static func expected(with arrived: ClusterNode?, in view: StoreView) -> [ClusterNode] {
     guard let arrived, arrived.state == .down else { return [] }
     let others = view.nodes.filter { $0.isWorker && $0.id != arrived.id }

@@ -4,8 +4,8 @@ import Consensus
 import Orchestration
 
 package enum NodeRemoval {
-  /// Removes a node with everything that is on it, so that whoever planned it plans it elsewhere, but for jobs that are done; and remembers its keys
-  /// as those of a node that was removed.
+  /// Removes a node with everything that is on it, so that whoever planned it plans it elsewhere, but for jobs that are
+  /// done; and remembers its keys as those of a node that was removed.
   package static func removeNode(_ node: ClusterNode, in transaction: inout StoreTransaction) throws {
     // With more of them than a change may have, which are thousands, the rest goes, too, and is done again.
     var budget = TransactionBudget(bytes: maximumCommandSize / 2)

@@ -12,8 +12,9 @@ import ServiceLifecycle
 
 /// Which managers there are and where they are reached, as far as this one knows.
 ///
-/// From the store; from what members say when they connect, so that a changed address is known before it could be stored; and after a start from
-/// a file, because a manager that has been off must reach the others to learn what it missed.
+/// From the store; from what members say when they connect, so that a changed address is known before it could be
+/// stored; and after a start from a file, because a manager that has been off must reach the others to learn what it
+/// missed.
 package final class PeerBook: Sendable {
   package struct Entry: Codable, Sendable, Hashable {
     package var node: String
@@ -22,7 +23,8 @@ package final class PeerBook: Sendable {
     package var raftAddress: String
     package var apiAddress: String
 
-    /// Nil for a node that has no number among the members of Raft. Who is to go has one until it has gone: its vote counts until then.
+    /// Nil for a node that has no number among the members of Raft. Who is to go has one until it has gone: its vote
+    /// counts until then.
     package init?(_ node: ClusterNode) {
       guard node.memberID != 0 else { return nil }
       self.node = node.id.rawValue
@@ -69,7 +71,9 @@ package final class PeerBook: Sendable {
     if let bytes = try file.read() {
       do { entries = try JSONDecoder().decode([Entry].self, from: Data(bytes)) } catch {
         throw WarrenError(
-          .dataLoss, "\(file.path) cannot be read; restore a copy of it from another manager of this cluster, or rejoin this one", cause: error)
+          .dataLoss,
+          "\(file.path) cannot be read; restore a copy of it from another manager of this cluster, or rejoin this one",
+          cause: error)
       }
     }
     state = NIOLockedValueBox(State(entries: entries))
@@ -94,7 +98,8 @@ package final class PeerBook: Sendable {
     }
   }
 
-  /// What another manager has said of all of them; it counts until the store says something new. Returns when it is in the file.
+  /// What another manager has said of all of them; it counts until the store says something new. Returns when it is in
+  /// the file.
   package func learn(_ entries: [Entry]) {
     state.withLockedValue { state in
       if entries == state.entries { return }
@@ -107,13 +112,18 @@ package final class PeerBook: Sendable {
   /// A member has said where it is reached. Does not wait for the file.
   package func moved(_ member: MemberID, to address: HostPort) {
     state.withLockedValue { state in
-      guard let place = state.entries.firstIndex(where: { $0.memberID == member }), state.entries[place].raftAddress != address.description else {
+      guard let place = state.entries.firstIndex(where: { $0.memberID == member }),
+        state.entries[place].raftAddress != address.description
+      else {
         return
       }
       logger.notice(
         "manager.moved",
-        metadata: ["node": "\(state.entries[place].node)", "from": "\(state.entries[place].raftAddress)", "to": "\(address)"])
-      state.announced[member] = Announcement(address: address, instead: state.announced[member]?.instead ?? state.entries[place].raftAddress)
+        metadata: [
+          "node": "\(state.entries[place].node)", "from": "\(state.entries[place].raftAddress)", "to": "\(address)",
+        ])
+      state.announced[member] = Announcement(
+        address: address, instead: state.announced[member]?.instead ?? state.entries[place].raftAddress)
       state.entries[place].raftAddress = address.description
       keep(state)
     }
@@ -162,7 +172,9 @@ package final class PeerBook: Sendable {
     guard let (member, transport) = state.user else { return }
     var addresses: [MemberID: HostPort] = [:]
     for entry in state.entries { addresses[entry.memberID] = HostPort(entry.raftAddress) }
-    let former = state.former.compactMap { gone in HostPort(gone.raftAddress).map { (MemberID(rawValue: gone.memberID), $0) } }
+    let former = state.former.compactMap { gone in
+      HostPort(gone.raftAddress).map { (MemberID(rawValue: gone.memberID), $0) }
+    }
     transport.setPeers(addresses, former: Dictionary(former) { $1 })
     member.setNames(Dictionary(state.entries.map { ($0.memberID, "\($0.node) (\($0.raftAddress))") }) { $1 })
   }
@@ -182,8 +194,8 @@ package struct PeerBookKeeper: Service {
 
   package func run() async throws {
     await cancelWhenGracefulShutdown {
-      // Before that the store is as it was when this manager went off, and the book knows more. A barrier waits for a leader by itself; the
-      // pause is for a log that refuses at once.
+      // Before that the store is as it was when this manager went off, and the book knows more. A barrier waits for a
+      // leader by itself; the pause is for a log that refuses at once.
       while !Task.isCancelled, (try? await log.readBarrier()) == nil { try? await Task.sleep(for: .seconds(1)) }
       await store.follow([.node]) { book.update(from: $0.nodes, former: $0.cluster?.formerManagers ?? []) }
     }

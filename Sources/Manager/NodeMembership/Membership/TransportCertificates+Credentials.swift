@@ -10,14 +10,16 @@ import X509
 extension TransportCertificates {
   /// - Parameters:
   ///   - book: which member a node is; who is not in it is none.
-  ///   - store: has the keys of removed nodes. Which keys the others have it may not know: they renew them while this manager is away, and it
-  ///     learns that from them only.
+  ///   - store: has the keys of removed nodes. Which keys the others have it may not know: they renew them while this
+  ///     manager is away, and it learns that from them only.
   package init(_ credentials: NodeCredentials, book: PeerBook, store: ClusterStore) throws {
     let trust = credentials.trust
     let cluster = credentials.identity.cluster
-    // What a removed node says counts no more, be it of itself or of others; nor what is said with a certificate that was revoked.
+    // What a removed node says counts no more, be it of itself or of others; nor what is said with a certificate that
+    // was revoked.
     let manager = { @Sendable (shown: NIOSSLCertificate) -> NodeIdentity? in
-      guard let certificate = try? Certificate(derEncoded: shown.toDERBytes()), let identity = certificate.claimedIdentity,
+      guard let certificate = try? Certificate(derEncoded: shown.toDERBytes()),
+        let identity = certificate.claimedIdentity,
         identity.role == .manager, identity.cluster == cluster,
         store.view.cluster?.revoked.contains(where: { $0.serial == certificate.serialText }) != true,
         store.view.cluster?.removedKeys.contains(certificate.keyFingerprint) != true

@@ -8,8 +8,12 @@ import WarrenProto
 
 extension Backup {
   /// - Parameter term: at the time; a log that begins with the backup goes on in it.
-  package init(_ view: StoreView, term: Term, madeBy node: NodeID, version: String, at now: Timestamp, keys: SealingKeyring) throws {
-    guard let cluster = view.cluster else { throw WarrenError(.failedPrecondition, "there is no cluster yet that could be backed up; try again") }
+  package init(
+    _ view: StoreView, term: Term, madeBy node: NodeID, version: String, at now: Timestamp, keys: SealingKeyring
+  ) throws {
+    guard let cluster = view.cluster else {
+      throw WarrenError(.failedPrecondition, "there is no cluster yet that could be backed up; try again")
+    }
     let state = try view.encodeSnapshot()
     let header = Warren_V1_BackupHeader.with {
       $0.clusterID = cluster.id.rawValue
@@ -24,7 +28,8 @@ extension Backup {
     self.init(header: header, state: state)
   }
 
-  /// The state, checked as far as a manager can check it: it is of the cluster that the header names, and its authority opens with the keys.
+  /// The state, checked as far as a manager can check it: it is of the cluster that the header names, and its authority
+  /// opens with the keys.
   /// - Throws: `dataLoss`; nobody can use it then.
   package func view() throws -> StoreView {
     let view = try StoreView(snapshot: state, index: header.index)

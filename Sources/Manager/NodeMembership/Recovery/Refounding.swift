@@ -3,11 +3,12 @@ package import ClusterStore
 import Orchestration
 import Raft
 
-/// What becomes of a cluster's state when the cluster goes on under one manager without the others, from what that one has or from a backup.
-/// Pure.
+/// What becomes of a cluster's state when the cluster goes on under one manager without the others, from what that one
+/// has or from a backup. Pure.
 ///
-/// The cluster stays what it is: its authority, tokens, services, secrets and workers. Its managers are a new group, with member numbers that
-/// are higher than any before: so whatever the old ones remember, sign or vote counts no more with anybody who has heard of the new group.
+/// The cluster stays what it is: its authority, tokens, services, secrets and workers. Its managers are a new group,
+/// with member numbers that are higher than any before: so whatever the old ones remember, sign or vote counts no more
+/// with anybody who has heard of the new group.
 package struct Refounding: Sendable, Equatable {
   /// The manager that the new group begins with.
   package var manager: NodeID
@@ -17,7 +18,8 @@ package struct Refounding: Sendable, Equatable {
   /// When the backup was made; nil when it is the manager's own state.
   package var backup: Timestamp?
 
-  /// Entries that may have been written after those in the state. Versions of objects are numbers of entries: none is to mean two things.
+  /// Entries that may have been written after those in the state. Versions of objects are numbers of entries: none is
+  /// to mean two things.
   private static let gap: LogIndex = 1_000_000
 
   package init(manager: NodeID, runsContainers: Bool, now: Timestamp, backup: Timestamp? = nil) {
@@ -27,9 +29,10 @@ package struct Refounding: Sendable, Equatable {
     self.backup = backup
   }
 
-  /// The number of the new group's first member: the time, since nobody knows which numbers were given after the state that is left was written;
-  /// more than any known one, should the clock be wrong. In milliseconds, so that of two groups that are founded at once one has the higher number
-  /// and fences the other. Earlier versions took seconds, which are fewer.
+  /// The number of the new group's first member: the time, since nobody knows which numbers were given after the state
+  /// that is left was written; more than any known one, should the clock be wrong. In milliseconds, so that of two
+  /// groups that are founded at once one has the higher number and fences the other. Earlier versions took seconds,
+  /// which are fewer.
   package func founder(of view: StoreView) -> UInt64 {
     let known = view.nodes.map(\.memberID).max() ?? 0
     let least = max(known, view.cluster?.lastMemberID ?? 0, view.cluster?.founder ?? 0) + 1000
@@ -44,7 +47,8 @@ package struct Refounding: Sendable, Equatable {
   /// - Throws: `dataLoss` when the state is not that of a cluster.
   package func callAsFunction(_ before: StoreView) throws(WarrenError) -> StoreView {
     guard var cluster = before.cluster else {
-      throw WarrenError(.dataLoss, "there is no cluster in the state; take a newer backup, or make a cluster with: warren cluster init")
+      throw WarrenError(
+        .dataLoss, "there is no cluster in the state; take a newer backup, or make a cluster with: warren cluster init")
     }
     let number = founder(of: before)
     let others = givenUp(in: before)
@@ -57,7 +61,8 @@ package struct Refounding: Sendable, Equatable {
       if backup != nil {
         // Another machine may come back under this name: it is not the one that goes on.
         if own.memberID != 0 {
-          cluster.formerManagers.append(Cluster.FormerManager(node: own.id, memberID: own.memberID, raftAddress: own.raftAddress))
+          cluster.formerManagers.append(
+            Cluster.FormerManager(node: own.id, memberID: own.memberID, raftAddress: own.raftAddress))
         }
         (own.keys, own.keysSince) = ([], now)
       }
@@ -70,8 +75,8 @@ package struct Refounding: Sendable, Equatable {
     for node in others { view.remove(node) }
     (cluster.founder, cluster.lastMemberID) = (number, number)
     if let backup {
-      // Workers that were away since an earlier restoration may have their certificate from before that one. Of the others the backup knows all
-      // keys but those that are newer than it.
+      // Workers that were away since an earlier restoration may have their certificate from before that one. Of the
+      // others the backup knows all keys but those that are newer than it.
       let earlier = cluster.restoration
       for var node in view.nodes where node.keysSince != nil && node.keysSince == earlier?.at {
         node.keysSince = backup

@@ -6,7 +6,8 @@ package import RaftStorage
 
 /// The cluster's state outside a running manager.
 package enum StoredState {
-  /// What a log holds that nobody has open: its snapshot, and all entries after it, be they known to be committed or not.
+  /// What a log holds that nobody has open: its snapshot, and all entries after it, be they known to be committed or
+  /// not.
   /// - Throws: `.dataLoss` when they cannot be understood.
   package static func view(snapshot: (index: LogIndex, data: [UInt8])?, entries: [Entry]) throws -> StoreView {
     let store = ClusterStore(now: { .epoch })

@@ -6,7 +6,8 @@ import Metrics
 import Orchestration
 import ServiceLifecycle
 
-/// The orchestrator and the scheduler at work: they wake when the store changes, and by a timer only where a back-off ends.
+/// The orchestrator and the scheduler at work: they wake when the store changes, and by a timer only where a back-off
+/// ends.
 package actor ControlLoops: Service {
   private let context: LoopContext
   private let now: @Sendable () -> Timestamp
@@ -53,8 +54,8 @@ package actor ControlLoops: Service {
               signal.yield()
             }
           }
-          // A pass looks at all tasks, however few are new: in a burst fewer and larger ones get further, and leave processor time for calls.
-          // Not by `clock`, since it is about this machine's time.
+          // A pass looks at all tasks, however few are new: in a burst fewer and larger ones get further, and leave
+          // processor time for calls. Not by `clock`, since it is about this machine's time.
           if let worked { try? await Task.sleep(for: min(worked, Self.longestRest)) }
         }
         group.cancelAll()

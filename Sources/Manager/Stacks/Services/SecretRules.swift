@@ -50,7 +50,8 @@ package enum SecretRules {
     try removeValues(of: secret, keeping: retained.union([secret.currentValue]), in: &transaction)
   }
 
-  /// Starts a rollout to the secret's current version for services that use another one, as many as fit one transaction.
+  /// Starts a rollout to the secret's current version for services that use another one, as many as fit one
+  /// transaction.
   /// - Parameter done: services to leave alone. One of them may have been rolled back since.
   /// - Returns: the services that it changed; none when there are no more.
   package static func rollOut(
@@ -64,7 +65,9 @@ package enum SecretRules {
       guard let old = transaction.view.service(serviceID), !old.deleting else { continue }
       var service = old
       var template = service.spec.task
-      template.container.updateSecretReferences { _, reference in if reference.secretID == id { reference.pin(to: secret) } }
+      template.container.updateSecretReferences { _, reference in
+        if reference.secretID == id { reference.pin(to: secret) }
+      }
       guard template != service.spec.task else { continue }
       service.update(to: template, at: now)
       guard budget.take(service) else { break }
@@ -129,6 +132,7 @@ package enum SecretRules {
       : value.fitsEnvironment ? nil : "its value is not UTF-8 text of at most \(limit) without NUL bytes"
     guard let reason else { return }
     throw WarrenError(
-      .failedPrecondition, "secret \(secret.name) cannot be an environment variable; \(reason); mount it with --secret instead")
+      .failedPrecondition,
+      "secret \(secret.name) cannot be an environment variable; \(reason); mount it with --secret instead")
   }
 }

@@ -48,8 +48,11 @@ package struct ServiceUpdate: Sendable {
       let spec = try ServiceSpec(wire: request.spec)
       try spec.validate()
       change = .spec(spec)
-    case (true, true): throw WarrenError(.invalidArgument, "both replicas and a spec are given; they may disagree; give one of the two")
-    case (false, false): throw WarrenError(.invalidArgument, "nothing to change is given; neither replicas nor a spec; give one of the two")
+    case (true, true):
+      throw WarrenError(.invalidArgument, "both replicas and a spec are given; they may disagree; give one of the two")
+    case (false, false):
+      throw WarrenError(
+        .invalidArgument, "nothing to change is given; neither replicas nor a spec; give one of the two")
     }
   }
 
@@ -60,25 +63,32 @@ package struct ServiceUpdate: Sendable {
   }
 
   /// The service as it becomes.
-  package func apply(to old: ClusterService, in transaction: inout StoreTransaction, now: Timestamp) throws -> ClusterService {
+  package func apply(to old: ClusterService, in transaction: inout StoreTransaction, now: Timestamp) throws
+    -> ClusterService
+  {
     let name = old.spec.name
     try old.requireChangeable()
     if let version, version != old.meta.version {
       throw WarrenError(
         .conflict,
-        "service \(name) was changed by someone else; it is at version \(old.meta.version), not \(version); read it again and repeat the change")
+        "service \(name) was changed by someone else; it is at version \(old.meta.version), not \(version); read it again and repeat the change"
+      )
     }
     var new = old
     switch change {
     case .scale(let replicas):
       guard case .replicated = old.spec.mode else {
-        throw WarrenError(.failedPrecondition, "service \(name) cannot be scaled; it is global, one task on every node; add or remove nodes")
+        throw WarrenError(
+          .failedPrecondition,
+          "service \(name) cannot be scaled; it is global, one task on every node; add or remove nodes")
       }
       new.spec.mode = .replicated(replicas: replicas)
       try new.spec.validateModeOfJob()
     case .spec(var spec):
       if spec.name.lowercased() != name.lowercased() {
-        throw WarrenError(.invalidArgument, "service \(name) cannot be renamed to \(spec.name); tasks carry the name; create a new service instead")
+        throw WarrenError(
+          .invalidArgument,
+          "service \(name) cannot be renamed to \(spec.name); tasks carry the name; create a new service instead")
       }
       if (old.spec.mode == .global) != (spec.mode == .global) {
         throw WarrenError.invalid(
@@ -149,7 +159,9 @@ extension TaskSpec {
 
   fileprivate func means(_ other: TaskSpec) -> Bool {
     var (own, other) = (meaning, other.meaning)
-    guard (try? ImageReference(own.container.image)) == (try? ImageReference(other.container.image)) else { return false }
+    guard (try? ImageReference(own.container.image)) == (try? ImageReference(other.container.image)) else {
+      return false
+    }
     (own.container.image, other.container.image) = ("", "")
     return own == other
   }
@@ -159,7 +171,9 @@ extension ClusterService {
   /// - Throws: `failedPrecondition` when it is being deleted.
   package func requireChangeable() throws(WarrenError) {
     if deleting {
-      throw WarrenError(.failedPrecondition, "service \(spec.name) is being deleted; it can no longer be changed; recreate it when it is gone")
+      throw WarrenError(
+        .failedPrecondition,
+        "service \(spec.name) is being deleted; it can no longer be changed; recreate it when it is gone")
     }
   }
 }

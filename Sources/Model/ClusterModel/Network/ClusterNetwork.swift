@@ -46,7 +46,9 @@ extension TaskSpec {
   }
 
   /// Whether it would lose a setting on a node's bridge.
-  package var needsClusterNetwork: Bool { !networks.isEmpty || !networkAliases.isEmpty || ports.contains(where: \.isMesh) }
+  package var needsClusterNetwork: Bool {
+    !networks.isEmpty || !networkAliases.isEmpty || ports.contains(where: \.isMesh)
+  }
 
   /// The addresses that its task has beside the one from the cluster's range, in the order of its networks.
   package var fixedAddresses: [IPv4Address] { networks.compactMap(\.address) }

@@ -15,7 +15,9 @@ package struct ClusterRange: Hashable, Sendable, CustomStringConvertible {
     guard let subnet = try? IPv4Subnet(text), (8...20).contains(subnet.prefixLength) else {
       throw .invalid(what, "it is not an IPv4 subnet of /8 to /20", "use for example 10.72.0.0/13")
     }
-    guard subnet.description == text else { throw .invalid(what, "it does not begin at its first address", "use \(subnet)") }
+    guard subnet.description == text else {
+      throw .invalid(what, "it does not begin at its first address", "use \(subnet)")
+    }
     if let other = IPv4Subnet.reserved.first(where: subnet.overlaps) {
       throw .invalid(what, "it overlaps the reserved addresses \(other)", "use for example 10.72.0.0/13")
     }
@@ -25,7 +27,9 @@ package struct ClusterRange: Hashable, Sendable, CustomStringConvertible {
   package var description: String { subnet.description }
 
   /// Block 0 is left out: its place in a lane would be the lane's network address.
-  package var blocks: [IPv4Subnet] { (1..<subnet.count / 256 / 8 * 7).map { IPv4Subnet(address: subnet[$0 * 256], prefixLength: 24) } }
+  package var blocks: [IPv4Subnet] {
+    (1..<subnet.count / 256 / 8 * 7).map { IPv4Subnet(address: subnet[$0 * 256], prefixLength: 24) }
+  }
 
   package var virtualIPs: IPv4Subnet { sixteenth(14) }
   package var lanes: IPv4Subnet { sixteenth(15) }

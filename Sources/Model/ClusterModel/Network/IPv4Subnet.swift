@@ -9,7 +9,8 @@ package struct IPv4Subnet: Hashable, Sendable, CustomStringConvertible {
   /// - Throws: `invalidArgument` for anything but `a.b.c.d/n` with n from 0 to 32.
   package init(_ text: String) throws(WarrenError) {
     let parts = text.fields(separator: "/")
-    guard parts.count == 2, let address = IPv4Address(parts[0]), let length = Int(parts[1]), (0...32).contains(length) else {
+    guard parts.count == 2, let address = IPv4Address(parts[0]), let length = Int(parts[1]), (0...32).contains(length)
+    else {
       throw WarrenError(.invalidArgument, "'\(text)' is not an IPv4 subnet; write it as 10.88.0.0/16")
     }
     self.init(address: address, prefixLength: length)
@@ -24,7 +25,9 @@ package struct IPv4Subnet: Hashable, Sendable, CustomStringConvertible {
   /// The number of addresses.
   package var count: Int { 1 << (32 - prefixLength) }
 
-  package subscript(offset: Int) -> IPv4Address { IPv4Address(rawValue: network.rawValue &+ UInt32(truncatingIfNeeded: offset)) }
+  package subscript(offset: Int) -> IPv4Address {
+    IPv4Address(rawValue: network.rawValue &+ UInt32(truncatingIfNeeded: offset))
+  }
 
   /// The first usable address, which the node takes.
   package var gateway: IPv4Address { self[1] }

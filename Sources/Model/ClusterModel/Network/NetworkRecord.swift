@@ -52,7 +52,8 @@ package struct MeshPeer: Hashable, Sendable, Identifiable {
     let advertised = node.isManager ? HostPort(node.apiAddress).map { [$0.host] } ?? [] : []
     self.init(
       id: node.id, publicKey: underlay.publicKey, port: underlay.port,
-      hosts: advertised + underlay.addresses.filter { !advertised.contains($0) }, blocks: node.blocks, relayLane: node.relayLane)
+      hosts: advertised + underlay.addresses.filter { !advertised.contains($0) }, blocks: node.blocks,
+      relayLane: node.relayLane)
   }
 
   /// The node's own address in the cluster network.

@@ -32,7 +32,9 @@ package struct SecretReference: Hashable, Sendable {
   package var valueID: SecretValue.ID { SecretValue.id(of: secretID, version: version) }
 
   /// Refers to the secret's current version.
-  package mutating func pin(to secret: ClusterSecret) { (name, secretID, version) = (secret.name, secret.id, secret.version) }
+  package mutating func pin(to secret: ClusterSecret) {
+    (name, secretID, version) = (secret.name, secret.id, secret.version)
+  }
 }
 
 extension ContainerSpec {
@@ -42,7 +44,9 @@ extension ContainerSpec {
     secrets.map { (.secretFile, $0) } + secretEnv.map { (.environment, $0) } + configs.map { (.configFile, $0) }
   }
 
-  package mutating func updateSecretReferences(_ body: (SecretReference.Use, inout SecretReference) throws -> Void) rethrows {
+  package mutating func updateSecretReferences(_ body: (SecretReference.Use, inout SecretReference) throws -> Void)
+    rethrows
+  {
     for index in secrets.indices { try body(.secretFile, &secrets[index]) }
     for index in secretEnv.indices { try body(.environment, &secretEnv[index]) }
     for index in configs.indices { try body(.configFile, &configs[index]) }

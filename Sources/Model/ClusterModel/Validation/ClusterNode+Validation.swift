@@ -11,10 +11,14 @@ extension ClusterNode {
     if Set(description.ownPorts.map(\.use)).count != description.ownPorts.count {
       throw .invalid("the ports of node \(id) are not valid", "a use is listed twice", "list each use once")
     }
-    if roles.isEmpty { throw .invalid("node \(id) has no role", "it is neither manager nor worker", "start it as one of them") }
+    if roles.isEmpty {
+      throw .invalid("node \(id) has no role", "it is neither manager nor worker", "start it as one of them")
+    }
     let size = description.approximateBytes + apiAddress.utf8.count + raftAddress.utf8.count
     if size > Self.longestDescription {
-      throw .invalid("the description of node \(id) is not valid", "it has \(size) bytes", "keep it within \(Self.longestDescription)")
+      throw .invalid(
+        "the description of node \(id) is not valid", "it has \(size) bytes",
+        "keep it within \(Self.longestDescription)")
     }
   }
 
@@ -22,13 +26,16 @@ extension ClusterNode {
   package static func validate(id: NodeID) throws(WarrenError) {
     let text = id.rawValue
     let what = "node id \(text.quoted) is not valid"
-    let remedy = "use 1 to 253 letters, digits, dots, hyphens and underscores, beginning with a letter or digit (--node-id)"
+    let remedy =
+      "use 1 to 253 letters, digits, dots, hyphens and underscores, beginning with a letter or digit (--node-id)"
     if text.isEmpty { throw .invalid(what, "it is empty", remedy) }
     if text.utf8.count > 253 { throw .invalid(what, "it has \(text.utf8.count) characters", remedy) }
     if let bad = text.firstForbidden(allowing: "._-") {
       throw .invalid(what, "it contains \(bad.quoted)", remedy)
     }
-    if text.unicodeScalars.first?.isASCIIAlphanumeric != true { throw .invalid(what, "it does not begin with a letter or digit", remedy) }
+    if text.unicodeScalars.first?.isASCIIAlphanumeric != true {
+      throw .invalid(what, "it does not begin with a letter or digit", remedy)
+    }
   }
 }
 

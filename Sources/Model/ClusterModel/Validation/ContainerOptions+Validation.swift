@@ -1,27 +1,42 @@
 extension ContainerOptions {
   /// - Throws: `invalidArgument` naming the value that is wrong.
   func validate() throws(WarrenError) {
-    func require(_ values: [String], _ what: String, _ remedy: String, _ isValid: (String) -> Bool) throws(WarrenError) {
+    func require(_ values: [String], _ what: String, _ remedy: String, _ isValid: (String) -> Bool) throws(WarrenError)
+    {
       try values.validateCount(atMost: 256, of: "values of \(what)")
       guard let bad = values.first(where: { !isValid($0) }) else { return }
       throw WarrenError(.invalidArgument, "\(what) \(bad.quoted) is not valid; \(remedy)")
     }
     // They are written into files, a word or a line each.
-    let isWord = { (text: String) in (1...255).contains(text.utf8.count) && text.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7f } }
-    try require(sysctls, "sysctl", "use KEY=VALUE with a key of a namespace: net.*, fs.mqueue.*, kernel.shm*, kernel.msg* or kernel.sem") { text in
+    let isWord = { (text: String) in
+      (1...255).contains(text.utf8.count) && text.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7f }
+    }
+    try require(
+      sysctls, "sysctl",
+      "use KEY=VALUE with a key of a namespace: net.*, fs.mqueue.*, kernel.shm*, kernel.msg* or kernel.sem"
+    ) { text in
       let prefixes = ["net.", "fs.mqueue.", "kernel.shm", "kernel.msg", "kernel.sem", "kernel.domainname"]
-      return isWord(text.keyAndValue.key) && !text.keyAndValue.value.isEmpty && !text.hasNUL && prefixes.contains(where: text.hasPrefix)
+      return isWord(text.keyAndValue.key) && !text.keyAndValue.value.isEmpty && !text.hasNUL
+        && prefixes.contains(where: text.hasPrefix)
     }
     try require(extraHosts, "extra host", "use NAME=ADDRESS, or NAME=\(Self.hostGateway) for the node") {
-      isWord($0.keyAndValue.key) && ($0.keyAndValue.value == Self.hostGateway || IPAddressText.isValid($0.keyAndValue.value))
+      isWord($0.keyAndValue.key)
+        && ($0.keyAndValue.value == Self.hostGateway || IPAddressText.isValid($0.keyAndValue.value))
     }
     try require(dns, "DNS server", "use an IP address", IPAddressText.isValid)
     try require(dnsSearch + dnsOptions + groups, "DNS setting or group", "use one word", isWord)
-    try require(securityOptions, "security option", "use seccomp=unconfined, systempaths=unconfined or apparmor=PROFILE") {
-      ["seccomp=unconfined", "systempaths=unconfined"].contains($0) || $0.hasPrefix("apparmor=") && isWord($0.keyAndValue.value)
+    try require(
+      securityOptions, "security option", "use seccomp=unconfined, systempaths=unconfined or apparmor=PROFILE"
+    ) {
+      ["seccomp=unconfined", "systempaths=unconfined"].contains($0)
+        || $0.hasPrefix("apparmor=") && isWord($0.keyAndValue.value)
     }
-    try require(deviceCgroupRules, "device cgroup rule", "use for example 'c 189:* rmw'") { DeviceCgroupRule($0) != nil }
-    try require(dockerAPIPaths, "Docker API path", "use an absolute path") { $0.isCleanAbsolutePath && $0.normalisedPath != "/" }
+    try require(deviceCgroupRules, "device cgroup rule", "use for example 'c 189:* rmw'") {
+      DeviceCgroupRule($0) != nil
+    }
+    try require(dockerAPIPaths, "Docker API path", "use an absolute path") {
+      $0.isCleanAbsolutePath && $0.normalisedPath != "/"
+    }
     try require(exposedPorts, "exposed port", "use for example 80/tcp") { ExposedPort($0) != nil }
     try require(unsetEnv, "variable to unset", "use its name") { !$0.isEmpty && !$0.contains("=") && !$0.hasNUL }
     for paths in [livePaths.map(\.source), livePaths.map(\.target)] {

@@ -19,13 +19,18 @@ extension ContainerSpec {
 
   private func validateArguments() throws(WarrenError) {
     for argument in (entrypoint ?? []) + args {
-      if argument.hasNUL { throw .invalid("argument \(argument.quoted) is not valid", "it contains a NUL byte", "remove it") }
+      if argument.hasNUL {
+        throw .invalid("argument \(argument.quoted) is not valid", "it contains a NUL byte", "remove it")
+      }
       if argument.utf8.count > Self.longestArgument {
         throw .invalid(
-          "an argument is too long", "it has \(argument.utf8.count) bytes, the kernel takes \(Self.longestArgument)", "pass it in a file")
+          "an argument is too long", "it has \(argument.utf8.count) bytes, the kernel takes \(Self.longestArgument)",
+          "pass it in a file")
       }
     }
-    if entrypoint?.first == "" { throw .invalid("the entrypoint is not valid", "its first word is empty", "name the program to run") }
+    if entrypoint?.first == "" {
+      throw .invalid("the entrypoint is not valid", "its first word is empty", "name the program to run")
+    }
   }
 
   private func validateEnvironment() throws(WarrenError) {
@@ -35,14 +40,21 @@ extension ContainerSpec {
         throw .invalid("environment entry \(entry.quoted) is not valid", "it has no =", "write it as KEY=VALUE")
       }
       let key = String(entry[..<separator])
-      if key.isEmpty { throw .invalid("an environment entry is not valid", "there is nothing before its =", "write it as KEY=VALUE") }
-      if let bad = key.unicodeScalars.first(where: { $0.value <= 0x20 || $0.value == 0x7F }) {
-        throw .invalid("environment key \(key.quoted) is not valid", "it contains \(bad == " " ? "a blank" : "a control character")", "remove it")
+      if key.isEmpty {
+        throw .invalid("an environment entry is not valid", "there is nothing before its =", "write it as KEY=VALUE")
       }
-      if entry.hasNUL { throw .invalid("the value of environment key \(key.quoted) is not valid", "it contains a NUL byte", "remove it") }
+      if let bad = key.unicodeScalars.first(where: { $0.value <= 0x20 || $0.value == 0x7F }) {
+        throw .invalid(
+          "environment key \(key.quoted) is not valid", "it contains \(bad == " " ? "a blank" : "a control character")",
+          "remove it")
+      }
+      if entry.hasNUL {
+        throw .invalid("the value of environment key \(key.quoted) is not valid", "it contains a NUL byte", "remove it")
+      }
       if entry.utf8.count > Self.longestArgument {
         throw .invalid(
-          "environment entry \(key.quoted) is too long", "it has \(entry.utf8.count) bytes, the kernel takes \(Self.longestArgument)",
+          "environment entry \(key.quoted) is too long",
+          "it has \(entry.utf8.count) bytes, the kernel takes \(Self.longestArgument)",
           "pass it in a file")
       }
     }
@@ -65,7 +77,9 @@ extension ContainerSpec {
       }
     }
     if !workingDirectory.isEmpty, !workingDirectory.isCleanAbsolutePath {
-      throw .invalid("working directory \(workingDirectory.quoted) is not valid", "it is not an absolute path", "begin it with / and leave out ..")
+      throw .invalid(
+        "working directory \(workingDirectory.quoted) is not valid", "it is not an absolute path",
+        "begin it with / and leave out ..")
     }
     if !hostname.isEmpty {
       let what = "hostname \(hostname.quoted) is not valid"
@@ -79,7 +93,8 @@ extension ContainerSpec {
   private func validatePrivileges() throws(WarrenError) {
     for name in capAdd + capDrop where !LinuxNames.isCapability(name) {
       throw .invalid(
-        "capability \(name.quoted) is not valid", "Linux does not have it", "use a name of capabilities(7), such as NET_ADMIN, or ALL")
+        "capability \(name.quoted) is not valid", "Linux does not have it",
+        "use a name of capabilities(7), such as NET_ADMIN, or ALL")
     }
     for device in devices {
       let parts = device.fields(separator: ":").map(String.init)
@@ -89,7 +104,9 @@ extension ContainerSpec {
       if let path = parts.prefix(2).first(where: { !$0.isCleanAbsolutePath }) {
         throw .invalid(what, "\(path.quoted) is not an absolute path", remedy)
       }
-      if parts.count == 3, parts[2].isEmpty || !parts[2].allSatisfy({ "rwm".contains($0) }) || Set(parts[2]).count != parts[2].count {
+      if parts.count == 3,
+        parts[2].isEmpty || !parts[2].allSatisfy({ "rwm".contains($0) }) || Set(parts[2]).count != parts[2].count
+      {
         throw .invalid(what, "\(parts[2].quoted) is not made of r, w and m", remedy)
       }
     }
@@ -101,7 +118,8 @@ extension ContainerSpec {
     }
     if !stopSignal.isEmpty, !LinuxNames.isSignal(stopSignal) {
       throw .invalid(
-        "stop signal \(stopSignal.quoted) is not valid", "Linux has no such signal", "use a name such as SIGTERM, or a number from 1 to 64")
+        "stop signal \(stopSignal.quoted) is not valid", "Linux has no such signal",
+        "use a name such as SIGTERM, or a number from 1 to 64")
     }
   }
 }
@@ -112,20 +130,29 @@ extension Mount {
     var targets: Set<String> = []
     for mount in mounts {
       let what = "mount at \(mount.target.quoted) is not valid"
-      if !mount.target.isCleanAbsolutePath { throw .invalid(what, "its target is not an absolute path", "begin it with / and leave out ..") }
+      if !mount.target.isCleanAbsolutePath {
+        throw .invalid(what, "its target is not an absolute path", "begin it with / and leave out ..")
+      }
       let target = mount.target.normalisedPath
       if target == "/" { throw .invalid(what, "it would hide the whole image", "mount below /") }
-      if !targets.insert(target).inserted { throw .invalid(what, "two mounts have this target", "mount each target once") }
+      if !targets.insert(target).inserted {
+        throw .invalid(what, "two mounts have this target", "mount each target once")
+      }
       try mount.validateOptions(what)
       switch mount.kind {
       case .bind:
         if !mount.source.isCleanAbsolutePath {
-          throw .invalid(what, "its source \(mount.source.quoted) is not an absolute path", "name a folder or file of the node, beginning with /")
+          throw .invalid(
+            what, "its source \(mount.source.quoted) is not an absolute path",
+            "name a folder or file of the node, beginning with /")
         }
-      case .volume: if !mount.source.isEmpty { try ClusterVolume.validate(name: TaskTemplate.sample.expand(mount.source)) }
+      case .volume:
+        if !mount.source.isEmpty { try ClusterVolume.validate(name: TaskTemplate.sample.expand(mount.source)) }
       case .tmpfs:
         if !mount.source.isEmpty { throw .invalid(what, "a tmpfs has no source", "leave the source out") }
-        if mount.tmpfsSizeBytes > UInt64(Int64.max) { throw .invalid(what, "its size is out of range", "use a smaller size") }
+        if mount.tmpfsSizeBytes > UInt64(Int64.max) {
+          throw .invalid(what, "its size is out of range", "use a smaller size")
+        }
       }
     }
   }
@@ -137,11 +164,13 @@ extension Ulimit {
     for ulimit in ulimits {
       let what = "ulimit \(ulimit.name.quoted) is not valid"
       if !LinuxNames.ulimits.contains(ulimit.name) {
-        throw .invalid(what, "Linux has no such ulimit", "use one of \(LinuxNames.ulimits.sorted().joined(separator: ", "))")
+        throw .invalid(
+          what, "Linux has no such ulimit", "use one of \(LinuxNames.ulimits.sorted().joined(separator: ", "))")
       }
       if !names.insert(ulimit.name).inserted { throw .invalid(what, "it is given twice", "give it once") }
       if ulimit.soft > ulimit.hard {
-        throw .invalid(what, "its soft limit \(ulimit.soft) is above the hard limit \(ulimit.hard)", "lower the soft limit")
+        throw .invalid(
+          what, "its soft limit \(ulimit.soft) is above the hard limit \(ulimit.hard)", "lower the soft limit")
       }
     }
   }

@@ -8,7 +8,8 @@ extension HealthCheck {
     try validateProbe(role)
     let least = Duration.milliseconds(10)
     for (what, time, shortest) in [
-      ("interval", interval, least), ("timeout", timeout, least), ("start interval", startInterval, least), ("start period", startPeriod, .zero),
+      ("interval", interval, least), ("timeout", timeout, least), ("start interval", startInterval, least),
+      ("start period", startPeriod, .zero),
     ] where time < shortest || time > Self.longestTime {
       throw .outOfRange("\(role) \(what) \(time)", use: "\(shortest == .zero ? "0s" : "10ms") to 24h")
     }
@@ -19,20 +20,27 @@ extension HealthCheck {
     switch probe {
     case .exec(let command):
       guard let program = command.first, !program.isEmpty else {
-        throw .invalid("the \(role) check is not valid", "its command is empty", "give a program, for example exec:pg_isready")
+        throw .invalid(
+          "the \(role) check is not valid", "its command is empty", "give a program, for example exec:pg_isready")
       }
-      if command.reduce(0, { $0 + $1.utf8.count + 1 }) > Self.mostCommandBytes || command.contains(where: { $0.contains("\0") }) {
-        throw .invalid("the \(role) check is not valid", "its command is too long, or has a NUL in it", "put it into a script")
+      if command.reduce(0, { $0 + $1.utf8.count + 1 }) > Self.mostCommandBytes
+        || command.contains(where: { $0.contains("\0") })
+      {
+        throw .invalid(
+          "the \(role) check is not valid", "its command is too long, or has a NUL in it", "put it into a script")
       }
     case .http(let port, let path):
       try validate(port, role)
       if !path.hasPrefix("/") || path.utf8.count > 2048 || path.utf8.contains(where: { $0 <= 0x20 || $0 == 0x7f }) {
-        throw .invalid("the \(role) check's path \(path.quoted) is not valid", "it is not a URL path", "use for example /healthz")
+        throw .invalid(
+          "the \(role) check's path \(path.quoted) is not valid", "it is not a URL path", "use for example /healthz")
       }
     case .tcp(let port): try validate(port, role)
     case .grpc(let port, let service):
       try validate(port, role)
-      if service.utf8.count > 256 { throw .invalid("the \(role) check's service is not valid", "it is too long", "use at most 256 characters") }
+      if service.utf8.count > 256 {
+        throw .invalid("the \(role) check's service is not valid", "it is too long", "use at most 256 characters")
+      }
     }
   }
 

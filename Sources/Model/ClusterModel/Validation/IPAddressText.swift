@@ -1,9 +1,10 @@
-/// The syntax of IP addresses: for checking input before anything parses it for real, and for limits that count who comes from where.
+/// The syntax of IP addresses: for checking input before anything parses it for real, and for limits that count who
+/// comes from where.
 package enum IPAddressText {
   package static func isValid(_ text: String) -> Bool { isIPv4(text) || isIPv6(text) }
 
-  /// What limits for each source count as one: an IPv4 address, also when an IPv6 socket has taken it (`::ffff:10.0.0.1`), or the first 64 bits of
-  /// an IPv6 address, since who has one has all that begin like it.
+  /// What limits for each source count as one: an IPv4 address, also when an IPv6 socket has taken it
+  /// (`::ffff:10.0.0.1`), or the first 64 bits of an IPv6 address, since who has one has all that begin like it.
   /// - Parameter address: as the kernel writes it. Any other text is its own source.
   package static func source(of address: String) -> String {
     let parts = address.fields(separator: ":")

@@ -12,7 +12,8 @@ extension ClusterSecret.Kind {
 
   package func validate(size: Int) throws(WarrenError) {
     if size <= maximumBytes { return }
-    throw .invalid("the value is too large", "a \(noun) holds at most \(ByteCount.text(Int64(maximumBytes)))", "use a smaller one")
+    throw .invalid(
+      "the value is too large", "a \(noun) holds at most \(ByteCount.text(Int64(maximumBytes)))", "use a smaller one")
   }
 }
 
@@ -44,7 +45,9 @@ extension ContainerSpec {
         throw .invalid(what, "something else is mounted there", "mount each target once")
       }
       if reference.mode > 0o777 { throw .invalid(what, "its mode is out of range", "use 0000 to 0777") }
-      if reference.uid == .max || reference.gid == .max { throw .invalid(what, "its uid or gid is out of range", "use a smaller one") }
+      if reference.uid == .max || reference.gid == .max {
+        throw .invalid(what, "its uid or gid is out of range", "use a smaller one")
+      }
     }
   }
 }

@@ -7,11 +7,15 @@ extension ServiceSpec {
   ///
   /// - Parameter checkingImage: checks the syntax of the image reference (OCI types are not known here).
   /// - Throws: `invalidArgument`; the message says which value is wrong, why, and what to write instead.
-  package func validate(checkingImage: (String) throws(WarrenError) -> Void = { _ throws(WarrenError) in }) throws(WarrenError) {
+  package func validate(checkingImage: (String) throws(WarrenError) -> Void = { _ throws(WarrenError) in })
+    throws(WarrenError)
+  {
     try Self.validate(name: name)
     try Self.validate(mode: mode)
     try LabelRules.validate(labels, of: "service")
-    if task.container.image.isEmpty { throw .invalid("the image is missing", "a service needs one", "give it with --image NAME[:TAG]") }
+    if task.container.image.isEmpty {
+      throw .invalid("the image is missing", "a service needs one", "give it with --image NAME[:TAG]")
+    }
     try checkingImage(task.container.image)
     try task.validate()
     try task.imageCheckTimings?.applied(to: HealthCheck(.tcp(port: 1))).validate("health check")
@@ -22,19 +26,23 @@ extension ServiceSpec {
     for policy in standbys.values { try policy.validate() }
     try update.validate(of: "update")
     try rollback.validate(of: "rollback")
-    for (kind, policy) in [("update", update), ("rollback", rollback)] where policy.monitor == .zero && task.readiness?.startPeriod == .zero {
+    for (kind, policy) in [("update", update), ("rollback", rollback)]
+    where policy.monitor == .zero && task.readiness?.startPeriod == .zero {
       throw .invalid(
-        "\(kind) monitor 0s is not valid with a readiness check", "each new task would count as failed before it can be ready",
+        "\(kind) monitor 0s is not valid with a readiness check",
+        "each new task would count as failed before it can be ready",
         "use --\(kind)-monitor of some seconds, or --readiness-start-period")
     }
     if case .blueGreen = update.strategy, case (.stopFirst, let reason) = order(of: update) {
       throw .invalid(
-        "blue-green is not possible for \(name)", reason ?? "its update order is stop-first, and blue-green starts all new tasks beside the old ones",
+        "blue-green is not possible for \(name)",
+        reason ?? "its update order is stop-first, and blue-green starts all new tasks beside the old ones",
         reason == nil ? "use --update-order start-first" : "use --strategy rolling or canary")
     }
     try StartOrder.validate(startsAfter, of: name)
     if let other = startsAfterCompletion.first(where: { !startsAfter.contains($0) }) {
-      throw .invalid("the start order is not valid", "\(other.quoted) has to complete, but is not in starts-after", "add it there")
+      throw .invalid(
+        "the start order is not valid", "\(other.quoted) has to complete, but is not in starts-after", "add it there")
     }
     try validateSize()
   }
@@ -48,8 +56,12 @@ extension ServiceSpec {
 
   package static func validate(mode: Mode) throws(WarrenError) {
     guard case .replicated(let replicas) = mode else { return }
-    if replicas < 0 { throw .invalid("replicas \(replicas) is not valid", "it is negative", "use 0 to \(mostReplicas)") }
-    if replicas > mostReplicas { throw .invalid("replicas \(replicas) is not valid", "it is too high", "use 0 to \(mostReplicas)") }
+    if replicas < 0 {
+      throw .invalid("replicas \(replicas) is not valid", "it is negative", "use 0 to \(mostReplicas)")
+    }
+    if replicas > mostReplicas {
+      throw .invalid("replicas \(replicas) is not valid", "it is too high", "use 0 to \(mostReplicas)")
+    }
   }
 
   /// Things that are allowed but will surprise; for people, one sentence each.
@@ -57,7 +69,8 @@ extension ServiceSpec {
     var notes: [String] = []
     if case .replicated(let replicas) = mode, replicas > 1, task.network == .host, let port = task.ports.first {
       notes.append(
-        "each of the \(replicas) replicas needs a node of its own, because with the host's network only one can listen on \(port.displayText)")
+        "each of the \(replicas) replicas needs a node of its own, because with the host's network only one can listen on \(port.displayText)"
+      )
     }
     return notes + [unpinnedBindNote].compactMap(\.self)
   }

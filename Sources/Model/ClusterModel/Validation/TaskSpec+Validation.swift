@@ -27,19 +27,26 @@ extension TaskSpec {
   private func validateMemory() throws(WarrenError) {
     let limit = limits.memoryBytes
     let reservation = reservations.memoryBytes
-    if limit < 0 { throw .invalid("memory limit \(limit) is not valid", "it is negative", "use 4MiB or more, or 0 for no limit") }
+    if limit < 0 {
+      throw .invalid("memory limit \(limit) is not valid", "it is negative", "use 4MiB or more, or 0 for no limit")
+    }
     if limit > 0, limit < Self.leastMemoryBytes {
       throw .invalid(
-        "memory limit \(ByteCount.text(limit)) is not valid", "it is too low to run a container", "use 4MiB or more, or 0 for no limit")
+        "memory limit \(ByteCount.text(limit)) is not valid", "it is too low to run a container",
+        "use 4MiB or more, or 0 for no limit")
     }
     for (kind, value) in [("limit", limit), ("reservation", reservation)] where value > Self.mostMemoryBytes {
       throw .invalid(
-        "memory \(kind) \(ByteCount.text(value)) is not valid", "it exceeds the limit", "use at most \(ByteCount.text(Self.mostMemoryBytes))")
+        "memory \(kind) \(ByteCount.text(value)) is not valid", "it exceeds the limit",
+        "use at most \(ByteCount.text(Self.mostMemoryBytes))")
     }
-    if reservation < 0 { throw .invalid("memory reservation \(reservation) is not valid", "it is negative", "use 0 or more") }
+    if reservation < 0 {
+      throw .invalid("memory reservation \(reservation) is not valid", "it is negative", "use 0 or more")
+    }
     if limit > 0, reservation > limit {
       throw .invalid(
-        "memory reservation \(ByteCount.text(reservation)) is not valid", "it is more than the limit of \(ByteCount.text(limit))",
+        "memory reservation \(ByteCount.text(reservation)) is not valid",
+        "it is more than the limit of \(ByteCount.text(limit))",
         "reserve at most the limit")
     }
   }
@@ -48,12 +55,15 @@ extension TaskSpec {
     for (kind, value) in [("limit", limits.nanoCPUs), ("reservation", reservations.nanoCPUs)] {
       let what = "CPU \(kind) \(CPUCount.text(value)) is not valid"
       if value < 0 { throw .invalid(what, "it is negative", "use 0.01 or more, or 0 for none") }
-      if value > 0, value < Self.leastNanoCPUs { throw .invalid(what, "it is less than the kernel can enforce", "use 0.01 or more, or 0 for none") }
+      if value > 0, value < Self.leastNanoCPUs {
+        throw .invalid(what, "it is less than the kernel can enforce", "use 0.01 or more, or 0 for none")
+      }
       if value > Self.mostNanoCPUs { throw .invalid(what, "it exceeds the limit", "use at most 4096") }
     }
     if limits.nanoCPUs > 0, reservations.nanoCPUs > limits.nanoCPUs {
       throw .invalid(
-        "CPU reservation \(CPUCount.text(reservations.nanoCPUs)) is not valid", "it is more than the limit of \(CPUCount.text(limits.nanoCPUs))",
+        "CPU reservation \(CPUCount.text(reservations.nanoCPUs)) is not valid",
+        "it is more than the limit of \(CPUCount.text(limits.nanoCPUs))",
         "reserve at most the limit")
     }
   }
@@ -69,15 +79,19 @@ extension TaskSpec {
       }
       if !port.hostIP.isEmpty, !IPAddressText.isValid(port.hostIP) {
         throw .invalid(
-          "published port \(text) is not valid", "\(port.hostIP.quoted) is not an IP address", "use an address of the node, or leave it out")
+          "published port \(text) is not valid", "\(port.hostIP.quoted) is not an IP address",
+          "use an address of the node, or leave it out")
       }
       if let other = earlier.conflict(with: port) {
-        throw .invalid("host port \(port.displayText) is published twice", "it is the same as \(other.displayText)", "publish each host port once")
+        throw .invalid(
+          "host port \(port.displayText) is published twice", "it is the same as \(other.displayText)",
+          "publish each host port once")
       }
       earlier.insert(port)
       if network == .host, port.hostPort != port.containerPort {
         throw .invalid(
-          "published port \(text) is not valid", "with the host's network a container listens on the host's ports themselves",
+          "published port \(text) is not valid",
+          "with the host's network a container listens on the host's ports themselves",
           "use the same number on both sides, or leave --publish out")
       }
     }
@@ -101,9 +115,13 @@ extension RestartPolicy {
 
 extension Placement {
   package func validate() throws(WarrenError) {
-    if maxPerNode < 0 { throw .invalid("max per node \(maxPerNode) is not valid", "it is negative", "use 1 or more, or 0 for no limit") }
+    if maxPerNode < 0 {
+      throw .invalid("max per node \(maxPerNode) is not valid", "it is negative", "use 1 or more, or 0 for no limit")
+    }
     if spread.count > 4 || spread.contains(where: { !$0.hasPrefix("node.labels.") }) {
-      throw .invalid("a placement preference is not valid", "it names no node label, or there are more than 4", "use spread=node.labels.NAME")
+      throw .invalid(
+        "a placement preference is not valid", "it names no node label, or there are more than 4",
+        "use spread=node.labels.NAME")
     }
     try constraints.validateCount(atMost: 64, of: "constraints")
     for constraint in constraints { _ = try Constraint(parsing: constraint) }

@@ -25,11 +25,14 @@ extension UpdatePolicy {
     case .rolling: break
     case .blueGreen(let keep) where keep < .zero || keep > Self.longest:
       throw .outOfRange("\(name) keep \(keep)", use: "0s to 24h")
-    case .canary(let weights) where weights.isEmpty || weights.count > Self.mostWeights || weights.contains { !(1...99).contains($0) }:
+    case .canary(let weights)
+    where weights.isEmpty || weights.count > Self.mostWeights || weights.contains { !(1...99).contains($0) }:
       throw .invalid(
-        "canary weights \(weights) are not valid", "each is a share in percent", "use 1 to \(Self.mostWeights) of 1 to 99, for example 10,50")
+        "canary weights \(weights) are not valid", "each is a share in percent",
+        "use 1 to \(Self.mostWeights) of 1 to 99, for example 10,50")
     case .canary(let weights) where weights != Set(weights).sorted():
-      throw .invalid("canary weights \(weights) are not valid", "each has to be larger than the one before", "use for example 10,50")
+      throw .invalid(
+        "canary weights \(weights) are not valid", "each has to be larger than the one before", "use for example 10,50")
     case .blueGreen, .canary: break
     }
     if name == "rollback", failureAction == .rollback {

@@ -11,11 +11,15 @@ extension ClusterVolume {
     try Self.validate(name: name)
     try LabelRules.validate(labels, of: "volume")
     if driver != "local" {
-      throw .invalid("volume driver \(driver.quoted) is not supported", "Warren has no volume plugins", "use local, which can mount NFS and CIFS")
+      throw .invalid(
+        "volume driver \(driver.quoted) is not supported", "Warren has no volume plugins",
+        "use local, which can mount NFS and CIFS")
     }
     try options.validate(of: name)
     try backup?.validate()
-    if options.isShared, nodeID != nil { throw .invalid("volume \(name) cannot have a node", "every node mounts it", "leave --node out") }
+    if options.isShared, nodeID != nil {
+      throw .invalid("volume \(name) cannot have a node", "every node mounts it", "leave --node out")
+    }
   }
 }
 
@@ -23,7 +27,8 @@ extension Mount {
   package static let propagations = ["private", "rprivate", "shared", "rshared", "slave", "rslave"]
 
   package static func isTmpfsOption(_ text: String) -> Bool {
-    text.wholeMatch(of: /(no)?(exec|suid|dev|atime|diratime)|relatime|strictatime|(mode|uid|gid|nr_inodes)=[0-9]{1,10}/) != nil
+    text.wholeMatch(of: /(no)?(exec|suid|dev|atime|diratime)|relatime|strictatime|(mode|uid|gid|nr_inodes)=[0-9]{1,10}/)
+      != nil
       || text.wholeMatch(of: /size=[0-9]{1,3}%|nr_(inodes|blocks)=[0-9]{1,10}[kmgKMG]?|a?sync|dirsync/) != nil
   }
 
@@ -44,7 +49,8 @@ extension Mount {
     }
     if kind != .tmpfs, tmpfsSizeBytes != 0 { throw .invalid(what, "only a tmpfs has a size", "leave the size out") }
     if !propagation.isEmpty, !Self.propagations.contains(propagation) {
-      throw .invalid(what, "bad propagation \(propagation.quoted)", "use one of \(Self.propagations.joined(separator: ", "))")
+      throw .invalid(
+        what, "bad propagation \(propagation.quoted)", "use one of \(Self.propagations.joined(separator: ", "))")
     }
   }
 }
@@ -52,11 +58,15 @@ extension Mount {
 extension ServiceSpec {
   /// A warning about a bind mount whose data a failover would leave behind.
   var unpinnedBindNote: String? {
-    let namesNodes = task.placement.constraints.contains { text in ["node.id", "node.hostname", "node.labels"].contains { text.contains($0) } }
+    let namesNodes = task.placement.constraints.contains { text in
+      ["node.id", "node.hostname", "node.labels"].contains { text.contains($0) }
+    }
     // Sockets and devices hold no data.
-    let mount = task.writableBinds.first { mount in !["/run/", "/var/run/", "/dev/", "/sys/", "/proc/"].contains { "\(mount.source)/".hasPrefix($0) }
+    let mount = task.writableBinds.first { mount in
+      !["/run/", "/var/run/", "/dev/", "/sys/", "/proc/"].contains { "\(mount.source)/".hasPrefix($0) }
     }
     guard let mount, mode != .global, !task.pinsSlots, !namesNodes else { return nil }
-    return "it writes to \(mount.source) of its node, and would start without that data on another; use --pin, a node constraint or a volume"
+    return
+      "it writes to \(mount.source) of its node, and would start without that data on another; use --pin, a node constraint or a volume"
   }
 }

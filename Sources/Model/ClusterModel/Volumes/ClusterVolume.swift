@@ -28,7 +28,9 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     /// Of the leader that copies. The next leader removes the lock.
     package var term: UInt64
 
-    package init(action: String, dataID: String, term: UInt64) { (self.action, self.dataID, self.term) = (action, dataID, term) }
+    package init(action: String, dataID: String, term: UInt64) {
+      (self.action, self.dataID, self.term) = (action, dataID, term)
+    }
   }
 
   /// A service that mounts it, or did so last. It is named, not identified, so that the entry outlives the service.

@@ -49,8 +49,10 @@ extension ClusterTask {
   /// need not wait for them.
   package func newAnonymousVolume(at target: String) -> ClusterVolume {
     // FNV-1a.
-    let hash = String(target.utf8.reduce(UInt64(0xcbf2_9ce4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }, radix: 36)
-    var volume = ClusterVolume(id: VolumeID("\(id)-\(hash)"), name: "\(displayName)-\(id.rawValue.prefix(6))\(hash.suffix(6))")
+    let hash = String(
+      target.utf8.reduce(UInt64(0xcbf2_9ce4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }, radix: 36)
+    var volume = ClusterVolume(
+      id: VolumeID("\(id)-\(hash)"), name: "\(displayName)-\(id.rawValue.prefix(6))\(hash.suffix(6))")
     volume.nodeID = nodeID
     volume.owner = .init(serviceID: serviceID, serviceName: volumeOwnerName, slot: slot, target: target)
     if let run, isOneOff { volume.disposal = run.isRemovedAfterwards ? .delete : .trash }
@@ -65,7 +67,8 @@ extension ClusterTask {
   package func allVolumes(imageVolumes: [String]) -> [VolumeBinding] {
     volumes.filter { !$0.isAnonymous }
       + spec.container.anonymousPaths(imageVolumes: imageVolumes).map { path in
-        volumes.first { $0.isAnonymous && $0.target == path } ?? VolumeBinding(newAnonymousVolume(at: path), at: path, pins: false)
+        volumes.first { $0.isAnonymous && $0.target == path }
+          ?? VolumeBinding(newAnonymousVolume(at: path), at: path, pins: false)
       }
   }
 }
@@ -87,7 +90,9 @@ extension ContainerSpec {
   }
 
   fileprivate func anonymousPaths(imageVolumes: [String]) -> [String] {
-    let declared = imageVolumes.map { "/\($0)" }.filter(\.isCleanAbsolutePath).map(\.normalisedPath).filter { $0 != "/" && !covers($0) }
+    let declared = imageVolumes.map { "/\($0)" }.filter(\.isCleanAbsolutePath).map(\.normalisedPath).filter {
+      $0 != "/" && !covers($0)
+    }
     let asked = mounts.filter(\.isAnonymousVolume).map(\.target.normalisedPath)
     return Set(asked + declared).sorted()
   }

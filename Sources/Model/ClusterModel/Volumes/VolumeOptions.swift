@@ -31,7 +31,9 @@ package struct VolumeOptions: Hashable, Sendable {
     }
     if type.isEmpty || device.isEmpty { throw .invalid(what, "they need both a type and a device", example) }
     if type == "none" || isBind, !isBind || !device.isCleanAbsolutePath {
-      throw .invalid(what, "a bind mount needs o=bind and an absolute path", "use --opt type=none --opt o=bind --opt device=/srv/data")
+      throw .invalid(
+        what, "a bind mount needs o=bind and an absolute path",
+        "use --opt type=none --opt o=bind --opt device=/srv/data")
     }
   }
 }

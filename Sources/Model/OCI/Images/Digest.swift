@@ -20,7 +20,8 @@ package struct Digest: Hashable, Sendable, CustomStringConvertible {
   package init(hex: String) throws(OCIError) {
     let bytes = hex.utf8
     guard bytes.count == 64, bytes.allSatisfy({ (48...57).contains($0) || (97...102).contains($0) }) else {
-      throw OCIError("invalid digest \"sha256:\(hex.clipped)\": expected 64 hexadecimal digits (0-9, a-f) after sha256:")
+      throw OCIError(
+        "invalid digest \"sha256:\(hex.clipped)\": expected 64 hexadecimal digits (0-9, a-f) after sha256:")
     }
     self.hex = hex
   }

@@ -1,4 +1,5 @@
-/// How an image wants to be run, and what its layers unpack to. https://github.com/opencontainers/image-spec/blob/main/config.md
+/// How an image wants to be run, and what its layers unpack to.
+/// https://github.com/opencontainers/image-spec/blob/main/config.md
 ///
 /// The document's `config` object is flattened into this type; absent and `null` lists read as empty.
 package struct ImageConfig: Hashable, Sendable {

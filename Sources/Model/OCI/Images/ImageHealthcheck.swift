@@ -1,4 +1,5 @@
-/// Docker's extension to the image configuration: how the image wants to be checked. Durations are nanoseconds, 0 or nil meaning the default.
+/// Docker's extension to the image configuration: how the image wants to be checked. Durations are nanoseconds, 0 or
+/// nil meaning the default.
 package struct ImageHealthcheck: Hashable, Sendable, Codable {
   /// `["NONE"]`, `["CMD", args…]` or `["CMD-SHELL", line]` for `/bin/sh`; empty inherits.
   package var test: [String]?

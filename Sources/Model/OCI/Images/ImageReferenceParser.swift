@@ -10,23 +10,30 @@ struct ImageReferenceParser {
   init(_ text: String) { self.text = text }
 
   mutating func parse() throws(OCIError) -> (registry: String, repository: String, tag: String?, digest: Digest?) {
-    guard !text.isEmpty else { throw OCIError("the image reference is empty: write an image such as nginx or registry.example.com/team/app:1.0") }
+    guard !text.isEmpty else {
+      throw OCIError("the image reference is empty: write an image such as nginx or registry.example.com/team/app:1.0")
+    }
     guard text.utf8.count <= Self.maximumText else { throw failure("is longer than \(Self.maximumText) characters") }
     guard text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f }) else {
       throw failure("contains a space, a control character or a character outside ASCII")
     }
-    guard !text.contains("://") else { throw failure("starts with a URL scheme: write it without \"\(text.prefix { $0 != "/" })//\"") }
+    guard !text.contains("://") else {
+      throw failure("starts with a URL scheme: write it without \"\(text.prefix { $0 != "/" })//\"")
+    }
 
     var rest = Substring(text)
     var digest: Digest?
     if let at = rest.firstIndex(of: "@") {
-      do { digest = try Digest(String(rest[rest.index(after: at)...])) } catch { throw failure("has an \(error.message)") }
+      do { digest = try Digest(String(rest[rest.index(after: at)...])) } catch {
+        throw failure("has an \(error.message)")
+      }
       rest = rest[..<at]
     }
     let tag = try takeTag(from: &rest)
     let (registry, path) = try splitRegistry(rest)
     try check(path: path)
-    let repository = registry == ImageReference.defaultRegistry && !path.contains("/") ? "library/\(path)" : String(path)
+    let repository =
+      registry == ImageReference.defaultRegistry && !path.contains("/") ? "library/\(path)" : String(path)
     guard registry.utf8.count + 1 + repository.utf8.count <= Self.maximumName else {
       throw failure("has a name longer than \(Self.maximumName) characters")
     }
@@ -40,20 +47,28 @@ struct ImageReferenceParser {
     let tag = rest[rest.index(after: colon)...]
     rest = rest[..<colon]
     guard !tag.isEmpty else { throw failure("has an empty tag after \":\"") }
-    guard tag.utf8.count <= Self.maximumTag else { throw failure("has a tag longer than \(Self.maximumTag) characters") }
-    guard let first = tag.utf8.first, isWord(first), tag.utf8.allSatisfy({ isWord($0) || $0 == UInt8(ascii: ".") || $0 == UInt8(ascii: "-") }) else {
-      throw failure("has an invalid tag \"\(String(tag).clipped)\": letters, digits, \"_\", \".\" and \"-\", not starting with \".\" or \"-\"")
+    guard tag.utf8.count <= Self.maximumTag else {
+      throw failure("has a tag longer than \(Self.maximumTag) characters")
+    }
+    guard let first = tag.utf8.first, isWord(first),
+      tag.utf8.allSatisfy({ isWord($0) || $0 == UInt8(ascii: ".") || $0 == UInt8(ascii: "-") })
+    else {
+      throw failure(
+        "has an invalid tag \"\(String(tag).clipped)\": letters, digits, \"_\", \".\" and \"-\", not starting with \".\" or \"-\""
+      )
     }
     return String(tag)
   }
 
-  /// The part before the first slash is a registry if it looks like a host (has a dot, a port or an upper-case letter, or is localhost).
+  /// The part before the first slash is a registry if it looks like a host (has a dot, a port or an upper-case letter,
+  /// or is localhost).
   private func splitRegistry(_ name: Substring) throws(OCIError) -> (registry: String, path: Substring) {
     guard let slash = name.firstIndex(of: "/") else { return (ImageReference.defaultRegistry, name) }
     let first = name[..<slash]
     let path = name[name.index(after: slash)...]
     let looksLikeHost =
-      first.contains(".") || first.contains(":") || first == "localhost" || first.utf8.contains(where: { (65...90).contains($0) })
+      first.contains(".") || first.contains(":") || first == "localhost"
+      || first.utf8.contains(where: { (65...90).contains($0) })
     guard looksLikeHost else { return (ImageReference.defaultRegistry, name) }
     try check(registry: first)
     return (first == "index.docker.io" ? ImageReference.defaultRegistry : String(first), path)
@@ -93,7 +108,9 @@ struct ImageReferenceParser {
     guard !path.isEmpty else { throw failure("has no image name") }
     for component in path.split(separator: "/", omittingEmptySubsequences: false) {
       guard !component.isEmpty else { throw failure("has an empty part between slashes") }
-      if component.utf8.contains(where: { (65...90).contains($0) }) { throw failure("must be lower case in \"\(String(component).clipped)\"") }
+      if component.utf8.contains(where: { (65...90).contains($0) }) {
+        throw failure("must be lower case in \"\(String(component).clipped)\"")
+      }
       guard isPathComponent(component) else {
         throw failure(
           "has an invalid part \"\(String(component).clipped)\": lower-case letters and digits, separated by \".\", \"_\", \"__\" or any number of \"-\""
@@ -113,7 +130,9 @@ struct ImageReferenceParser {
       switch byte {
       case 48...57, 97...122:
         let valid =
-          separator.isEmpty || (hadLetter && (separator == [95] || separator == [46] || separator == [95, 95] || separator.allSatisfy { $0 == 45 }))
+          separator.isEmpty
+          || (hadLetter
+            && (separator == [95] || separator == [46] || separator == [95, 95] || separator.allSatisfy { $0 == 45 }))
         guard valid else { return false }
         separator = []
         hadLetter = true
@@ -124,9 +143,15 @@ struct ImageReferenceParser {
     return hadLetter && separator.isEmpty
   }
 
-  private func failure(_ reason: String) -> OCIError { OCIError("invalid image reference \"\(text.clipped)\": it \(reason)") }
+  private func failure(_ reason: String) -> OCIError {
+    OCIError("invalid image reference \"\(text.clipped)\": it \(reason)")
+  }
 
-  private func isAlphanumeric(_ byte: UInt8) -> Bool { (48...57).contains(byte) || (65...90).contains(byte) || (97...122).contains(byte) }
+  private func isAlphanumeric(_ byte: UInt8) -> Bool {
+    (48...57).contains(byte) || (65...90).contains(byte) || (97...122).contains(byte)
+  }
   private func isWord(_ byte: UInt8) -> Bool { isAlphanumeric(byte) || byte == UInt8(ascii: "_") }
-  private func isHex(_ byte: UInt8) -> Bool { (48...57).contains(byte) || (65...70).contains(byte) || (97...102).contains(byte) }
+  private func isHex(_ byte: UInt8) -> Bool {
+    (48...57).contains(byte) || (65...70).contains(byte) || (97...102).contains(byte)
+  }
 }

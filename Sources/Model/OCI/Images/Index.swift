@@ -22,6 +22,7 @@ package struct Index: Hashable, Sendable, Codable {
     if let unnamed = images.first(where: { $0.platform == nil }) { return unnamed }
     let available = images.compactMap(\.platform).filter { $0.os != "unknown" }.map(\.description)
     throw OCIError(
-      "the image has no variant for \(host)" + (available.isEmpty ? "" : "; available: \(Set(available).sorted().joined(separator: ", "))"))
+      "the image has no variant for \(host)"
+        + (available.isEmpty ? "" : "; available: \(Set(available).sorted().joined(separator: ", "))"))
   }
 }

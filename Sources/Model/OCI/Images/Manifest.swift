@@ -18,16 +18,21 @@ package struct Manifest: Hashable, Sendable, Codable {
   /// Of all parts together: a pebibyte.
   private static let mostBytes: Int64 = 1 << 50
 
-  /// - Throws: `OCIError` if this is not an image Warren can run (an artifact, an unknown layer type, sizes that cannot be).
+  /// - Throws: `OCIError` if this is not an image Warren can run (an artifact, an unknown layer type, sizes that cannot
+  ///   be).
   package func validate() throws(OCIError) {
-    guard schemaVersion == 2 else { throw OCIError("the image manifest has schema version \(schemaVersion); only version 2 is supported") }
+    guard schemaVersion == 2 else {
+      throw OCIError("the image manifest has schema version \(schemaVersion); only version 2 is supported")
+    }
     guard MediaType.isConfig(config.mediaType) else {
       throw OCIError("it is not a container image: its configuration is of type \"\(config.mediaType.clipped)\"")
     }
     // Whoever adds them up has room to spare.
     var room = Self.mostBytes
     for descriptor in layers + [config] {
-      guard 0...room ~= descriptor.size else { throw OCIError("the image manifest gives \(descriptor.digest) the size \(descriptor.size)") }
+      guard 0...room ~= descriptor.size else {
+        throw OCIError("the image manifest gives \(descriptor.digest) the size \(descriptor.size)")
+      }
       room -= descriptor.size
     }
     for layer in layers where !MediaType.isLayer(layer.mediaType) {

@@ -17,8 +17,11 @@ package enum MediaType {
   /// Layers that containerd can unpack: tar, plain or compressed with gzip or zstd.
   package static func isLayer(_ type: String) -> Bool {
     let base = [
-      ociLayer, dockerLayer, "application/vnd.oci.image.layer.nondistributable.v1.tar", "application/vnd.docker.image.rootfs.foreign.diff.tar",
+      ociLayer, dockerLayer, "application/vnd.oci.image.layer.nondistributable.v1.tar",
+      "application/vnd.docker.image.rootfs.foreign.diff.tar",
     ]
-    return base.contains { type == $0 || type == $0 + "+gzip" || type == $0 + "+zstd" || type == $0 + ".gzip" || type == $0 + ".zstd" }
+    return base.contains {
+      type == $0 || type == $0 + "+gzip" || type == $0 + "+zstd" || type == $0 + ".gzip" || type == $0 + ".zstd"
+    }
   }
 }

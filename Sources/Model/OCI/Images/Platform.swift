@@ -28,14 +28,16 @@ package struct Platform: Hashable, Sendable, CustomStringConvertible {
 
   package var description: String { [os, architecture, variant].compactMap { $0 }.joined(separator: "/") }
 
-  /// The one spelling of each platform, as containerd normalises them: https://github.com/containerd/platforms/blob/main/database.go
+  /// The one spelling of each platform, as containerd normalises them:
+  /// https://github.com/containerd/platforms/blob/main/database.go
   package var normalized: Platform {
     var result = self
     result.os = os.lowercased()
     switch architecture.lowercased() {
     case "x86_64", "x86-64", "amd64": (result.architecture, result.variant) = ("amd64", variant == "v1" ? nil : variant)
     case "i386", "386": (result.architecture, result.variant) = ("386", nil)
-    case "aarch64", "arm64": (result.architecture, result.variant) = ("arm64", variant == "8" || variant == nil ? "v8" : variant)
+    case "aarch64", "arm64":
+      (result.architecture, result.variant) = ("arm64", variant == "8" || variant == nil ? "v8" : variant)
     case "armhf": (result.architecture, result.variant) = ("arm", "v7")
     case "armel": (result.architecture, result.variant) = ("arm", "v6")
     case "arm":
@@ -46,10 +48,13 @@ package struct Platform: Hashable, Sendable, CustomStringConvertible {
     return result
   }
 
-  /// How well an image for `image` runs on this host: 0 best, nil not at all. Later variants of a processor run images of earlier ones.
+  /// How well an image for `image` runs on this host: 0 best, nil not at all. Later variants of a processor run images
+  /// of earlier ones.
   package func rank(of image: Platform) -> Int? {
     let wanted = image.normalized
-    return runnable.firstIndex { $0.os == wanted.os && $0.architecture == wanted.architecture && $0.variant == wanted.variant }
+    return runnable.firstIndex {
+      $0.os == wanted.os && $0.architecture == wanted.architecture && $0.variant == wanted.variant
+    }
   }
 
   /// Everything this host runs, best first.
@@ -64,7 +69,9 @@ package struct Platform: Hashable, Sendable, CustomStringConvertible {
     case "arm": return variants("arm", (5...8).reversed().filter { $0 <= level ?? 7 })
     case "amd64":
       let older = (2...4).reversed().filter { $0 <= level ?? 1 }
-      return variants("amd64", older) + [Platform(os: host.os, architecture: "amd64"), Platform(os: host.os, architecture: "386")]
+      return variants("amd64", older) + [
+        Platform(os: host.os, architecture: "amd64"), Platform(os: host.os, architecture: "386"),
+      ]
     default: return [host]
     }
   }

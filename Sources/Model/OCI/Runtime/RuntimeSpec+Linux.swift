@@ -38,7 +38,10 @@ extension RuntimeSpec {
     package var uid: UInt32?
     package var gid: UInt32?
 
-    package init(path: String, type: String, major: Int64, minor: Int64, fileMode: UInt32? = nil, uid: UInt32? = nil, gid: UInt32? = nil) {
+    package init(
+      path: String, type: String, major: Int64, minor: Int64, fileMode: UInt32? = nil, uid: UInt32? = nil,
+      gid: UInt32? = nil
+    ) {
       self.path = path
       self.type = type
       self.major = major

@@ -20,20 +20,25 @@ package struct AddressAllocator {
 
   /// The range for a cluster that has none yet.
   /// - Throws: `failedPrecondition` naming a route that is in the way.
-  package static func chooseRange(requested: ClusterRange?, nodes: some Collection<ClusterNode>) throws(WarrenError) -> ClusterRange {
+  package static func chooseRange(requested: ClusterRange?, nodes: some Collection<ClusterNode>) throws(WarrenError)
+    -> ClusterRange
+  {
     var conflicts: [String] = []
     let hosts = nodes.flatMap { $0.description.underlay?.remoteHosts ?? [] }
     let unused = ClusterRange.defaults.filter { !hosts.contains(where: $0.subnet.contains) }
     for range in requested.map({ [$0] }) ?? unused + ClusterRange.defaults.filter({ !unused.contains($0) }) {
       let overlaps = nodes.compactMap { node in
-        node.description.underlay?.routes.first(where: range.subnet.overlaps).map { "\(range) overlaps \($0) of node \(node.id)" }
+        node.description.underlay?.routes.first(where: range.subnet.overlaps).map {
+          "\(range) overlaps \($0) of node \(node.id)"
+        }
       }
       guard let conflict = overlaps.min() else { return range }
       conflicts.append(conflict)
     }
     throw WarrenError(
       .failedPrecondition,
-      "the cluster network is off; \(conflicts.joined(separator: ", ")); restart a manager with --cluster-range and a free subnet")
+      "the cluster network is off; \(conflicts.joined(separator: ", ")); restart a manager with --cluster-range and a free subnet"
+    )
   }
 
   /// Why a node that has no block cannot be given one; nil when it can.
@@ -64,7 +69,9 @@ package struct AddressAllocator {
 
   /// An address for a task on this node, which gets another block when its own are full. Nil when the range is.
   /// - Parameter taken: the addresses of the node's tasks that have not ended.
-  package mutating func address(for task: ClusterTask, on node: inout ClusterNode, taken: Set<IPv4Address>) -> IPv4Address? {
+  package mutating func address(for task: ClusterTask, on node: inout ClusterNode, taken: Set<IPv4Address>)
+    -> IPv4Address?
+  {
     guard let first = node.blocks.first else { return nil }
     if task.spec.network == .host { return first.gateway }
     repeat {
@@ -76,9 +83,13 @@ package struct AddressAllocator {
   }
 
   /// Nil when all are taken.
-  package static func virtualIP(for service: ServiceID, in range: ClusterRange, isTaken: (IPv4Address) -> Bool) -> IPv4Address? {
+  package static func virtualIP(for service: ServiceID, in range: ClusterRange, isTaken: (IPv4Address) -> Bool)
+    -> IPv4Address?
+  {
     // Some programs take an address that ends in 0 or 255 for invalid.
-    firstFree(in: range.virtualIPs, from: 1, for: service.rawValue) { [0, 255].contains($0.rawValue & 255) || isTaken($0) }
+    firstFree(in: range.virtualIPs, from: 1, for: service.rawValue) {
+      [0, 255].contains($0.rawValue & 255) || isTaken($0)
+    }
   }
 
   private func isAvoided(_ subnet: IPv4Subnet) -> Bool { avoided.contains(where: subnet.overlaps) }
@@ -94,10 +105,14 @@ package struct AddressAllocator {
 
   /// The search starts at a hash (FNV-1a) of the owner's id. So an address that was just freed, and may still be
   /// cached, is seldom the next one, and concurrent transactions seldom want the same. A counter would need a write.
-  private static func firstFree(in subnet: IPv4Subnet, from first: Int, for id: String, isTaken: (IPv4Address) -> Bool) -> IPv4Address? {
+  private static func firstFree(in subnet: IPv4Subnet, from first: Int, for id: String, isTaken: (IPv4Address) -> Bool)
+    -> IPv4Address?
+  {
     let count = subnet.count - 1 - first
     let start = Int(id.stableHash)
-    for step in 0..<count where !isTaken(subnet[first + (start + step) % count]) { return subnet[first + (start + step) % count] }
+    for step in 0..<count where !isTaken(subnet[first + (start + step) % count]) {
+      return subnet[first + (start + step) % count]
+    }
     return nil
   }
 }

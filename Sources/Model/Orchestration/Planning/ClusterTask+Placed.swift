@@ -1,7 +1,8 @@
 package import ClusterModel
 
 extension ClusterTask {
-  /// Whether its node's worker is meant to know it. The task of a global service names its node before it is placed there.
+  /// Whether its node's worker is meant to know it. The task of a global service names its node before it is placed
+  /// there.
   package var isPlaced: Bool { nodeID != nil && status.state != .pending }
 
   /// Its restart policy allows no further attempt: it stays as it is, and its slot is not filled again.

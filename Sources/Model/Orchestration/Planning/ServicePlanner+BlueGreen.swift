@@ -2,8 +2,8 @@ import ClusterModel
 
 /// Two sets of tasks side by side: the old one serves until the rollout is promoted, the new one from then on.
 ///
-/// Until then each slot has a task of either set, and both are kept as slots are. Afterwards what is left of the old set stays aside for a
-/// while, so that going back to it is a matter of ports.
+/// Until then each slot has a task of either set, and both are kept as slots are. Afterwards what is left of the old
+/// set stays aside for a while, so that going back to it is a matter of ports.
 extension ServicePlanner {
   /// The rollout that is under way, if it is of this kind.
   var blueGreen: Rollout? { service.isRolling ? service.rollout.flatMap { $0.isBlueGreen ? $0 : nil } : nil }
@@ -14,7 +14,8 @@ extension ServicePlanner {
     case .running where slots.allSatisfy({ isStaged($0, rollout) }):
       service.rollout?.state = .staged
       service.rollout?.message = "all tasks of revision \(rollout.to) run beside those that serve"
-    case .promoted where slots.allSatisfy({ former($0, rollout).allSatisfy { $0.status.state.isTerminal || isStuck($0) } }):
+    case .promoted
+    where slots.allSatisfy({ former($0, rollout).allSatisfy { $0.status.state.isTerminal || isStuck($0) } }):
       complete()
     default: break
     }
@@ -24,14 +25,17 @@ extension ServicePlanner {
     let former = former(slot, rollout)
     if rollout.state == .promoted {
       fill(Slot(slot.key, of: members(of: slot).filter { $0.revision == rollout.to }), from: newTemplate)
-      setAside(former, rollout, hasSuccessor: current(slot).contains { $0.revision == rollout.to && $0.status.isServing })
+      setAside(
+        former, rollout, hasSuccessor: current(slot).contains { $0.revision == rollout.to && $0.status.isServing })
     } else {
       // What stood by for a rollout that this one took the place of.
       for task in former where task.isStandby { retire(task, as: .shutdown) }
       if let new = current(slot).first(where: { $0.revision == rollout.to && !$0.isStandby }) {
         fill(Slot(slot.key, of: members(of: slot).filter { $0.revision == rollout.to }), from: newTemplate)
         let isSettled = new.provenAt != nil && isUp(new)
-        for task in former { if isSettled || hasToGo(task) { retire(task, as: .shutdown) } else { leave(task, to: nil) } }
+        for task in former {
+          if isSettled || hasToGo(task) { retire(task, as: .shutdown) } else { leave(task, to: nil) }
+        }
         return
       }
       let serving = Slot(slot.key, of: former.filter { !$0.isStandby })
@@ -62,12 +66,17 @@ extension ServicePlanner {
   }
 
   private func isStaged(_ slot: Slot, _ rollout: Rollout) -> Bool {
-    current(slot).contains { $0.revision == rollout.to && ($0.provenAt != nil || rollout.toleratedTasks.contains($0.id)) }
+    current(slot).contains {
+      $0.revision == rollout.to && ($0.provenAt != nil || rollout.toleratedTasks.contains($0.id))
+    }
   }
 
-  private func former(_ slot: Slot, _ rollout: Rollout) -> [ClusterTask] { members(of: slot).filter { $0.revision != rollout.to } }
+  private func former(_ slot: Slot, _ rollout: Rollout) -> [ClusterTask] {
+    members(of: slot).filter { $0.revision != rollout.to }
+  }
 
-  /// The old task of a slot, once promoted: it covers for a new one that does not serve, and is not replaced when it ends.
+  /// The old task of a slot, once promoted: it covers for a new one that does not serve, and is not replaced when it
+  /// ends.
   private mutating func setAside(_ former: [ClusterTask], _ rollout: Rollout, hasSuccessor: Bool) {
     guard case .blueGreen(let keep) = rollout.strategy, let promotedAt = rollout.promotedAt else { return }
     let due = promotedAt + keep

@@ -1,7 +1,8 @@
 import ClusterModel
 
 extension ServicePlanner {
-  /// One task on every node that may run it. The task names its node from the start; the scheduler still checks that it fits there.
+  /// One task on every node that may run it. The task names its node from the start; the scheduler still checks that it
+  /// fits there.
   mutating func planGlobal() {
     for task in tasks.values where task.slot != 0 { retire(task, as: .remove) }
     let byNode = Dictionary(grouping: tasks.values.filter { $0.slot == 0 }, by: \.nodeID)

@@ -1,6 +1,7 @@
 import ClusterModel
 
-/// The new task first, where that is possible: when a node drains or is not heard of, and when a rollout replaces a task.
+/// The new task first, where that is possible: when a node drains or is not heard of, and when a rollout replaces a
+/// task.
 extension ServicePlanner {
   /// Whether the task serves, and may go on until another of its slot does.
   func mayStayForNow(_ task: ClusterTask, _ template: Template, beside others: [ClusterTask]) -> Bool {
@@ -9,7 +10,8 @@ extension ServicePlanner {
     if hasToGo(task) { return false }
     // It may well run there: it stays when its node is back before another one runs.
     if node.state == .down { return task.slot > 0 && task.revision == template.number && !service.isRolling }
-    return task.revision == template.number ? isDraining && task.slot > 0 && !task.writesSharedVolume : isReplacedLast(by: template, others)
+    return task.revision == template.number
+      ? isDraining && task.slot > 0 && !task.writesSharedVolume : isReplacedLast(by: template, others)
   }
 
   /// Whether its node drains, and nothing is waited for any more.
@@ -18,8 +20,8 @@ extension ServicePlanner {
     return node.drainDeadline.map { $0 <= now } ?? true
   }
 
-  /// As far as is known, and for longer than this step: what a node said before it went down says nothing any more, and what has to leave its
-  /// node now is as good as gone.
+  /// As far as is known, and for longer than this step: what a node said before it went down says nothing any more, and
+  /// what has to leave its node now is as good as gone.
   func isUp(_ task: ClusterTask) -> Bool {
     guard task.status.isUp, let node = node(of: task), node.state == .ready else { return false }
     return node.availability == .active || (task.slot > 0 && node.drainDeadline.map { $0 > now } ?? false)

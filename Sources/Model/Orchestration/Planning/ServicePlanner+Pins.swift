@@ -31,5 +31,7 @@ extension ServicePlanner {
 
 extension ClusterTask {
   /// Whether a task on another node would write to the same data.
-  var writesSharedVolume: Bool { volumes.contains { $0.options.isShared && spec.container.mount(at: $0.target)?.readOnly != true } }
+  var writesSharedVolume: Bool {
+    volumes.contains { $0.options.isShared && spec.container.mount(at: $0.target)?.readOnly != true }
+  }
 }

@@ -1,8 +1,8 @@
 import ClusterModel
 
 extension ServicePlanner {
-  /// Slots to tasks. A slot whose task is being replaced keeps its number; scaling down gives up the slots that run least well first,
-  /// the highest numbers among equals; scaling up takes the lowest free numbers.
+  /// Slots to tasks. A slot whose task is being replaced keeps its number; scaling down gives up the slots that run
+  /// least well first, the highest numbers among equals; scaling up takes the lowest free numbers.
   mutating func planReplicated(_ replicas: Int) {
     for task in tasks.values where task.slot < 1 { retire(task, as: .remove) }
     let bySlot = Dictionary(grouping: tasks.values.filter { $0.slot > 0 }, by: \.slot)
@@ -35,8 +35,8 @@ extension ServicePlanner {
     members.filter(\.isMeantToRun).map(\.status.attempt).max() ?? 0
   }
 
-  /// How much would be lost with the slot: nothing runs or it gave up, it has no place yet or its node is down, it is on its way, it
-  /// runs.
+  /// How much would be lost with the slot: nothing runs or it gave up, it has no place yet or its node is down, it is
+  /// on its way, it runs.
   private func fitness(_ members: [ClusterTask]) -> Int {
     members.filter(\.isMeantToRun).map { task in
       // What a node said before it went down says little.

@@ -2,8 +2,8 @@ import ClusterModel
 
 /// Brings the slots of a service to its revision, a few at a time, by what the tasks' reports say.
 ///
-/// It remembers nothing: how far a slot is follows from its tasks, and what does not is in the service's `Rollout`. So it does not matter which
-/// manager takes the next step.
+/// It remembers nothing: how far a slot is follows from its tasks, and what does not is in the service's `Rollout`. So
+/// it does not matter which manager takes the next step.
 extension ServicePlanner {
   /// A slot, or one node's share of a global service.
   struct Slot {
@@ -38,8 +38,8 @@ extension ServicePlanner {
     case done
   }
 
-  /// Whether a rollout replaces a task only when the next one has proved itself: also when the next one is there already, because the order
-  /// was another when it was made.
+  /// Whether a rollout replaces a task only when the next one has proved itself: also when the next one is there
+  /// already, because the order was another when it was made.
   func isReplacedLast(by template: Template, _ others: [ClusterTask]) -> Bool {
     guard service.isRolling else { return false }
     return isStartFirst(replacing: others)
@@ -48,12 +48,14 @@ extension ServicePlanner {
 
   func isStartFirst(replacing tasks: [ClusterTask]) -> Bool {
     let anonymous = tasks.lazy.compactMap(\.status.anonymousVolumes.first).first
-    return service.spec.order(of: service.rolloutPolicy, replacing: tasks.map(\.spec), anonymousVolume: anonymous).order == .startFirst
+    return service.spec.order(of: service.rolloutPolicy, replacing: tasks.map(\.spec), anonymousVolume: anonymous).order
+      == .startFirst
   }
 
   private func isLeavingNode(_ task: ClusterTask) -> Bool { node(of: task)?.availability == .drain }
 
-  /// A slot keeps the revision that it has until its turn, and never goes back: also when its task has to be replaced meanwhile.
+  /// A slot keeps the revision that it has until its turn, and never goes back: also when its task has to be replaced
+  /// meanwhile.
   func template(for slot: Slot) -> Template {
     guard service.isRolling, let rollout = service.rollout, !turn.contains(slot.key) else { return newTemplate }
     // What scaling took away is no part of the slot any more.
@@ -68,7 +70,9 @@ extension ServicePlanner {
     // What the rollout had beside it is gone, and the order is another by now: it is not stopped before its turn.
     if let stays, !isStartFirst(replacing: wanted) { return Template(number: stays.revision, spec: stays.spec) }
     // A task of it that an earlier rollout left here says nothing.
-    if members.contains(where: { $0.revision == rollout.to && $0.meta.createdAt >= rollout.startedAt }) { return newTemplate }
+    if members.contains(where: { $0.revision == rollout.to && $0.meta.createdAt >= rollout.startedAt }) {
+      return newTemplate
+    }
     // Of those that have ended, the one that was wanted last.
     let last = stays ?? wanted.first(where: isUp) ?? wanted.first ?? ended.first
     // By the task itself: after many updates its revision may be forgotten.
@@ -78,10 +82,12 @@ extension ServicePlanner {
     return service.template(of: rollout.from).map { Template(number: rollout.from, spec: $0) } ?? newTemplate
   }
 
-  /// Whether it was stopped because it was its slot's turn. A rollout that is paused since goes no further with it, and a node that was lost
-  /// gave its turn to another.
+  /// Whether it was stopped because it was its slot's turn. A rollout that is paused since goes no further with it, and
+  /// a node that was lost gave its turn to another.
   private func isTaken(_ task: ClusterTask, by rollout: Rollout) -> Bool {
-    guard rollout.state == .running, task.supersededBy == rollout.to, let retiredAt = task.retiredAt else { return false }
+    guard rollout.state == .running, task.supersededBy == rollout.to, let retiredAt = task.retiredAt else {
+      return false
+    }
     return retiredAt >= rollout.startedAt && task.status.state != .orphaned
   }
 
@@ -99,8 +105,8 @@ extension ServicePlanner {
     guard let rollout = service.rollout, rollout.state == .running, service.revision == revision else { return }
     for slot in slots { withdraw(slot) }
     let share = rollout.share(of: slots.count)
-    // Nodes that are away are not waited for: they get the new revision when they are back. When all are, that says nothing of them; and one that
-    // went away with its new task may have done so because of it.
+    // Nodes that are away are not waited for: they get the new revision when they are back. When all are, that says
+    // nothing of them; and one that went away with its new task may have done so because of it.
     let present = share == nil ? slots.filter { !isAway($0) || isUnjudged($0, rollout) } : slots
     let counted = present.isEmpty ? slots : present
     let progress = counted.map { self.progress(of: $0, rollout) }
@@ -115,13 +121,15 @@ extension ServicePlanner {
     }
   }
 
-  /// Takes back a new task that has found no place beside the old one, when that one has to go first by now: each would wait for the other. The
-  /// slot waits for its turn again.
+  /// Takes back a new task that has found no place beside the old one, when that one has to go first by now: each would
+  /// wait for the other. The slot waits for its turn again.
   private mutating func withdraw(_ slot: Slot) {
     let wanted = current(slot)
     let new = wanted.filter { $0.revision == service.revision }
     if new.isEmpty || new.contains(where: \.isPlaced) { return }
-    let isServed = wanted.contains { $0.revision != service.revision && isUp($0) && !$0.isStandby && !isLeavingNode($0) }
+    let isServed = wanted.contains {
+      $0.revision != service.revision && isUp($0) && !$0.isStandby && !isLeavingNode($0)
+    }
     if isServed, !isStartFirst(replacing: wanted) { for task in new { retire(task, as: .shutdown) } }
   }
 
@@ -133,7 +141,8 @@ extension ServicePlanner {
   }
 
   mutating func complete() {
-    // What is let go with its slot or node has to be so in the store: a rollout that is over would not keep it, were it wanted again.
+    // What is let go with its slot or node has to be so in the store: a rollout that is over would not keep it, were it
+    // wanted again.
     let isLettingGo = before.values.contains {
       $0.isMeantToRun && $0.revision != service.revision && tasks[$0.id]?.desiredState != .running
     }
@@ -165,7 +174,8 @@ extension ServicePlanner {
 
   private mutating func countFailures(in slots: [Slot]) {
     var last: ClusterTask?
-    for task in slots.flatMap(current) where task.revision == service.revision && task.provenAt == nil && (task.hasFailed || isLate(task)) {
+    for task in slots.flatMap(current)
+    where task.revision == service.revision && task.provenAt == nil && (task.hasFailed || isLate(task)) {
       if service.rollout?.failedTasks.contains(task.id) == true { continue }
       if mayRunElsewhere(task) { continue }
       service.rollout?.failedTasks.append(task.id)
@@ -175,7 +185,9 @@ extension ServicePlanner {
     let policy = service.rolloutPolicy
     // A rollback tells of them, too.
     defer { if let last { service.rollout?.lastLines = last.lastLines } }
-    guard let last, let rollout = service.rollout, Double(rollout.failures) > policy.maxFailureRatio * Double(slots.count) else { return }
+    guard let last, let rollout = service.rollout,
+      Double(rollout.failures) > policy.maxFailureRatio * Double(slots.count)
+    else { return }
     if policy.failureAction != .proceed { failRollout(because: "\(last.displayName) failed: \(last.failureText)") }
   }
 
@@ -198,11 +210,14 @@ extension ServicePlanner {
     service.rollout?.isPausedByFailure = true
   }
 
-  /// Whether it failed before the rollout was resumed, and is not up now: another one gets its place, and is watched from its start. Of a global
-  /// service that waits until its node is back.
+  /// Whether it failed before the rollout was resumed, and is not up now: another one gets its place, and is watched
+  /// from its start. Of a global service that waits until its node is back.
   func isTriedAgain(_ task: ClusterTask) -> Bool {
-    guard service.isRolling, let rollout = service.rollout, rollout.state == .running, task.provenAt == nil, !task.status.isUp else { return false }
-    return rollout.failedTasks.dropLast(rollout.failures).contains(task.id) && (task.slot > 0 || task.nodeID.map(nodes.isUp) == true)
+    guard service.isRolling, let rollout = service.rollout, rollout.state == .running, task.provenAt == nil,
+      !task.status.isUp
+    else { return false }
+    return rollout.failedTasks.dropLast(rollout.failures).contains(task.id)
+      && (task.slot > 0 || task.nodeID.map(nodes.isUp) == true)
   }
 
   /// Whether its image is not for the platform of its node, and a node of another is there that has not said so yet.
@@ -241,11 +256,14 @@ extension ServicePlanner {
     // One that has failed and is tolerated must not hold the others up.
     if new.contains(where: { rollout.toleratedTasks.contains($0.id) }) { return .done }
     // The next slot's new task gets the room of this one's old task.
-    let isAlone = members(of: slot).allSatisfy { $0.revision == rollout.to || $0.status.state.isTerminal || isStuck($0) }
+    let isAlone = members(of: slot).allSatisfy {
+      $0.revision == rollout.to || $0.status.state.isTerminal || isStuck($0)
+    }
     return new.contains { $0.provenAt != nil } && isAlone ? .done : .underWay
   }
 
-  /// Whether it has a new task of which nobody knows yet what becomes of it. One that has failed before it was said to go on holds nothing up.
+  /// Whether it has a new task of which nobody knows yet what becomes of it. One that has failed before it was said to
+  /// go on holds nothing up.
   private func isUnjudged(_ slot: Slot, _ rollout: Rollout) -> Bool {
     progress(of: slot, rollout) == .underWay && !current(slot).contains { rollout.failedTasks.contains($0.id) }
   }
@@ -253,8 +271,8 @@ extension ServicePlanner {
   /// Whether it is of a node that cannot be heard of.
   private func isAway(_ slot: Slot) -> Bool { slot.key.node.map { !nodes.isUp($0) } ?? false }
 
-  /// Whether its node is away, or none has room for its task: the next one may wait, too, and must not keep its turn from the others. But what a
-  /// rollout has taken comes first.
+  /// Whether its node is away, or none has room for its task: the next one may wait, too, and must not keep its turn
+  /// from the others. But what a rollout has taken comes first.
   private func isWithoutPlace(_ slot: Slot) -> Bool {
     if isAway(slot) { return true }
     let wanted = current(slot).filter { $0.nodeID.map(nodes.isUp) ?? true }
@@ -269,7 +287,9 @@ extension ServicePlanner {
     let policy = service.rolloutPolicy
     let lastProof = tasks.values.filter { $0.isMeantToRun && $0.revision == service.revision }.compactMap(\.provenAt)
       .max()
-    if policy.delay > .zero, let lastProof, let rollout = service.rollout, lastProof >= rollout.startedAt, lastProof + policy.delay > now {
+    if policy.delay > .zero, let lastProof, let rollout = service.rollout, lastProof >= rollout.startedAt,
+      lastProof + policy.delay > now
+    {
       let due = lastProof + policy.delay
       wakeAt = min(wakeAt ?? due, due)
       return
@@ -284,7 +304,8 @@ extension ServicePlanner {
 }
 
 extension HealthCheck {
-  /// How long a container may take to become ready. Most are asked too early at first: they get a second chance, and time to answer.
+  /// How long a container may take to become ready. Most are asked too early at first: they get a second chance, and
+  /// time to answer.
   fileprivate var patience: Duration { startPeriod + startInterval * 2 }
 }
 

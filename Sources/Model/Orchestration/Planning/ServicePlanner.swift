@@ -1,8 +1,10 @@
 package import ClusterModel
 
-/// Compares a service's tasks with its spec: slots become tasks, tasks that cannot go on are replaced, tasks nobody wants are stopped.
+/// Compares a service's tasks with its spec: slots become tasks, tasks that cannot go on are replaced, tasks nobody
+/// wants are stopped.
 ///
-/// Pure: state in, changes out. It is run again after each change, so every step may be small and only has to lead in the right direction.
+/// Pure: state in, changes out. It is run again after each change, so every step may be small and only has to lead in
+/// the right direction.
 package struct ServicePlanner {
   /// How many ended tasks of a slot are kept for people to look at.
   package static let historyLimit = 5
@@ -24,7 +26,9 @@ package struct ServicePlanner {
   var turn: Set<Slot.Key> = []
   private let serviceBefore: ClusterService
 
-  init(service: ClusterService, tasks: [ClusterTask], nodes: NodeDirectory, now: Timestamp, newID: @escaping () -> TaskID) {
+  init(
+    service: ClusterService, tasks: [ClusterTask], nodes: NodeDirectory, now: Timestamp, newID: @escaping () -> TaskID
+  ) {
     self.service = service
     serviceBefore = service
     self.nodes = nodes
@@ -72,17 +76,21 @@ package struct ServicePlanner {
     service.rollout?.endedAt = now
   }
 
-  /// A moment that has yet to come was noted by a clock that was ahead, another leader's or this one's before it was set back. What is counted
-  /// from it would wait until then, which may be hours: it counts from now. What was before the rollout stays before it.
+  /// A moment that has yet to come was noted by a clock that was ahead, another leader's or this one's before it was
+  /// set back. What is counted from it would wait until then, which may be hours: it counts from now. What was before
+  /// the rollout stays before it.
   mutating func bringBackWhatIsAhead() {
     let begun = service.rollout?.startedAt ?? .epoch
     func isAhead(_ moment: Timestamp?) -> Bool { moment.map { $0 > now } ?? false }
     for (id, task) in tasks {
       if isAhead(task.runningSince) { tasks[id]?.runningSince = now }
       if isAhead(task.provenAt) { tasks[id]?.provenAt = now }
-      if let retiredAt = task.retiredAt, isAhead(retiredAt) { tasks[id]?.retiredAt = retiredAt < begun ? now + .nanoseconds(-1) : now }
+      if let retiredAt = task.retiredAt, isAhead(retiredAt) {
+        tasks[id]?.retiredAt = retiredAt < begun ? now + .nanoseconds(-1) : now
+      }
       // When a task was made is the store's to say: one that ended before the rollout would count as the rollout's own.
-      let isMistakable = isAhead(task.meta.createdAt) && task.meta.createdAt < begun && task.revision == service.revision
+      let isMistakable =
+        isAhead(task.meta.createdAt) && task.meta.createdAt < begun && task.revision == service.revision
       if isMistakable, !task.isMeantToRun, task.status.state.isTerminal { tasks[id] = nil }
     }
     if isAhead(service.rollout?.promotedAt) { service.rollout?.promotedAt = now }
@@ -98,10 +106,12 @@ package struct ServicePlanner {
       wakeAt: wakeAt)
   }
 
-  /// Makes one slot (or one node's share of a global service) right: exactly one task meant to run, of the revision that the slot has come to.
+  /// Makes one slot (or one node's share of a global service) right: exactly one task meant to run, of the revision
+  /// that the slot has come to.
   ///
-  /// A replacement starts after the task before it has stopped, so the two never run side by side; except for a task on a node that drains or
-  /// is down, which goes when its successor runs, and for one that a start-first rollout replaces, which goes when its successor has proved itself.
+  /// A replacement starts after the task before it has stopped, so the two never run side by side; except for a task on
+  /// a node that drains or is down, which goes when its successor runs, and for one that a start-first rollout
+  /// replaces, which goes when its successor has proved itself.
   mutating func fill(_ slot: Slot) {
     lead(slot)
     if let rollout = blueGreen { fill(slot, both: rollout) } else { fill(slot, from: template(for: slot)) }
@@ -169,7 +179,8 @@ package struct ServicePlanner {
   private mutating func create(_ slot: Slot, _ template: Template) {
     if service.appliedControl.isStopped { return }
     var task = ClusterTask(
-      id: newID(), serviceID: service.id, serviceName: service.spec.name, slot: slot.key.number, revision: template.number, spec: template.spec)
+      id: newID(), serviceID: service.id, serviceName: service.spec.name, slot: slot.key.number,
+      revision: template.number, spec: template.spec)
     task.imageDigest = service.imageDigests[template.number] ?? ""
     task.rollbackImage = rollbackImage
     task.startsAfter = service.spec.startsAfter
@@ -194,7 +205,8 @@ package struct ServicePlanner {
     (left.meta.createdAt, left.id) > (right.meta.createdAt, right.id)
   }
 
-  /// The one to keep of two for the same slot: its job is done, it has not ended, is where it may be, serves, has come further, is older.
+  /// The one to keep of two for the same slot: its job is done, it has not ended, is where it may be, serves, has come
+  /// further, is older.
   private func isBetter(_ left: ClusterTask, _ right: ClusterTask) -> Bool {
     let (isDone, otherIsDone) = (hasDoneItsJob(left), hasDoneItsJob(right))
     if isDone != otherIsDone { return isDone }
@@ -214,7 +226,8 @@ package struct ServicePlanner {
     task.nodeID == nil || node(of: task).map { $0.state == .ready && rules(of: task).allow($0) } ?? false
   }
 
-  /// A task may be where its own template says: that a rollout brings other constraints must not take all tasks at once.
+  /// A task may be where its own template says: that a rollout brings other constraints must not take all tasks at
+  /// once.
   func rules(of task: ClusterTask) -> PlacementRules {
     task.spec.placement == serviceBefore.spec.task.placement ? rules : PlacementRules(task.spec.placement)
   }

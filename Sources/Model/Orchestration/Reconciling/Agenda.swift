@@ -45,7 +45,8 @@ package struct Agenda {
   package mutating func note(service old: ClusterService?, _ new: ClusterService?) {
     if let new {
       if new.isRolling { rolling.insert(new.id) } else { rolling.remove(new.id) }
-      if old?.rollout?.state != new.rollout?.state || old?.spec != new.spec || old?.revision != new.revision || old?.deleting != new.deleting
+      if old?.rollout?.state != new.rollout?.state || old?.spec != new.spec || old?.revision != new.revision
+        || old?.deleting != new.deleting
         || old?.waitsToStart != new.waitsToStart || old?.awaitedJobs != new.awaitedJobs || old?.control != new.control
       {
         services.insert(new.id)
@@ -76,7 +77,9 @@ package struct Agenda {
     let takesOver = isMoving && new?.status.isUp == true && old?.status.isUp != true
     let isWatched = rolling.contains(task.serviceID) && (old?.progress != new?.progress)
     let hasResolved = new != nil && old != nil && old?.status.imageDigest != new?.status.imageDigest
-    if ended || takesOver || isWatched || hasResolved || (old != nil && old?.desiredState != new?.desiredState) { services.insert(task.serviceID) }
+    if ended || takesOver || isWatched || hasResolved || (old != nil && old?.desiredState != new?.desiredState) {
+      services.insert(task.serviceID)
+    }
     // Only what is looked at, so that no report wakes them for nothing.
     if !waiting.isEmpty, old?.standing != new?.standing { services.formUnion(waiting) }
     if old == nil, task.run != nil { services.insert(task.serviceID) }

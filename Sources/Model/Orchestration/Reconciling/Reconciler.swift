@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// One step of the control loops inside one transaction: plans of the services that need one, then placement of everything pending, so that
-/// a new service's tasks are made and placed in a single commit.
+/// One step of the control loops inside one transaction: plans of the services that need one, then placement of
+/// everything pending, so that a new service's tasks are made and placed in a single commit.
 package struct Reconciler {
   package struct Outcome {
     /// Services dealt with, and when to look at each again.
@@ -26,7 +26,9 @@ package struct Reconciler {
     self.budget = budget
   }
 
-  package func run(_ services: [ServiceID], placement: Bool, in transaction: inout some ReconcilerTransaction) throws -> Outcome {
+  package func run(_ services: [ServiceID], placement: Bool, in transaction: inout some ReconcilerTransaction) throws
+    -> Outcome
+  {
     var outcome = Outcome()
     var budget = budget
     var placement = placement
@@ -95,7 +97,8 @@ package struct Reconciler {
 
   /// False when the budget ended first. The rest is planned anew then.
   private func apply(
-    _ plan: ServicePlan, of service: ClusterService, to transaction: inout some ReconcilerTransaction, _ budget: inout TransactionBudget
+    _ plan: ServicePlan, of service: ClusterService, to transaction: inout some ReconcilerTransaction,
+    _ budget: inout TransactionBudget
   ) throws -> Bool {
     if plan.isEmpty { return true }
     // First: what follows from a rollout's step must not be stored without it.
@@ -122,11 +125,14 @@ package struct Reconciler {
     return true
   }
 
-  private func place(in transaction: inout some ReconcilerTransaction, _ budget: inout TransactionBudget) throws -> Timestamp? {
+  private func place(in transaction: inout some ReconcilerTransaction, _ budget: inout TransactionBudget) throws
+    -> Timestamp?
+  {
     let isNew = { (task: ClusterTask) in task.meta.version == 0 }
     let before = transaction
     let placement = Scheduler.placement(
-      of: before.tasks, nodes: before.nodes, volumes: VolumeBinder(before) { [newID] in VolumeID(newID().rawValue) }, now: now)
+      of: before.tasks, nodes: before.nodes, volumes: VolumeBinder(before) { [newID] in VolumeID(newID().rawValue) },
+      now: now)
     var paid: Set<ServiceID> = []
     for task in placement.changed {
       let volumes = placement.volumes[task.id] ?? []

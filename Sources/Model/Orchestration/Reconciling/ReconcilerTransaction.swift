@@ -1,6 +1,7 @@
 package import ClusterModel
 
-/// Changes to the store being decided on: reads see what was put before. A value: a copy from before undoes what came after it.
+/// Changes to the store being decided on: reads see what was put before. A value: a copy from before undoes what came
+/// after it.
 package protocol ReconcilerTransaction {
   associatedtype Nodes: Sequence<ClusterNode>
   associatedtype Tasks: Sequence<ClusterTask>

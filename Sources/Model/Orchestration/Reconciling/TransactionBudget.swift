@@ -36,7 +36,8 @@ package struct TransactionBudget {
   }
 
   private static func size(of service: ClusterService) -> Int {
-    service.revisions.reduce(service.spec.task.approximateBytes + 4096) { $0 + $1.task.approximateBytes + 512 } + service.pins.count * 72
+    service.revisions.reduce(service.spec.task.approximateBytes + 4096) { $0 + $1.task.approximateBytes + 512 }
+      + service.pins.count * 72
   }
 
   /// With the rest of a volume or a binding.

@@ -6,8 +6,8 @@ struct NodeLoad {
     var port: PublishedPort
     /// The task that holds it, as people call it.
     var holder: String
-    /// The service whose further tasks may share the port: the node leads connections to each of them in turn. With the host's network
-    /// the container itself holds the port, and nobody can share it.
+    /// The service whose further tasks may share the port: the node leads connections to each of them in turn. With the
+    /// host's network the container itself holds the port, and nobody can share it.
     var sharedBy: ServiceID?
   }
 
@@ -33,7 +33,8 @@ struct NodeLoad {
     for address in [node.apiAddress, node.raftAddress] {
       guard let own = HostPort(address) else { continue }
       // An IP address is listened on, with a name all of the machine's are.
-      let port = PublishedPort(hostIP: IPAddressText.isValid(own.host) ? own.host : "", hostPort: UInt16(clamping: own.port), containerPort: 0)
+      let port = PublishedPort(
+        hostIP: IPAddressText.isValid(own.host) ? own.host : "", hostPort: UInt16(clamping: own.port), containerPort: 0)
       if let yieldable = node.yieldablePorts(isMixed: isMixed).first(where: { $0.isWanted(by: [port]) }) {
         managerPorts.append(yieldable)
       } else {
@@ -72,8 +73,9 @@ struct NodeLoad {
 
   mutating func addFailure(of service: ServiceID) { failures[service, default: 0] += 1 }
 
-  /// So much failed here lately that it may be the node: it is the last choice for tasks of this service. Another service counts once, however
-  /// many of its tasks failed: that may well be its own fault, and would take the node from all others.
+  /// So much failed here lately that it may be the node: it is the last choice for tasks of this service. Another
+  /// service counts once, however many of its tasks failed: that may well be its own fault, and would take the node
+  /// from all others.
   func isFailing(for service: ServiceID) -> Bool {
     let own = failures[service] ?? 0
     return own + failures.count - (own > 0 ? 1 : 0) >= Self.mostFailures
@@ -84,8 +86,8 @@ struct NodeLoad {
 struct ClusterLoad {
   typealias Preference = (yielding: Int, failing: Int, ofGroup: Int, ofService: Int, ofAll: Int, leaving: Int)
 
-  /// What happened longer ago counts no more: a node on which many tasks failed is the last choice; one whose platform an image has no
-  /// variant for is not tried, until somebody may have built one.
+  /// What happened longer ago counts no more: a node on which many tasks failed is the last choice; one whose platform
+  /// an image has no variant for is not tried, until somebody may have built one.
   static let failureMemory: Duration = .seconds(300)
 
   /// What one image is asked for: that of a service's revision.
@@ -135,7 +137,8 @@ struct ClusterLoad {
     guard now - task.status.since < Self.failureMemory else { return }
     switch task.status.state {
     case .rejected where task.spec.networkOf.isEmpty:
-      mismatches[Image(task), default: [:]].merge([NodePlatform(nodes[position].node): task.status.since], uniquingKeysWith: max)
+      mismatches[Image(task), default: [:]].merge(
+        [NodePlatform(nodes[position].node): task.status.since], uniquingKeysWith: max)
     case .failed: nodes[position].addFailure(of: task.serviceID)
     default: break
     }
@@ -151,8 +154,8 @@ struct ClusterLoad {
     running[task.serviceName, default: []].append((task.slot, nodes[position].node.id))
   }
 
-  /// Less is better. The task that goes when this one has come does not count, or an update would put all tasks on one node after the other; but for
-  /// as long as there are two, another node that is as good is better.
+  /// Less is better. The task that goes when this one has come does not count, or an update would put all tasks on one
+  /// node after the other; but for as long as there are two, another node that is as good is better.
   func preferences(_ positions: [Int], for task: ClusterTask) -> [Preference] {
     let predecessor = slots[Slot(task)]
     let groups = groupLoads(for: task, leaving: predecessor)
@@ -171,7 +174,8 @@ struct ClusterLoad {
     return Array(zip(fitting, preferences(fitting, for: task)))
   }
 
-  /// By node: the service's tasks on all nodes with the same labels, the first preference weighing most. Nil without preferences.
+  /// By node: the service's tasks on all nodes with the same labels, the first preference weighing most. Nil without
+  /// preferences.
   private func groupLoads(for task: ClusterTask, leaving: Int?) -> [Int]? {
     if task.spec.placement.spread.isEmpty { return nil }
     var (loads, groups) = (nodes.map { _ in 0 }, nodes.map { _ in [String?]() })
@@ -179,7 +183,8 @@ struct ClusterLoad {
       var counts: [[String?]: Int] = [:]
       for (position, load) in nodes.enumerated() {
         groups[position].append(load.node.labels[label])
-        counts[groups[position], default: 0] += load.tasksByService[task.serviceID, default: 0] - (position == leaving ? 1 : 0)
+        counts[groups[position], default: 0] +=
+          load.tasksByService[task.serviceID, default: 0] - (position == leaving ? 1 : 0)
       }
       loads = zip(loads, groups).map { $0 * 2 * ServiceSpec.mostReplicas + counts[$1, default: 0] }
     }

@@ -37,8 +37,12 @@ struct ResourceFilter: PlacementFilter {
   let reservations: Resources
 
   func check(_ load: NodeLoad) -> Unfit? {
-    if let free = load.freeMemory, reservations.memoryBytes > free { return .memory(need: reservations.memoryBytes, free: free) }
-    if let free = load.freeNanoCPUs, reservations.nanoCPUs > free { return .cpus(need: reservations.nanoCPUs, free: free) }
+    if let free = load.freeMemory, reservations.memoryBytes > free {
+      return .memory(need: reservations.memoryBytes, free: free)
+    }
+    if let free = load.freeNanoCPUs, reservations.nanoCPUs > free {
+      return .cpus(need: reservations.nanoCPUs, free: free)
+    }
     return nil
   }
 }
@@ -68,7 +72,9 @@ struct HostPortFilter: PlacementFilter {
 struct FeatureLevelFilter: PlacementFilter {
   let level: FeatureLevel
 
-  func check(_ load: NodeLoad) -> Unfit? { load.node.description.featureLevel < level ? .outdated([load.node.id], level) : nil }
+  func check(_ load: NodeLoad) -> Unfit? {
+    load.node.description.featureLevel < level ? .outdated([load.node.id], level) : nil
+  }
 }
 
 /// On a node's bridge the task would be in none of its networks.
@@ -88,7 +94,8 @@ struct MaxPerNodeFilter: PlacementFilter {
   let limit: Int
 
   func check(_ load: NodeLoad) -> Unfit? {
-    limit > 0 && load.tasksByService[service, default: 0] + load.stoppingByService[service, default: 0] >= limit ? .maxPerNode(limit) : nil
+    limit > 0 && load.tasksByService[service, default: 0] + load.stoppingByService[service, default: 0] >= limit
+      ? .maxPerNode(limit) : nil
   }
 }
 

@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// Places pending tasks: on the nodes that pass every filter, the one with the fewest tasks of the service, then the fewest tasks, then the first
-/// by id; nodes on which tasks failed lately come last.
+/// Places pending tasks: on the nodes that pass every filter, the one with the fewest tasks of the service, then the
+/// fewest tasks, then the first by id; nodes on which tasks failed lately come last.
 package enum Scheduler {
   /// A slot that a rollout has brought to a revision.
   private struct Turn: Hashable {
@@ -15,18 +15,22 @@ package enum Scheduler {
     case wait(String)
   }
 
-  /// One pass over all tasks of the cluster. Returns the tasks that changed: placed ones, and ones whose reason for waiting changed.
-  /// - Returns: with the tasks, the volumes to store with each, and when to try again though nothing happens: a platform is given another
-  ///   chance then.
+  /// One pass over all tasks of the cluster. Returns the tasks that changed: placed ones, and ones whose reason for
+  /// waiting changed.
+  /// - Returns: with the tasks, the volumes to store with each, and when to try again though nothing happens: a
+  ///   platform is given another chance then.
   package static func placement(
-    of tasks: some Sequence<ClusterTask>, nodes: some Sequence<ClusterNode>, volumes: @autoclosure () -> VolumeBinder = VolumeBinder(), now: Timestamp
+    of tasks: some Sequence<ClusterTask>, nodes: some Sequence<ClusterNode>,
+    volumes: @autoclosure () -> VolumeBinder = VolumeBinder(), now: Timestamp
   ) -> (changed: [ClusterTask], volumes: [TaskID: [ClusterVolume]], tryAgainAt: Timestamp?) {
     var load = ClusterLoad(nodes: nodes)
     var pending: [ClusterTask] = []
     var taken: Set<Turn> = []
     var retired: [ServiceID: [Int: [ClusterTask]]] = [:]
     for task in tasks {
-      if task.supersededBy != 0 { taken.insert(Turn(service: task.serviceID, slot: task.slot, revision: task.supersededBy)) }
+      if task.supersededBy != 0 {
+        taken.insert(Turn(service: task.serviceID, slot: task.slot, revision: task.supersededBy))
+      }
       if task.retiredAt != nil { retired[task.serviceID, default: [:]][task.slot, default: []].append(task) }
       if task.status.state != .pending { load.add(task, now: now) } else if task.isMeantToRun { pending.append(task) }
     }
@@ -34,8 +38,11 @@ package enum Scheduler {
     var binder = volumes()
     var changed: [ClusterTask] = []
     var tryAgainAt: Timestamp?
-    // What a rollout stopped a task for gets its place: taken by one that waits, the rollout would go no further, and its service have less.
-    let successors = Set(pending.lazy.filter { taken.contains(Turn(service: $0.serviceID, slot: $0.slot, revision: $0.revision)) }.map(\.id))
+    // What a rollout stopped a task for gets its place: taken by one that waits, the rollout would go no further, and
+    // its service have less.
+    let successors = Set(
+      pending.lazy.filter { taken.contains(Turn(service: $0.serviceID, slot: $0.slot, revision: $0.revision)) }.map(
+        \.id))
     let order = pending.sorted { left, right in
       let (isSuccessor, isOther) = (successors.contains(left.id), successors.contains(right.id))
       // The task whose network it shares has to be placed first.
@@ -96,7 +103,8 @@ package enum Scheduler {
       }
       task.nodeID = load.nodes[position].node.id
       if task.spec.container.hostname.contains("{") {
-        task.expandedHostname = String(TaskTemplate(task, on: load.nodes[position].node).expand(task.spec.container.hostname).prefix(64))
+        task.expandedHostname = String(
+          TaskTemplate(task, on: load.nodes[position].node).expand(task.spec.container.hostname).prefix(64))
       }
       task.status = TaskStatus(state: .assigned, since: now)
       binder.notePin(of: task)
@@ -108,13 +116,17 @@ package enum Scheduler {
   private static func choose(for task: ClusterTask, _ demand: VolumeBinder.Demand, _ load: ClusterLoad) -> Choice {
     if let obstacle = demand.obstacle { return .wait(obstacle) }
     var filters = filters(for: task, load)
-    if !task.spec.networkOf.isEmpty { filters.append(NetworkOwnerFilter(service: task.spec.networkOf, nodes: load.networkOwners(for: task))) }
+    if !task.spec.networkOf.isEmpty {
+      filters.append(NetworkOwnerFilter(service: task.spec.networkOf, nodes: load.networkOwners(for: task)))
+    }
     switch demand.home {
     case .conflict(let reason): return .wait("\(reason); bring them together with 'warren volume move'")
     case .node(let id, let reason):
       guard let position = load.position(of: id) else { return .wait("\(reason), which was removed") }
       // It has nowhere else to be, so a drain does not keep it off.
-      let unfit = ([AvailabilityFilter(allowsDraining: true)] + filters).lazy.compactMap { $0.check(load.nodes[position]) }.first
+      let unfit = ([AvailabilityFilter(allowsDraining: true)] + filters).lazy.compactMap {
+        $0.check(load.nodes[position])
+      }.first
       return unfit.map { .wait("\(reason): \($0.text)") } ?? .node(position)
     case .anywhere:
       if let data = demand.unpinned, let position = data.nodeID.flatMap(load.position),
@@ -134,7 +146,9 @@ package enum Scheduler {
       }
       // A global service's task has its node already.
       let all = task.nodeID.map { load.position(of: $0).map { [$0] } ?? [] } ?? Array(load.nodes.indices)
-      if let position = demand.preferred.flatMap(load.position), case .node = best(of: [position], for: task, filters, load) {
+      if let position = demand.preferred.flatMap(load.position),
+        case .node = best(of: [position], for: task, filters, load)
+      {
         return .node(position)
       }
       let forAll = filters + demand.followers.map(ConstraintFilter.init)
@@ -142,16 +156,21 @@ package enum Scheduler {
         let others = all.filter { !demand.avoided.contains(load.nodes[$0].node.id) }
         if case .node(let position) = best(of: others, for: task, forAll, load) { return .node(position) }
       }
-      if !demand.followers.isEmpty, case .node(let position) = best(of: all, for: task, forAll, load) { return .node(position) }
+      if !demand.followers.isEmpty, case .node(let position) = best(of: all, for: task, forAll, load) {
+        return .node(position)
+      }
       return best(of: all, for: task, filters, load)
     }
   }
 
-  private static func best(of candidates: [Int], for task: ClusterTask, _ filters: [any PlacementFilter], _ load: ClusterLoad) -> Choice {
+  private static func best(
+    of candidates: [Int], for task: ClusterTask, _ filters: [any PlacementFilter], _ load: ClusterLoad
+  ) -> Choice {
     var best: (position: Int, preference: ClusterLoad.Preference)?
     var reasons: [Unfit] = []
     // Why a node does not fit matters only when none does.
-    for (position, preference) in zip(candidates, load.preferences(candidates, for: task)) where best.map({ preference < $0.preference }) ?? true {
+    for (position, preference) in zip(candidates, load.preferences(candidates, for: task))
+    where best.map({ preference < $0.preference }) ?? true {
       let node = load.nodes[position]
       if let reason = filters.lazy.compactMap({ $0.check(node) }).first {
         reasons.append(reason)
@@ -170,7 +189,9 @@ package enum Scheduler {
     if spec.needsClusterNetwork { filters.append(ClusterNetworkFilter()) }
     if spec.reservations != Resources() { filters.append(ResourceFilter(reservations: spec.reservations)) }
     if !spec.ports.isEmpty { filters.append(HostPortFilter(task)) }
-    if spec.placement.maxPerNode > 0 { filters.append(MaxPerNodeFilter(service: task.serviceID, limit: spec.placement.maxPerNode)) }
+    if spec.placement.maxPerNode > 0 {
+      filters.append(MaxPerNodeFilter(service: task.serviceID, limit: spec.placement.maxPerNode))
+    }
     let mismatches = load.mismatches(of: task)
     if !mismatches.isEmpty { filters.append(PlatformFilter(image: spec.container.image, mismatches: mismatches)) }
     return filters
@@ -178,6 +199,8 @@ package enum Scheduler {
 
   /// First come, first served.
   private static func isEarlier(_ left: ClusterTask, _ right: ClusterTask) -> Bool {
-    (left.meta.createdAt, left.serviceName, left.slot, left.id) < (right.meta.createdAt, right.serviceName, right.slot, right.id)
+    (left.meta.createdAt, left.serviceName, left.slot, left.id) < (
+      right.meta.createdAt, right.serviceName, right.slot, right.id
+    )
   }
 }

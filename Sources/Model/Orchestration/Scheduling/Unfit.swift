@@ -69,11 +69,14 @@ enum Unfit: Hashable {
 
   /// What is told of two reasons of one group.
   private func merged(with other: Unfit) -> Unfit {
-    if case (.outdated(let some, let level), .outdated(let others, _)) = (self, other) { return .outdated(some + others, level) }
+    if case (.outdated(let some, let level), .outdated(let others, _)) = (self, other) {
+      return .outdated(some + others, level)
+    }
     return other.free > free ? other : self
   }
 
-  /// `2 nodes: not enough memory (need 512MiB, 300MiB free), 1 node: constraint node.labels.zone==a`: the most frequent reason first.
+  /// `2 nodes: not enough memory (need 512MiB, 300MiB free), 1 node: constraint node.labels.zone==a`: the most frequent
+  /// reason first.
   static func explain(_ reasons: [Unfit]) -> String {
     if reasons.isEmpty { return "the cluster has no nodes" }
     var order: [Group] = []
@@ -86,7 +89,9 @@ enum Unfit: Hashable {
         groups[reason.group] = (1, reason)
       }
     }
-    let parts = order.compactMap { groups[$0] }.enumerated().sorted { (-$0.element.count, $0.offset) < (-$1.element.count, $1.offset) }
+    let parts = order.compactMap { groups[$0] }.enumerated().sorted {
+      (-$0.element.count, $0.offset) < (-$1.element.count, $1.offset)
+    }
     return parts.map { "\(counted($0.element.count, "node")): \($0.element.best.text)" }.joined(separator: ", ")
   }
 }

@@ -17,7 +17,8 @@ enum DoctorReport {
   /// - Parameter quiet: the names of the checks that did not pass, only.
   static func render(_ checks: [DoctorCheck], format: OutputFormat, quiet: Bool, bold: Bool = false) throws -> String {
     let shown = quiet ? checks.filter { $0.outcome != .ok } : checks
-    let list = try Output.render(shown.map(message), rows: shown.map(Row.init), format: format, quiet: quiet, bold: bold)
+    let list = try Output.render(
+      shown.map(message), rows: shown.map(Row.init), format: format, quiet: quiet, bold: bold)
     // Below the table: as a column, one long detail would push every fix off the screen.
     let fixes = checks.filter { !$0.fix.isEmpty }.map { "  \(TextTable.singleLine("\($0.name): \($0.fix)"))\n" }
     return format != .table || quiet || fixes.isEmpty ? list : list + "\nTo fix:\n" + fixes.joined()

@@ -14,7 +14,9 @@ struct LeaveCommand: AsyncParsableCommand {
         + "refused if the other managers would lose their quorum."
     ))
 
-  @Option(help: ArgumentHelp("The node's data directory.", valueName: "path"), completion: .directory, transform: PathText.parse)
+  @Option(
+    help: ArgumentHelp("The node's data directory.", valueName: "path"), completion: .directory,
+    transform: PathText.parse)
   var dataDir = "/var/lib/warren"
   @Flag(
     help: """

@@ -12,7 +12,9 @@ struct ManagerJoin: AsyncParsableCommand {
         + "up. An existing node is resumed without a token; give it --leader if all managers have changed their addresses."
     ))
 
-  @Option(help: ArgumentHelp("API addresses of managers of the cluster, separated by commas; any of them will do.", valueName: "host:port"))
+  @Option(
+    help: ArgumentHelp(
+      "API addresses of managers of the cluster, separated by commas; any of them will do.", valueName: "host:port"))
   var leader: String?
   @OptionGroup var token: TokenOptions
   @OptionGroup var options: DaemonOptions

@@ -9,17 +9,21 @@ struct DaemonOptions: ParsableArguments {
 
   @OptionGroup var node: NodeOptions
 
-  @Option(help: ArgumentHelp("Raft address, for the other managers (default: HOSTNAME:7946).", valueName: "host:port")) var bindAddr: String?
+  @Option(help: ArgumentHelp("Raft address, for the other managers (default: HOSTNAME:7946).", valueName: "host:port"))
+  var bindAddr: String?
   @Option(
     help: ArgumentHelp(
       "API address. With a host name it listens on all interfaces (default: HOSTNAME:8080).",
       valueName: "host:port"))
   var apiAddr: String?
-  @Option(help: ArgumentHelp("Host that other nodes dial, if it differs from the listening addresses.", valueName: "host"))
+  @Option(
+    help: ArgumentHelp("Host that other nodes dial, if it differs from the listening addresses.", valueName: "host"))
   var advertiseAddr: String?
   @Flag(help: "Run no containers here.") var managerOnly = false
   @Option(help: "Raft's timeouts: lan, or wan for managers that are far apart.") var raftProfile: RaftProfile?
-  @Option(help: ArgumentHelp("Unix socket to serve the API on (default: /run/warren/warren.sock).", valueName: "path"), completion: .file())
+  @Option(
+    help: ArgumentHelp("Unix socket to serve the API on (default: /run/warren/warren.sock).", valueName: "path"),
+    completion: .file())
   var socket: String?
   @Option(
     durationHelp:
@@ -27,7 +31,8 @@ struct DaemonOptions: ParsableArguments {
   var nodeDown: Duration?
   @Option(
     help: ArgumentHelp(
-      "Addresses for all tasks and services, /8 to /20; it cannot be changed later (default: 10.72.0.0/13, if that is free).", valueName: "cidr"),
+      "Addresses for all tasks and services, /8 to /20; it cannot be changed later (default: 10.72.0.0/13, if that is free).",
+      valueName: "cidr"),
     transform: ClusterRange.init)
   var clusterRange: ClusterRange?
 

@@ -6,44 +6,63 @@ import Manifests
 import NodeDaemon
 import ProgramSupport
 
-/// What a daemon takes, be it a manager or a worker. Everything that describes the node is kept in its data directory, so that `warren start`
-/// needs none of it.
+/// What a daemon takes, be it a manager or a worker. Everything that describes the node is kept in its data directory,
+/// so that `warren start` needs none of it.
 struct NodeOptions: ParsableArguments {
   enum LogFormat: String, Choice { case text, json }
   enum LogDriver: String, Choice { case local, journald }
 
   @Flag(help: "Hand the node to systemd, and return when it serves.") var detach = false
-  @Option(help: ArgumentHelp("Name of this node in the cluster (default: the host name).", valueName: "id")) var nodeID: String?
-  @Option(help: ArgumentHelp("Directory of the node's state and volumes.", valueName: "path"), completion: .directory, transform: PathText.parse)
+  @Option(help: ArgumentHelp("Name of this node in the cluster (default: the host name).", valueName: "id")) var nodeID:
+    String?
+  @Option(
+    help: ArgumentHelp("Directory of the node's state and volumes.", valueName: "path"), completion: .directory,
+    transform: PathText.parse)
   var dataDir = "/var/lib/warren"
 
-  @Option(help: ArgumentHelp("Cores containers may use here (default: the machine's).", valueName: "n"), transform: CoreCount.parse) var cpu: Int64?
   @Option(
-    help: ArgumentHelp("Memory containers may use here, in GiB or with a unit (default: the machine's).", valueName: "GiB"),
-    transform: NodeMemory.parse)
-  var memory: Int64?
-  @Option(help: ArgumentHelp("Label this node, for constraints.", valueName: "key=value"), transform: ServiceLabel.init(parsing:)) var label:
-    [ServiceLabel] = []
-
-  @Option(
-    help: ArgumentHelp("containerd's socket (default: the system's, else Warren starts a containerd).", valueName: "path"), completion: .file())
-  var containerdAddress: String?
-  @Option(help: ArgumentHelp("Namespace in containerd (default: warren).", valueName: "name")) var containerdNamespace: String?
-  @Option(help: ArgumentHelp("Has no effect: CNI plugins are not needed.", valueName: "path"), completion: .directory)
-  var cniPath: [String] = []
-  @Option(help: ArgumentHelp("Addresses for containers outside the cluster network (default: 10.87.0.0/16).", valueName: "cidr")) var cniSubnet:
-    String?
-  @Option(help: ArgumentHelp("Name of this node's bridge, and of its nftables tables (default: warren0).", valueName: "name")) var bridge: String?
+    help: ArgumentHelp("Cores containers may use here (default: the machine's).", valueName: "n"),
+    transform: CoreCount.parse) var cpu: Int64?
   @Option(
     help: ArgumentHelp(
-      "DNS server for names outside the cluster; may be given several times (default: this machine's).", valueName: "ip"))
-  var dns: [String] = []
-  @Option(help: ArgumentHelp("UDP port of the WireGuard mesh (default: 51820, or the next free one).", valueName: "port")) var meshPort: UInt16?
+      "Memory containers may use here, in GiB or with a unit (default: the machine's).", valueName: "GiB"),
+    transform: NodeMemory.parse)
+  var memory: Int64?
+  @Option(
+    help: ArgumentHelp("Label this node, for constraints.", valueName: "key=value"),
+    transform: ServiceLabel.init(parsing:)) var label: [ServiceLabel] = []
 
-  @Flag(inversion: .prefixedNo, help: "Drain the node for up to 5 minutes whenever the daemon stops (default: no).") var drain: Bool?
-
-  @Option(help: ArgumentHelp("Where metrics and health are served, or off (default: 127.0.0.1:9090).", valueName: "host:port")) var metricsAddr:
+  @Option(
+    help: ArgumentHelp(
+      "containerd's socket (default: the system's, else Warren starts a containerd).", valueName: "path"),
+    completion: .file())
+  var containerdAddress: String?
+  @Option(help: ArgumentHelp("Namespace in containerd (default: warren).", valueName: "name")) var containerdNamespace:
     String?
+  @Option(help: ArgumentHelp("Has no effect: CNI plugins are not needed.", valueName: "path"), completion: .directory)
+  var cniPath: [String] = []
+  @Option(
+    help: ArgumentHelp(
+      "Addresses for containers outside the cluster network (default: 10.87.0.0/16).", valueName: "cidr"))
+  var cniSubnet: String?
+  @Option(
+    help: ArgumentHelp("Name of this node's bridge, and of its nftables tables (default: warren0).", valueName: "name"))
+  var bridge: String?
+  @Option(
+    help: ArgumentHelp(
+      "DNS server for names outside the cluster; may be given several times (default: this machine's).", valueName: "ip"
+    ))
+  var dns: [String] = []
+  @Option(
+    help: ArgumentHelp("UDP port of the WireGuard mesh (default: 51820, or the next free one).", valueName: "port"))
+  var meshPort: UInt16?
+
+  @Flag(inversion: .prefixedNo, help: "Drain the node for up to 5 minutes whenever the daemon stops (default: no).")
+  var drain: Bool?
+
+  @Option(
+    help: ArgumentHelp("Where metrics and health are served, or off (default: 127.0.0.1:9090).", valueName: "host:port")
+  ) var metricsAddr: String?
   @Option(
     help: ArgumentHelp("Lowest level to log: \(Self.levels) (also WARREN_LOG_LEVEL).", valueName: "level"),
     completion: .list(Logger.Level.allCases.map(\.rawValue)), transform: Self.level)
@@ -57,12 +76,15 @@ struct NodeOptions: ParsableArguments {
     settings.labels = label.isEmpty ? nil : label.byKey
     (settings.containerdAddress, settings.containerdNamespace) = (containerdAddress, containerdNamespace)
     (settings.cniPaths, settings.subnet, settings.bridge) = (cniPath.isEmpty ? nil : cniPath, cniSubnet, bridge)
-    (settings.nameServers, settings.metricsAddress, settings.drainsOnStop) = (dns.isEmpty ? nil : dns, metricsAddr, drain)
+    (settings.nameServers, settings.metricsAddress, settings.drainsOnStop) = (
+      dns.isEmpty ? nil : dns, metricsAddr, drain
+    )
     settings.meshPort = meshPort
     settings.logDriver = logDriver.map { $0 == .journald ? .journald : .local }
     var invocation = DaemonInvocation(dataDir: dataDir, console: Terminal.console)
     (invocation.nodeID, invocation.nodeSettings, invocation.detaches) = (nodeID, settings, detach)
-    invocation.logArguments = ["--log-format", logFormat.rawValue] + (logLevel.map { ["--log-level", $0.rawValue] } ?? [])
+    invocation.logArguments =
+      ["--log-format", logFormat.rawValue] + (logLevel.map { ["--log-level", $0.rawValue] } ?? [])
     return invocation
   }
 
@@ -75,7 +97,9 @@ struct NodeOptions: ParsableArguments {
   private static let levels = Logger.Level.allCases.map(\.rawValue).joined(separator: ", ")
 
   private static func level(_ text: String) throws -> Logger.Level {
-    guard let level = Logger.Level(rawValue: text.lowercased()) else { throw ValueError("'\(text)' is not a level; use \(levels)") }
+    guard let level = Logger.Level(rawValue: text.lowercased()) else {
+      throw ValueError("'\(text)' is not a level; use \(levels)")
+    }
     return level
   }
 }

@@ -28,7 +28,9 @@ struct DaemonLogHandler: LogHandler {
     now.nanos -= now.nanos % 1_000_000
     let time = now.rfc3339
     let line = Self.line(time: time, level: event.level, message: "\(event.message)", fields: pairs, json: json)
-    Terminal.write(isJournal ? Self.priority(of: event.level) + (json ? line : String(line.dropFirst(time.count + 1))) : line, to: .error)
+    Terminal.write(
+      isJournal ? Self.priority(of: event.level) + (json ? line : String(line.dropFirst(time.count + 1))) : line,
+      to: .error)
   }
 
   /// The prefix from which the journal, which has its own timestamps, takes a line's priority: sd-daemon(3).
@@ -43,14 +45,17 @@ struct DaemonLogHandler: LogHandler {
     }
   }
 
-  static func line(time: String, level: Logger.Level, message: String, fields: [(String, String)], json: Bool) -> String {
+  static func line(time: String, level: Logger.Level, message: String, fields: [(String, String)], json: Bool) -> String
+  {
     if json {
       let all = [("time", time), ("level", level.rawValue), ("event", message)] + fields
       return "{" + all.map { "\(quoted($0)):\(quoted($1))" }.joined(separator: ",") + "}\n"
     }
     let tail = fields.map { key, value in
       " \(key)="
-        + (value.isEmpty || value.unicodeScalars.contains { SafeText.isUnsafe($0) || $0 == " " || $0 == "\"" || $0 == "=" } ? quoted(value) : value)
+        + (value.isEmpty
+          || value.unicodeScalars.contains { SafeText.isUnsafe($0) || $0 == " " || $0 == "\"" || $0 == "=" }
+          ? quoted(value) : value)
     }
     return "\(time) \(level.rawValue) \(message)\(tail.joined())\n"
   }

@@ -8,9 +8,13 @@ struct ResetCommand: AsyncParsableCommand {
     commandName: "reset", abstract: "Remove this machine's containers, links, firewall rules and state.",
     discussion: example(
       "warren reset", "warren reset --volumes --yes",
-      note: "It stops and disables the systemd unit. The cluster is not notified: to remove a node from a running cluster, use 'warren leave'."))
+      note:
+        "It stops and disables the systemd unit. The cluster is not notified: to remove a node from a running cluster, use 'warren leave'."
+    ))
 
-  @Option(help: ArgumentHelp("The node's data directory.", valueName: "path"), completion: .directory, transform: PathText.parse)
+  @Option(
+    help: ArgumentHelp("The node's data directory.", valueName: "path"), completion: .directory,
+    transform: PathText.parse)
   var dataDir = "/var/lib/warren"
   @Flag(help: "Also delete the data of the volumes on this machine.") var volumes = false
   @OptionGroup var confirmation: Confirmation

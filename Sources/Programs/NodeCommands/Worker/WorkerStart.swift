@@ -12,7 +12,8 @@ struct WorkerStart: AsyncParsableCommand {
       "warren worker start --manager manager-1:8080 --token-file - --node-id edge-7 --label zone=a --memory 4",
       note:
         "Get the token on a manager: warren cluster join-token worker. Without --detach it runs in the foreground, until SIGTERM or Ctrl-C; "
-        + "containers keep running. An existing node is resumed without a token, and starts its tasks even if no manager can be reached."))
+        + "containers keep running. An existing node is resumed without a token, and starts its tasks even if no manager can be reached."
+    ))
 
   @Option(
     help: ArgumentHelp(
@@ -24,7 +25,9 @@ struct WorkerStart: AsyncParsableCommand {
   @OptionGroup var options: NodeOptions
 
   func run() async throws {
-    let managers = try (manager ?? "").split(separator: ",").map { try HostPort(parsing: String($0), option: "--manager").description }
+    let managers = try (manager ?? "").split(separator: ",").map {
+      try HostPort(parsing: String($0), option: "--manager").description
+    }
     var invocation = options.invocation
     invocation.addresses.advertiseAddress = advertiseAddr
     try await Daemon.run(

@@ -45,7 +45,9 @@ extension DaemonConfiguration {
   func checkListeners() throws {
     var wanted = isManager ? managerListeners : []
     // A name is looked up when it is bound to.
-    if metricsAddressIsRequired, let metricsAddress, IPAddressText.isValid(metricsAddress.host) { wanted.append((metricsAddress, .metrics)) }
+    if metricsAddressIsRequired, let metricsAddress, IPAddressText.isValid(metricsAddress.host) {
+      wanted.append((metricsAddress, .metrics))
+    }
     if let network = try? network() { try RelaySupervisor(network).release(wanted.map(\.0.port)) }
     try TCPListener.check(wanted)
   }

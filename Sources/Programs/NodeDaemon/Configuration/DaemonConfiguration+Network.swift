@@ -6,7 +6,8 @@ import Logging
 extension DaemonConfiguration {
   func network() throws -> NetworkConfiguration {
     NetworkConfiguration(
-      bridge: bridge, subnet: try IPv4Subnet(subnet), stateDirectory: "\(dataDirectory)/network", nameServers: nameServers)
+      bridge: bridge, subnet: try IPv4Subnet(subnet), stateDirectory: "\(dataDirectory)/network",
+      nameServers: nameServers)
   }
 
   func underlay(publicKey: [UInt8], port: UInt16 = Underlay.defaultPort) throws -> Underlay {
@@ -27,19 +28,24 @@ extension DaemonConfiguration {
     var settings = Mesh.Settings(
       device: runsContainers ? LinkNames(bridge: bridge).mesh : LinkNames.relay(of: nodeID), privateKey: key.privateKey,
       endpointsFile: "\(dataDirectory)/network/endpoints.json")
-    (settings.port, settings.isRelayOnly, settings.managerHosts) = (meshPort, !runsContainers, managers.compactMap { HostPort($0)?.host })
+    (settings.port, settings.isRelayOnly, settings.managerHosts) = (
+      meshPort, !runsContainers, managers.compactMap { HostPort($0)?.host }
+    )
     return settings
   }
 
   /// - Throws: `failedPrecondition` when the range overlaps a route of this machine.
   func check(range: ClusterRange?) throws {
-    guard let range, let route = HostRoutes.occupied(beside: try network()).first(where: range.subnet.overlaps) else { return }
+    guard let range, let route = HostRoutes.occupied(beside: try network()).first(where: range.subnet.overlaps) else {
+      return
+    }
     throw WarrenError(
-      .failedPrecondition, "--cluster-range \(range) overlaps \(route), which this machine uses; choose another, or leave the option out")
+      .failedPrecondition,
+      "--cluster-range \(range) overlaps \(route), which this machine uses; choose another, or leave the option out")
   }
 
-  /// Makes sure that the containers' network can be as it is to be, before that is written down: its addresses must be free on this
-  /// machine, and a network laid out otherwise goes, if no container is on it.
+  /// Makes sure that the containers' network can be as it is to be, before that is written down: its addresses must be
+  /// free on this machine, and a network laid out otherwise goes, if no container is on it.
   ///
   /// - Parameter earlier: what the node was until now; nil for a new one.
   func takeNetwork(after earlier: DaemonConfiguration?, logger: Logger) async throws {

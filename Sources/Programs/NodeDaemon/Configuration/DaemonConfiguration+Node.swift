@@ -14,7 +14,8 @@ extension DaemonConfiguration {
     let runtimeVersion = runsContainers ? stored?.description.runtimeVersion ?? "" : ""
     var description = NodeDescription(
       hostname: Self.hostname(), architecture: machine == "x86_64" ? "amd64" : machine == "aarch64" ? "arm64" : machine,
-      resources: Resources(nanoCPUs: nanoCPUs ?? Self.machineCPUs, memoryBytes: memoryBytes ?? Self.machineMemory), runtimeVersion: runtimeVersion,
+      resources: Resources(nanoCPUs: nanoCPUs ?? Self.machineCPUs, memoryBytes: memoryBytes ?? Self.machineMemory),
+      runtimeVersion: runtimeVersion,
       warrenVersion: WarrenVersion.current, kernel: Self.text(&system.release))
     description.underlay = stored?.description.underlay
     if runsContainers { description.ownPorts = stored?.description.ownPorts ?? [] }
@@ -28,7 +29,9 @@ extension DaemonConfiguration {
   }
 
   private static var machineCPUs: Int64 { Int64(max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))) * 1_000_000_000 }
-  private static var machineMemory: Int64 { Int64(sysconf(Int32(_SC_PHYS_PAGES))) * Int64(sysconf(Int32(_SC_PAGESIZE))) }
+  private static var machineMemory: Int64 {
+    Int64(sysconf(Int32(_SC_PHYS_PAGES))) * Int64(sysconf(Int32(_SC_PAGESIZE)))
+  }
 
   private static func text<Field>(_ field: inout Field) -> String {
     withUnsafeBytes(of: &field) { String(nulTerminated: $0) }

@@ -76,20 +76,25 @@ struct DaemonConfiguration: Sendable {
     drainsOnStop = settings.drainsOnStop ?? false
     logDriver = settings.logDriver ?? .local
     socket = settings.socket ?? DaemonSocket.defaultPath
-    guard socket.hasPrefix("/") else { throw WarrenError(.invalidArgument, "--socket \(socket) must be an absolute path") }
+    guard socket.hasPrefix("/") else {
+      throw WarrenError(.invalidArgument, "--socket \(socket) must be an absolute path")
+    }
     guard socket.utf8.count <= 100 else {
       throw WarrenError(.invalidArgument, "--socket \(socket) is too long for a unix socket; use at most 100 bytes")
     }
     labels = settings.labels ?? [:]
     try LabelRules.validate(labels, of: "node")
     nanoCPUs = settings.nanoCPUs
-    if let nanoCPUs, nanoCPUs <= 0 { throw WarrenError(.invalidArgument, "--cpu must be more than 0; leave it out for all the machine has") }
+    if let nanoCPUs, nanoCPUs <= 0 {
+      throw WarrenError(.invalidArgument, "--cpu must be more than 0; leave it out for all the machine has")
+    }
     memoryBytes = settings.memoryBytes
     if let memoryBytes, memoryBytes < 4 << 20 {
       throw WarrenError(.invalidArgument, "--memory must be at least 4MiB; leave it out for all the machine has")
     }
     containerdAddress = settings.containerdAddress
-    containerdNamespace = try Self.name(settings.containerdNamespace ?? "warren", option: "--containerd-namespace", longest: 76)
+    containerdNamespace = try Self.name(
+      settings.containerdNamespace ?? "warren", option: "--containerd-namespace", longest: 76)
     meshPort = settings.meshPort
     if meshPort == 0 { throw WarrenError(.invalidArgument, "--mesh-port 0 is not a port; use 1 to 65535") }
     // Nodes made by 0.2.0 or earlier have stored none; see `chooseSubnet`.
@@ -97,12 +102,16 @@ struct DaemonConfiguration: Sendable {
     try Self.check(subnet: subnet)
     bridge = try Self.name(settings.bridge ?? "warren0", option: "--bridge", longest: 15)
     nameServers = settings.nameServers ?? []
-    if let wrong = nameServers.first(where: { !IPAddressText.isValid($0) || $0.contains(":") || $0.hasPrefix("127.") }) {
-      throw WarrenError(.invalidArgument, "--dns '\(wrong)' is not an IPv4 address that containers reach; their own loopback is not this machine's")
+    if let wrong = nameServers.first(where: { !IPAddressText.isValid($0) || $0.contains(":") || $0.hasPrefix("127.") })
+    {
+      throw WarrenError(
+        .invalidArgument,
+        "--dns '\(wrong)' is not an IPv4 address that containers reach; their own loopback is not this machine's")
     }
     metricsAddressIsRequired = settings.metricsAddress != nil
     metricsAddress =
-      settings.metricsAddress == "off" ? nil : try HostPort(parsing: settings.metricsAddress ?? "127.0.0.1:9090", option: "--metrics-addr")
+      settings.metricsAddress == "off"
+      ? nil : try HostPort(parsing: settings.metricsAddress ?? "127.0.0.1:9090", option: "--metrics-addr")
   }
 
   /// The host under which others find what is bound to this address.
@@ -111,7 +120,8 @@ struct DaemonConfiguration: Sendable {
     if host.count(where: { $0 == ":" }) == 1 {
       throw WarrenError(.invalidArgument, "--advertise-addr \(host.quoted) has a port; give only the host")
     }
-    let checked = try HostPort(parsing: host.contains(":") && !host.hasPrefix("[") ? "[\(host)]:1" : "\(host):1", option: "--advertise-addr")
+    let checked = try HostPort(
+      parsing: host.contains(":") && !host.hasPrefix("[") ? "[\(host)]:1" : "\(host):1", option: "--advertise-addr")
     guard !checked.isWildcard else {
       throw WarrenError(.invalidArgument, "--advertise-addr '\(host)' is unreachable for other nodes; name one")
     }
@@ -131,21 +141,26 @@ struct DaemonConfiguration: Sendable {
 
   private static func name(_ text: String, option: String, longest: Int) throws -> String {
     let allowed = text.unicodeScalars.allSatisfy {
-      $0.isASCII && ($0.properties.isAlphabetic || $0.properties.numericType != nil || "-_.".unicodeScalars.contains($0))
+      $0.isASCII
+        && ($0.properties.isAlphabetic || $0.properties.numericType != nil || "-_.".unicodeScalars.contains($0))
     }
     let edges = [text.first, text.last].allSatisfy { $0.map { $0.isLetter || $0.isNumber } ?? false }
     guard allowed, edges, text.utf8.count <= longest else {
       throw WarrenError(
         .invalidArgument,
-        "\(option) '\(text)' is not a name; use 1 to \(longest) letters, digits, '-', '_' and '.', with a letter or digit at both ends")
+        "\(option) '\(text)' is not a name; use 1 to \(longest) letters, digits, '-', '_' and '.', with a letter or digit at both ends"
+      )
     }
     return text
   }
 
   private static func check(subnet: String) throws {
     let parts = subnet.fields(separator: "/")
-    guard parts.count == 2, IPAddressText.isValid(String(parts[0])), !parts[0].contains(":"), let bits = Int(parts[1]), (8...29).contains(bits) else {
-      throw WarrenError(.invalidArgument, "--cni-subnet '\(subnet)' is not an IPv4 network of /8 to /29; use for example 10.87.0.0/16")
+    guard parts.count == 2, IPAddressText.isValid(String(parts[0])), !parts[0].contains(":"), let bits = Int(parts[1]),
+      (8...29).contains(bits)
+    else {
+      throw WarrenError(
+        .invalidArgument, "--cni-subnet '\(subnet)' is not an IPv4 network of /8 to /29; use for example 10.87.0.0/16")
     }
   }
 }

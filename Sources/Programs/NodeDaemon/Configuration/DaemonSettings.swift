@@ -27,22 +27,27 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
   var managers: [String]?
   /// The node was promoted or demoted: the command that it was made with runs what it is now.
   var changedRole: Bool?
-  /// Hash of the token that the node was last started with: it resumes the node also when the authority that it names has been replaced.
+  /// Hash of the token that the node was last started with: it resumes the node also when the authority that it names
+  /// has been replaced.
   var joined: String?
 
   /// What is said now, completed by what was said before.
   func completed(by earlier: DaemonSettings) -> DaemonSettings {
     DaemonSettings(
-      managerOnly: managerOnly ?? earlier.managerOnly, bindAddress: bindAddress ?? earlier.bindAddress, apiAddress: apiAddress ?? earlier.apiAddress,
-      advertiseAddress: advertiseAddress ?? earlier.advertiseAddress, socket: socket ?? earlier.socket, nanoCPUs: nanoCPUs ?? earlier.nanoCPUs,
+      managerOnly: managerOnly ?? earlier.managerOnly, bindAddress: bindAddress ?? earlier.bindAddress,
+      apiAddress: apiAddress ?? earlier.apiAddress,
+      advertiseAddress: advertiseAddress ?? earlier.advertiseAddress, socket: socket ?? earlier.socket,
+      nanoCPUs: nanoCPUs ?? earlier.nanoCPUs,
       memoryBytes: memoryBytes ?? earlier.memoryBytes,
       labels: labels ?? earlier.labels, containerdAddress: containerdAddress ?? earlier.containerdAddress,
       containerdNamespace: containerdNamespace ?? earlier.containerdNamespace, cniPaths: cniPaths ?? earlier.cniPaths,
       meshPort: meshPort ?? earlier.meshPort, subnet: subnet ?? earlier.subnet,
-      bridge: bridge ?? earlier.bridge, nameServers: nameServers ?? earlier.nameServers, metricsAddress: metricsAddress ?? earlier.metricsAddress,
+      bridge: bridge ?? earlier.bridge, nameServers: nameServers ?? earlier.nameServers,
+      metricsAddress: metricsAddress ?? earlier.metricsAddress,
       raftProfile: raftProfile ?? earlier.raftProfile, nodeDownSeconds: nodeDownSeconds ?? earlier.nodeDownSeconds,
       drainsOnStop: drainsOnStop ?? earlier.drainsOnStop, logDriver: logDriver ?? earlier.logDriver,
-      managers: managers ?? earlier.managers, changedRole: changedRole ?? earlier.changedRole, joined: joined ?? earlier.joined)
+      managers: managers ?? earlier.managers, changedRole: changedRole ?? earlier.changedRole,
+      joined: joined ?? earlier.joined)
   }
 }
 

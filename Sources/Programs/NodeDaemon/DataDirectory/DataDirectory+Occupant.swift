@@ -15,12 +15,16 @@ extension DataDirectory {
   var security: SecurityDirectory { SecurityDirectory(dataDirectory: path) }
 
   /// Nil when no node lives here.
-  func credentials() throws -> NodeCredentials? { try security.keptSealingKeys().flatMap(security.credentials(sealedWith:)) }
+  func credentials() throws -> NodeCredentials? {
+    try security.keptSealingKeys().flatMap(security.credentials(sealedWith:))
+  }
 
   /// Whether a daemon runs on it.
   func isInUse() throws -> Bool {
     do {
-      for name in ["raft.lock", "worker.lock"] { try DirectoryLock(path: "\(path)/\(name)", dataDirectory: path).release() }
+      for name in ["raft.lock", "worker.lock"] {
+        try DirectoryLock(path: "\(path)/\(name)", dataDirectory: path).release()
+      }
       return false
     } catch let error as WarrenError where error.code == .failedPrecondition {
       return true

@@ -6,11 +6,13 @@ import NodeMembership
 import RaftStorage
 import WarrenAPI
 
-/// What a directory becomes when its node is promoted, demoted or removed. Each step leaves what the next start goes on with.
+/// What a directory becomes when its node is promoted, demoted or removed. Each step leaves what the next start goes on
+/// with.
 extension DataDirectory {
   private var departure: PrivateFile { PrivateFile("\(path)/departed") }
 
-  /// Of a worker that was promoted: everything a manager has but its log and its certificate, which comes next and decides.
+  /// Of a worker that was promoted: everything a manager has but its log and its certificate, which comes next and
+  /// decides.
   /// - Parameter told: by another manager.
   func prepareForManager(_ node: NodeID, as told: CertificateCalls.Renewed, keys: SealingKeyring) throws {
     let managers = told.managers
@@ -26,13 +28,14 @@ extension DataDirectory {
     try security.keep(keys.adopting(try security.sealingKeys()))
   }
 
-  /// Of a manager that was demoted and promoted again before it noticed, or while it was off: the member that runs here was given up, its log
-  /// is of no use. Nothing is done for the member that the others know.
+  /// Of a manager that was demoted and promoted again before it noticed, or while it was off: the member that runs here
+  /// was given up, its log is of no use. Nothing is done for the member that the others know.
   /// - Parameter told: by another manager.
   /// - Throws: `memberReplaced` when everything is ready for the next member to begin.
   func prepareForSuccessor(of identity: LogIdentity, as told: CertificateCalls.Renewed) throws {
     // Numbers only grow: a lower one is of a manager that is behind.
-    guard let keys = told.sealingKeys, let own = told.managers.first(where: { $0.node == identity.nodeID }), own.memberID > identity.memberID
+    guard let keys = told.sealingKeys, let own = told.managers.first(where: { $0.node == identity.nodeID }),
+      own.memberID > identity.memberID
     else { return }
     try prepareForManager(identity.nodeID, as: told, keys: keys)
     try security.keep(told.credentials, sealedWith: keys)
@@ -56,7 +59,9 @@ extension DataDirectory {
     let demoted = hasDeparted ? nil : try demotedCredentials()
     let isReplaced = try LogDatabase.exists(dataDirectory: path) && security.isJoining()
     guard hasDeparted || demoted != nil || isReplaced else { return }
-    let locks = isOurs ? [] : try ["raft.lock", "worker.lock"].map { try DirectoryLock(path: "\(path)/\($0)", dataDirectory: path) }
+    let locks =
+      isOurs
+      ? [] : try ["raft.lock", "worker.lock"].map { try DirectoryLock(path: "\(path)/\($0)", dataDirectory: path) }
     defer { for lock in locks { lock.release() } }
     if let demoted {
       try becomeWorker(demoted)

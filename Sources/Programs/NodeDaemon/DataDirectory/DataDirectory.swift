@@ -31,7 +31,8 @@ struct DataDirectory: Sendable {
 
   /// What a start that got no further than making the log may have left here, and what a file system has of its own.
   private static let harmless = [
-    "settings.json", "managers.json", "superseded", "drained", "departed", "raft", "security", "worker.sqlite", "worker.lock", "containerd",
+    "settings.json", "managers.json", "superseded", "drained", "departed", "raft", "security", "worker.sqlite",
+    "worker.lock", "containerd",
     "network", "logs", "tasks", "volumes", "paths", "backup-cache", "leases", "takeovers", "events", "lost+found",
   ]
 
@@ -40,10 +41,13 @@ struct DataDirectory: Sendable {
 
   /// What Warren did not put here.
   var foreignNames: [String] {
-    names.filter { name in !Self.harmless.contains { name == $0 || name.hasPrefix("\($0).") || name.hasPrefix("\($0)-") } }
+    names.filter { name in
+      !Self.harmless.contains { name == $0 || name.hasPrefix("\($0).") || name.hasPrefix("\($0)-") }
+    }
   }
 
-  /// A new node closes its directory to others and removes files there that it does not know: never in a directory of something else.
+  /// A new node closes its directory to others and removes files there that it does not know: never in a directory of
+  /// something else.
   func checkVacant() throws {
     guard let foreign = foreignNames.first else { return }
     throw WarrenError(
@@ -66,17 +70,21 @@ struct DataDirectory: Sendable {
       throw WarrenError(.failedPrecondition, "\(self.path) is not a directory; name another one with --data-dir")
     }
     guard info.st_uid == geteuid() else {
-      throw WarrenError(.permissionDenied, "\(self.path) belongs to another user; run as that user, or name another directory with --data-dir")
+      throw WarrenError(
+        .permissionDenied,
+        "\(self.path) belongs to another user; run as that user, or name another directory with --data-dir")
     }
     if info.st_mode & 0o077 != 0, chmod(self.path, 0o700) != 0 { throw Self.failure("close", self.path) }
   }
 
-  /// Of an attempt to join that the cluster refused nothing stays in a directory that was empty. Elsewhere there may be the key of an earlier one,
-  /// whose answer was lost: with it the node is known again.
+  /// Of an attempt to join that the cluster refused nothing stays in a directory that was empty. Elsewhere there may be
+  /// the key of an earlier one, whose answer was lost: with it the node is known again.
   func emptied<Result>(afterRefusalOf attempt: () async throws -> Result) async throws -> Result {
     let (wasThere, wasEmpty) = (FileManager.default.fileExists(atPath: path), names.isEmpty)
     do { return try await attempt() } catch let error as WarrenError where error.reason == .notTakenIn && wasEmpty {
-      for name in names where Self.harmless.contains(name) { try? FileManager.default.removeItem(atPath: "\(path)/\(name)") }
+      for name in names where Self.harmless.contains(name) {
+        try? FileManager.default.removeItem(atPath: "\(path)/\(name)")
+      }
       if !wasThere { rmdir(path) }
       throw error
     }
@@ -122,6 +130,9 @@ struct DataDirectory: Sendable {
       case EROFS: (.failedPrecondition, "mount it writable")
       default: (.failedPrecondition, "check the path")
       }
-    return WarrenError(code, "cannot \(verb) \(path); \(String(cString: strerror(errno))); \(advice), or name another directory with --data-dir")
+    return WarrenError(
+      code,
+      "cannot \(verb) \(path); \(String(cString: strerror(errno))); \(advice), or name another directory with --data-dir"
+    )
   }
 }

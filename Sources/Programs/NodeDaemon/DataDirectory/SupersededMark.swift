@@ -3,8 +3,8 @@ import ClusterSecurity
 import Glibc
 import RaftStorage
 
-/// Says in a manager's data directory that its cluster was recovered or restored without it: it must not run any more, not even with others
-/// of its time, who could elect a leader together.
+/// Says in a manager's data directory that its cluster was recovered or restored without it: it must not run any more,
+/// not even with others of its time, who could elect a leader together.
 struct SupersededMark {
   private let dataDirectory: String
   private var file: PrivateFile { PrivateFile("\(dataDirectory)/\(Self.name)") }
@@ -12,7 +12,8 @@ struct SupersededMark {
 
   init(_ dataDirectory: String) { self.dataDirectory = dataDirectory }
 
-  /// - Throws: `notFound` when it is there, as of a directory without a node: after that exit code the systemd unit does not try again.
+  /// - Throws: `notFound` when it is there, as of a directory without a node: after that exit code the systemd unit
+  ///   does not try again.
   func check() throws(WarrenError) {
     guard let bytes = try file.read() else { return }
     throw WarrenError(.notFound, error(by: String(decoding: bytes, as: UTF8.self)).message)
@@ -22,8 +23,8 @@ struct SupersededMark {
   /// - Parameter manager: where one of the new group is reached.
   func write(by manager: String) throws(WarrenError) { try file.write(Array(manager.utf8)) }
 
-  /// For a machine that joins anew: its log is kept aside, its identity is forgotten, and what it runs stays. Nothing is done when there is no
-  /// mark; what was interrupted is done by the next attempt.
+  /// For a machine that joins anew: its log is kept aside, its identity is forgotten, and what it runs stays. Nothing
+  /// is done when there is no mark; what was interrupted is done by the next attempt.
   /// - Throws: `failedPrecondition` while a daemon uses the directory.
   func setAside() throws {
     guard try file.read() != nil else { return }

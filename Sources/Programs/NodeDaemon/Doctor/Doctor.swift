@@ -20,7 +20,9 @@ package enum Doctor {
     let ports = daemon.metricsAddress.map { configured in
       let address = daemon.current(configured, of: .metrics)
       let host = IPAddressText.isValid(address.host) ? address.host : ""
-      return (port: PublishedPort(hostIP: host, hostPort: UInt16(address.port), containerPort: 0), use: "metrics and health")
+      return (
+        port: PublishedPort(hostIP: host, hostPort: UInt16(address.port), containerPort: 0), use: "metrics and health"
+      )
     }
     let own = daemon.containerdAddress == nil ? ContainerdDaemon.ownSocket(in: "\(dataDir)/containerd") : nil
     var clusterPorts = [daemon.current(daemon.apiListener, of: .api), daemon.current(daemon.raftListener, of: .raft)]

@@ -11,6 +11,10 @@ package struct DoctorCheck: Sendable, Equatable {
   package var fix = ""
 
   static func ok(_ name: String, _ detail: String) -> Self { .init(name: name, outcome: .ok, detail: detail) }
-  static func warning(_ name: String, _ detail: String, fix: String) -> Self { .init(name: name, outcome: .warning, detail: detail, fix: fix) }
-  static func failure(_ name: String, _ detail: String, fix: String) -> Self { .init(name: name, outcome: .failure, detail: detail, fix: fix) }
+  static func warning(_ name: String, _ detail: String, fix: String) -> Self {
+    .init(name: name, outcome: .warning, detail: detail, fix: fix)
+  }
+  static func failure(_ name: String, _ detail: String, fix: String) -> Self {
+    .init(name: name, outcome: .failure, detail: detail, fix: fix)
+  }
 }

@@ -78,7 +78,8 @@ struct DoctorFacts: Sendable, Equatable {
   var hasBridge: Bool
   /// Why the addresses for containers cannot be used here; nil when they can.
   var subnetProblem: String?
-  /// Podman is here, whose network has the addresses that are Warren's by default; it takes them when its first container starts.
+  /// Podman is here, whose network has the addresses that are Warren's by default; it takes them when its first
+  /// container starts.
   var sharesSubnetWithPodman: Bool
   /// Where other programs' rules drop containers' packets; nil when that cannot be found out.
   var forwardFilters: [ForwardFilter]?

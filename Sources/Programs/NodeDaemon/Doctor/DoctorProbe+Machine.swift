@@ -12,7 +12,8 @@ extension DoctorProbe {
     }
     let mounted = ["cpu", "memory", "pids"].filter { access("/sys/fs/cgroup/\($0)/cgroup.procs", F_OK) == 0 }
     return .init(
-      version: mounted.isEmpty ? 0 : 1, isHybrid: access("/sys/fs/cgroup/unified/cgroup.controllers", F_OK) == 0, controllers: Set(mounted))
+      version: mounted.isEmpty ? 0 : 1, isHybrid: access("/sys/fs/cgroup/unified/cgroup.controllers", F_OK) == 0,
+      controllers: Set(mounted))
   }
 
   func disk() -> DoctorFacts.Disk? {
@@ -22,7 +23,8 @@ extension DoctorProbe {
     guard statvfs(path, &status) == 0 else { return nil }
     return .init(
       path: path, freeBytes: Int64(clamping: UInt64(status.f_bavail) * UInt64(status.f_frsize)),
-      freeFiles: status.f_files == 0 ? nil : Int64(clamping: UInt64(status.f_favail)), isReadOnly: status.f_flag & UInt(ST_RDONLY) != 0)
+      freeFiles: status.f_files == 0 ? nil : Int64(clamping: UInt64(status.f_favail)),
+      isReadOnly: status.f_flag & UInt(ST_RDONLY) != 0)
   }
 
   static func clock() -> DoctorFacts.Clock {

@@ -42,9 +42,12 @@ struct DoctorProbe: Sendable {
     ]
     let tools = names.filter { SearchPath().find($0) != nil }
     return DoctorFacts(
-      isRoot: isRoot, kernel: Self.text("/proc/sys/kernel/osrelease").trimmingCharacters(in: .whitespacesAndNewlines), overlay: await overlay,
-      links: await links, packetRules: await rules, namespaces: Set((try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/ns")) ?? []),
-      hasSeccomp: Self.text("/proc/sys/kernel/seccomp/actions_avail").contains("errno"), cgroups: Self.cgroups(), containerd: await containerd,
+      isRoot: isRoot, kernel: Self.text("/proc/sys/kernel/osrelease").trimmingCharacters(in: .whitespacesAndNewlines),
+      overlay: await overlay,
+      links: await links, packetRules: await rules,
+      namespaces: Set((try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/ns")) ?? []),
+      hasSeccomp: Self.text("/proc/sys/kernel/seccomp/actions_avail").contains("errno"), cgroups: Self.cgroups(),
+      containerd: await containerd,
       runtimes: runtimes, tools: Set(tools),
       forwards: Self.text("/proc/sys/net/ipv4/ip_forward").hasPrefix("1"),
       hasBridge: access("/sys/class/net/\(network.bridge)", F_OK) == 0, subnetProblem: subnetProblem(),
@@ -52,7 +55,9 @@ struct DoctorProbe: Sendable {
         && network.subnet.overlaps(Self.podmanSubnet),
       forwardFilters: await filters,
       hasNameServer: !network.nameServers.isEmpty || ResolverConfiguration.hasNameServer(HostFiles.nodeResolver()),
-      ports: ports.map { DoctorFacts.Port(number: $0.port.hostPort, use: $0.use, holder: HostPorts.holder(of: $0.port)) }, disk: disk(),
+      ports: ports.map {
+        DoctorFacts.Port(number: $0.port.hostPort, use: $0.use, holder: HostPorts.holder(of: $0.port))
+      }, disk: disk(),
       clock: Self.clock(), inputFilters: await inputFilters ?? [], meshFilters: await meshFilters ?? [],
       probeFilter: await probeFilter, ipv4OnlyFilter: await ipv4OnlyFilter, kernelWireGuard: await wireGuard,
       network: report, routes: HostRoutes.occupied(beside: network), yieldedPorts: yieldedPorts,
@@ -81,9 +86,12 @@ struct DoctorProbe: Sendable {
   private static let podmanSubnet = IPv4Subnet(address: IPv4Address(bytes: [10, 88, 0, 0]), prefixLength: 16)
   private static let overlayScript =
     "mount -t tmpfs none /tmp && cd /tmp && mkdir a b c d && mount -t overlay none -o lowerdir=a,upperdir=b,workdir=c d"
-  private static let linkScript = "ip link add warren0 type bridge && ip link add veth0 type veth peer name veth1 && ip link set veth0 master warren0"
+  private static let linkScript =
+    "ip link add warren0 type bridge && ip link add veth0 type veth peer name veth1 && ip link set veth0 master warren0"
 
-  private func trial(_ isRoot: Bool, _ program: String, _ arguments: [String], input: String = "") async -> DoctorFacts.Trial {
+  private func trial(_ isRoot: Bool, _ program: String, _ arguments: [String], input: String = "") async
+    -> DoctorFacts.Trial
+  {
     guard isRoot else { return .untried("needs root") }
     guard SearchPath().find(program) != nil else { return .fails("the program \(program) is not installed") }
     do {

@@ -24,11 +24,15 @@ extension DoctorRules {
 
   static func firewall(_ facts: DoctorFacts) -> DoctorCheck {
     guard let filters = facts.forwardFilters else {
-      return .warning("firewall", "not checked: nftables does not list its rules", fix: "run 'warren doctor' as root, with nft installed")
+      return .warning(
+        "firewall", "not checked: nftables does not list its rules",
+        fix: "run 'warren doctor' as root, with nft installed")
     }
     guard facts.ipv4OnlyFilter == nil, let filter = filters.first else { return ipv6Clients(facts.ipv4OnlyFilter) }
     let places = filters.map { "chain \($0.chain) of table \($0.table)" }.joined(separator: ", ")
-    return .warning("firewall", "drops packets of containers on \(filter.interfaces.joined(separator: ", ")): \(places)", fix: remedy(filter))
+    return .warning(
+      "firewall", "drops packets of containers on \(filter.interfaces.joined(separator: ", ")): \(places)",
+      fix: remedy(filter))
   }
 
   private static func ipv6Clients(_ filter: IPv4OnlyFilter?) -> DoctorCheck {
@@ -39,8 +43,11 @@ extension DoctorRules {
   }
 
   static func clusterPorts(_ facts: DoctorFacts) -> DoctorCheck {
-    guard let filter = facts.inputFilters.first else { return .ok("cluster ports", "no firewall rule was found that closes them") }
-    return .warning("cluster ports", closed(filter, "tcp"), fix: "on a manager of several machines: " + opening(filter, "tcp"))
+    guard let filter = facts.inputFilters.first else {
+      return .ok("cluster ports", "no firewall rule was found that closes them")
+    }
+    return .warning(
+      "cluster ports", closed(filter, "tcp"), fix: "on a manager of several machines: " + opening(filter, "tcp"))
   }
 
   static func clusterRange(_ facts: DoctorFacts) -> DoctorCheck {
@@ -48,38 +55,55 @@ extension DoctorRules {
     guard let range = facts.network?.range.flatMap({ try? ClusterRange($0) }) else {
       return ClusterRange.defaults.contains { !facts.routes.contains(where: $0.subnet.overlaps) }
         ? .ok(name, "not known here yet; a default one is free")
-        : .warning(name, "all default ranges overlap routes of this machine", fix: "choose one with 'warren cluster init --cluster-range'")
+        : .warning(
+          name, "all default ranges overlap routes of this machine",
+          fix: "choose one with 'warren cluster init --cluster-range'")
     }
     if let route = facts.routes.first(where: range.subnet.overlaps) {
-      let effect = facts.network?.isMember == true ? "one of the two is not reachable from here" : "this node is outside the cluster network"
-      return .failure(name, "\(range) overlaps the route to \(route): \(effect)", fix: "remove that route, or renumber its network")
+      let effect =
+        facts.network?.isMember == true
+        ? "one of the two is not reachable from here" : "this node is outside the cluster network"
+      return .failure(
+        name, "\(range) overlaps the route to \(route): \(effect)", fix: "remove that route, or renumber its network")
     }
     if facts.network?.isMember == true { return .ok(name, "\(range), which overlaps no route of this machine") }
-    return .warning(name, "this node has no block of \(range)", fix: "see the reason with 'warren network peers' on a manager")
+    return .warning(
+      name, "this node has no block of \(range)", fix: "see the reason with 'warren network peers' on a manager")
   }
 
   static func wireGuard(_ facts: DoctorFacts) -> DoctorCheck {
     if case .works = facts.kernelWireGuard { return .ok("WireGuard", "in the kernel") }
     if facts.tools.contains("wireguard-go") { return .ok("WireGuard", "wireguard-go") }
-    if case .untried(let words) = facts.kernelWireGuard { return .warning("WireGuard", "not tried: \(words)", fix: "run 'warren doctor' as root") }
+    if case .untried(let words) = facts.kernelWireGuard {
+      return .warning("WireGuard", "not tried: \(words)", fix: "run 'warren doctor' as root")
+    }
     return .warning(
-      "WireGuard", "neither the kernel's nor wireguard-go was found; a cluster of several nodes needs one", fix: "apt-get install wireguard-go")
+      "WireGuard", "neither the kernel's nor wireguard-go was found; a cluster of several nodes needs one",
+      fix: "apt-get install wireguard-go")
   }
 
   static func mesh(_ facts: DoctorFacts) -> DoctorCheck {
     let report = facts.network ?? NetworkReport()
-    if let problem = report.problem { return .failure("mesh", problem, fix: "until then containers reach no other node; see the daemon's log") }
+    if let problem = report.problem {
+      return .failure("mesh", problem, fix: "until then containers reach no other node; see the daemon's log")
+    }
     if let filter = facts.meshFilters.first {
       return .warning("mesh", closed(filter, "udp"), fix: "in a cluster of several machines: " + opening(filter, "udp"))
     }
     guard let port = report.port else { return .ok("mesh", "no peers") }
     guard report.unreachable.isEmpty else {
       return .warning(
-        "mesh", "no answer from \(report.unreachable.joined(separator: ", ")): they are down, or UDP port \(port) is blocked on the way",
-        fix: "open UDP \(port) between the nodes, or from all of them to a manager, which then relays; see 'warren network peers'")
+        "mesh",
+        "no answer from \(report.unreachable.joined(separator: ", ")): they are down, or UDP port \(port) is blocked on the way",
+        fix:
+          "open UDP \(port) between the nodes, or from all of them to a manager, which then relays; see 'warren network peers'"
+      )
     }
     if let check = meshProbes(facts.probeFilter, report) { return check }
-    return .ok("mesh", "UDP port \(port)" + (report.relayed.isEmpty ? "" : "; through a relay: \(report.relayed.joined(separator: ", "))"))
+    return .ok(
+      "mesh",
+      "UDP port \(port)"
+        + (report.relayed.isEmpty ? "" : "; through a relay: \(report.relayed.joined(separator: ", "))"))
   }
 
   /// Never a warning: most clusters need none of them, and the other checks cover a second port that is in use.
@@ -109,13 +133,16 @@ extension DoctorRules {
 
   private static func closed(_ filter: InputFilter, _ transport: String) -> String {
     let firewall = filter.isUFW ? "ufw" : "chain \(filter.chain) of table \(filter.table)"
-    return "\(firewall) closes \(transport.uppercased()) \(filter.closedPorts.map(String.init).joined(separator: " and ")) to other nodes"
+    return
+      "\(firewall) closes \(transport.uppercased()) \(filter.closedPorts.map(String.init).joined(separator: " and ")) to other nodes"
   }
 
   private static func opening(_ filter: InputFilter, _ transport: String) -> String {
     filter.closedPorts.map { port in
       if filter.isUFW { return "ufw allow \(port)/\(transport)" }
-      if filter.table.hasSuffix(" firewalld") { return "firewall-cmd --permanent --add-port=\(port)/\(transport) && firewall-cmd --reload" }
+      if filter.table.hasSuffix(" firewalld") {
+        return "firewall-cmd --permanent --add-port=\(port)/\(transport) && firewall-cmd --reload"
+      }
       if filter.chain == "INPUT" { return "iptables -I INPUT -p \(transport) --dport \(port) -j ACCEPT" }
       return "nft insert rule \(filter.table) \(filter.chain) \(transport) dport \(port) accept"
     }.joined(separator: "; ")
@@ -126,7 +153,8 @@ extension DoctorRules {
     // iptables and firewalld write a wildcard as a plus.
     let names = filter.interfaces.map { $0.hasSuffix("*") ? "\($0.dropLast())+" : $0 }
     if filter.table.hasSuffix(" firewalld") {
-      return "firewall-cmd --permanent --zone=trusted \(names.map { "--add-interface=\($0)" }.joined(separator: " ")) && firewall-cmd --reload"
+      return
+        "firewall-cmd --permanent --zone=trusted \(names.map { "--add-interface=\($0)" }.joined(separator: " ")) && firewall-cmd --reload"
     }
     if filter.isOpenedByWarren {
       return names.map {
@@ -141,6 +169,8 @@ extension DoctorRules {
 
   static func names(_ facts: DoctorFacts) -> DoctorCheck {
     guard !facts.hasNameServer else { return .ok("name servers", "containers have one") }
-    return .warning("name servers", "/etc/resolv.conf names none: containers resolve only the cluster's names", fix: "name one with --dns")
+    return .warning(
+      "name servers", "/etc/resolv.conf names none: containers resolve only the cluster's names",
+      fix: "name one with --dns")
   }
 }

@@ -7,9 +7,13 @@ enum DoctorRules {
 
   private static func generalChecks(_ facts: DoctorFacts) -> [DoctorCheck] {
     [
-      root(facts), trial("overlayfs", facts.overlay, fix: "load it with 'modprobe overlay', or use a kernel that has it"),
-      namespaces(facts), trial("bridge and veth", facts.links, fix: "load them with 'modprobe bridge veth', or use a kernel that has them"),
-      trial("nftables", facts.packetRules, fix: "install nftables, and use a kernel with nf_tables, NAT and numgen"), seccomp(facts), cgroups(facts),
+      root(facts),
+      trial("overlayfs", facts.overlay, fix: "load it with 'modprobe overlay', or use a kernel that has it"),
+      namespaces(facts),
+      trial(
+        "bridge and veth", facts.links, fix: "load them with 'modprobe bridge veth', or use a kernel that has them"),
+      trial("nftables", facts.packetRules, fix: "install nftables, and use a kernel with nf_tables, NAT and numgen"),
+      seccomp(facts), cgroups(facts),
       containerd(facts), runtime(facts), tools(facts), forwarding(facts), firewall(facts),
       clusterPorts(facts), secondPorts(facts), subnet(facts), clusterRange(facts), wireGuard(facts), mesh(facts),
       names(facts), backups(facts),
@@ -29,13 +33,16 @@ enum DoctorRules {
 
   private static func root(_ facts: DoctorFacts) -> DoctorCheck {
     facts.isRoot
-      ? .ok("root", "runs as root") : .failure("root", "does not run as root", fix: "run warren as root, for example with sudo or its systemd unit")
+      ? .ok("root", "runs as root")
+      : .failure("root", "does not run as root", fix: "run warren as root, for example with sudo or its systemd unit")
   }
 
   private static func namespaces(_ facts: DoctorFacts) -> DoctorCheck {
     let missing = ["ipc", "mnt", "net", "pid", "uts"].filter { !facts.namespaces.contains($0) }
     guard missing.isEmpty else {
-      return .failure("namespaces", "the kernel (\(facts.kernel)) lacks: \(missing.joined(separator: ", "))", fix: "use a kernel that has them")
+      return .failure(
+        "namespaces", "the kernel (\(facts.kernel)) lacks: \(missing.joined(separator: ", "))",
+        fix: "use a kernel that has them")
     }
     return .ok("namespaces", "kernel \(facts.kernel)")
   }
@@ -43,7 +50,9 @@ enum DoctorRules {
   private static func seccomp(_ facts: DoctorFacts) -> DoctorCheck {
     facts.hasSeccomp
       ? .ok("seccomp", "available")
-      : .failure("seccomp", "the kernel has no seccomp filters, which containers are run with", fix: "use a kernel with CONFIG_SECCOMP_FILTER")
+      : .failure(
+        "seccomp", "the kernel has no seccomp filters, which containers are run with",
+        fix: "use a kernel with CONFIG_SECCOMP_FILTER")
   }
 
   private static func cgroups(_ facts: DoctorFacts) -> DoctorCheck {
@@ -55,10 +64,14 @@ enum DoctorRules {
     if missing.contains("memory") {
       return .failure(
         "cgroups", "v\(cgroups.version) without: \(missing.joined(separator: ", "))",
-        fix: "add 'cgroup_enable=memory' to the kernel's command line (Raspberry Pi: /boot/firmware/cmdline.txt) and boot again")
+        fix:
+          "add 'cgroup_enable=memory' to the kernel's command line (Raspberry Pi: /boot/firmware/cmdline.txt) and boot again"
+      )
     }
     guard missing.isEmpty else {
-      return .failure("cgroups", "v\(cgroups.version) without: \(missing.joined(separator: ", "))", fix: "use a kernel that has these controllers")
+      return .failure(
+        "cgroups", "v\(cgroups.version) without: \(missing.joined(separator: ", "))",
+        fix: "use a kernel that has these controllers")
     }
     return .ok("cgroups", "v\(cgroups.version)\(cgroups.isHybrid ? " (hybrid)" : "") with cpu, memory, pids")
   }
@@ -68,12 +81,14 @@ enum DoctorRules {
     switch containerd.answer {
     case .works(let version):
       guard isAtLeast(1, 6, version) else {
-        return .failure("containerd", "\(containerd.socket) answers: \(version)", fix: "install containerd 1.6 or newer")
+        return .failure(
+          "containerd", "\(containerd.socket) answers: \(version)", fix: "install containerd 1.6 or newer")
       }
       return .ok("containerd", "\(version) on \(containerd.socket)")
     case .fails(let words), .untried(let words):
       guard let binary = containerd.binary else {
-        return .failure("containerd", "not installed, and \(containerd.socket): \(words)", fix: "apt-get install containerd")
+        return .failure(
+          "containerd", "not installed, and \(containerd.socket): \(words)", fix: "apt-get install containerd")
       }
       if containerd.isOwn {
         return .warning(
@@ -88,16 +103,21 @@ enum DoctorRules {
 
   /// Versions look like `1.6.20~ds1` and `v2.1.4`. One that cannot be read is taken as new.
   static func isAtLeast(_ major: Int, _ minor: Int, _ version: String) -> Bool {
-    let numbers = version.drop { !$0.isNumber }.split(separator: ".").prefix(2).compactMap { Int($0.prefix { $0.isNumber }) }
+    let numbers = version.drop { !$0.isNumber }.split(separator: ".").prefix(2).compactMap {
+      Int($0.prefix { $0.isNumber })
+    }
     guard numbers.count == 2 else { return true }
     return (numbers[0], numbers[1]) >= (major, minor)
   }
 
   private static func runtime(_ facts: DoctorFacts) -> DoctorCheck {
     guard facts.runtimes.contains("runc") else {
-      guard facts.runtimes.contains("crun") else { return .failure("runtime", "neither runc nor crun is installed", fix: "apt-get install runc") }
+      guard facts.runtimes.contains("crun") else {
+        return .failure("runtime", "neither runc nor crun is installed", fix: "apt-get install runc")
+      }
       return facts.cgroups.isHybrid
-        ? .failure("runtime", "only crun is installed, which does not work with hybrid cgroups", fix: "apt-get install runc")
+        ? .failure(
+          "runtime", "only crun is installed, which does not work with hybrid cgroups", fix: "apt-get install runc")
         : .ok("runtime", "crun")
     }
     return .ok("runtime", facts.runtimes.joined(separator: ", "))

@@ -4,11 +4,13 @@ import ServiceLifecycle
 
 /// What a daemon is made of, while it runs.
 enum DaemonParts {
-  /// Runs them, in the order in which they start, until they have stopped: in the opposite one, at a signal, or when the node is something else.
+  /// Runs them, in the order in which they start, until they have stopped: in the opposite one, at a signal, or when
+  /// the node is something else.
   ///
-  /// One that does not stop is left behind. What matters is on disk as soon as it is so, and whoever stops a daemon, or has made something else of
-  /// its node, waits for what comes next.
-  /// - Parameter patience: from when they were asked to stop; longer while a node that was removed stops its containers.
+  /// One that does not stop is left behind. What matters is on disk as soon as it is so, and whoever stops a daemon, or
+  /// has made something else of its node, waits for what comes next.
+  /// - Parameter patience: from when they were asked to stop; longer while a node that was removed stops its
+  ///   containers.
   /// - Throws: what the first of them to fail has failed with.
   static func run(_ parts: [any Service], patience: Duration = .seconds(15), logger: Logger) async throws {
     let state = NIOLockedValueBox(State())
@@ -39,7 +41,8 @@ enum DaemonParts {
     for await result in ends {
       if let result { return try result.get() }
       let left = state.withLockedValue { $0 }
-      logger.error("daemon.parts-left", metadata: ["parts": "\(left.running.joined(separator: " "))", "after": "\(patience)"])
+      logger.error(
+        "daemon.parts-left", metadata: ["parts": "\(left.running.joined(separator: " "))", "after": "\(patience)"])
       if let failure = left.failure { throw failure }
       return
     }
@@ -58,7 +61,9 @@ enum DaemonParts {
     func run() async throws {
       let name = "\(type(of: service))"
       state.withLockedValue { $0.running.append(name) }
-      defer { state.withLockedValue { state in state.running.firstIndex(of: name).map { _ = state.running.remove(at: $0) } } }
+      defer {
+        state.withLockedValue { state in state.running.firstIndex(of: name).map { _ = state.running.remove(at: $0) } }
+      }
       do { try await service.run() } catch {
         state.withLockedValue { $0.failure = $0.failure ?? error }
         throw error

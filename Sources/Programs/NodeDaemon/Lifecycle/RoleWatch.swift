@@ -6,8 +6,9 @@ import NIOConcurrencyHelpers
 import ServiceLifecycle
 import Worker
 
-/// Finds out when the cluster has made something else of this node than what runs here, and ends the daemon then: returns when the node was
-/// removed, and its tasks have stopped, when it has another role, or when it is another member of Raft.
+/// Finds out when the cluster has made something else of this node than what runs here, and ends the daemon then:
+/// returns when the node was removed, and its tasks have stopped, when it has another role, or when it is another
+/// member of Raft.
 struct RoleWatch: Service {
   enum Verdict: Sendable, Equatable, CustomStringConvertible {
     case asBefore
@@ -81,6 +82,7 @@ struct RoleWatch: Service {
     } catch {
       logger.debug("node.role-not-known", metadata: ["error": "\(error)"])
     }
-    return credentials.value.flatMap { $0.identity.role == identity.role ? nil : .becomes($0.identity.role) } ?? .asBefore
+    return credentials.value.flatMap { $0.identity.role == identity.role ? nil : .becomes($0.identity.role) }
+      ?? .asBefore
   }
 }

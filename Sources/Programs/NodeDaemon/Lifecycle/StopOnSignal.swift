@@ -9,9 +9,9 @@ import WarrenAPI
 import WarrenProto
 import Worker
 
-/// Ends the daemon when somebody asks for it, with SIGTERM or Ctrl-C. If `--drain` asked for that, everything moves away from the node first,
-/// while all of the daemon still runs, and the node takes tasks again when a daemon is back. Containers are stopped only when
-/// the machine shuts down.
+/// Ends the daemon when somebody asks for it, with SIGTERM or Ctrl-C. If `--drain` asked for that, everything moves
+/// away from the node first, while all of the daemon still runs, and the node takes tasks again when a daemon is back.
+/// Containers are stopped only when the machine shuts down.
 struct StopOnSignal: Service {
   typealias Connect = @Sendable (_ body: @Sendable (WarrenClient) async throws -> Void) async throws -> Void
 
@@ -22,8 +22,8 @@ struct StopOnSignal: Service {
   private let signals: UnixSignalsSequence
   let node: NodeID
   let drains: Bool
-  /// There while the node drains because of this. Until when it may, as the cluster has it, tells that from a drain that somebody asked for
-  /// meanwhile; empty when the cluster's answer was lost.
+  /// There while the node drains because of this. Until when it may, as the cluster has it, tells that from a drain
+  /// that somebody asked for meanwhile; empty when the cluster's answer was lost.
   private let mark: PrivateFile
   private let logger: Logger
   /// To a manager.
@@ -51,7 +51,8 @@ struct StopOnSignal: Service {
     // Signals have one reader only.
     let (requests, sink) = AsyncStream.makeStream(of: Void.self)
     @Sendable func request() async { for await _ in requests { return } }
-    // Outlives this service: who wants a daemon to stop that is ending for another reason wants no other one in its place.
+    // Outlives this service: who wants a daemon to stop that is ending for another reason wants no other one in its
+    // place.
     Task {
       for await _ in signals {
         asked.withLockedValue { $0 = true }
@@ -93,7 +94,8 @@ struct StopOnSignal: Service {
         logger.notice("node.stays-drained", metadata: ["node": "\(node)", "reason": "\(error)"])
       } catch {
         logger.debug("node.not-activated", metadata: ["node": "\(node)", "error": "\(error)"])
-        // Nothing tells when a manager can be reached again. Only a node that this drained asks, and only until one answers.
+        // Nothing tells when a manager can be reached again. Only a node that this drained asks, and only until one
+        // answers.
         try await Task.sleep(for: .seconds(1))
       }
     }
@@ -119,7 +121,8 @@ struct StopOnSignal: Service {
     } catch {
       let reason = Task.isCancelled ? "its caller has disconnected" : "\(error)"
       logger.warning(
-        "node.not-drained", metadata: ["node": "\(node)", "error": "\(reason)", "next": "the daemon stops; its tasks keep running"])
+        "node.not-drained",
+        metadata: ["node": "\(node)", "error": "\(reason)", "next": "the daemon stops; its tasks keep running"])
     }
   }
 }

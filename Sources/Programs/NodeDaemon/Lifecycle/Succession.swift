@@ -6,9 +6,12 @@ import ProgramSupport
 
 /// What comes after a daemon that ended because its node is something else now.
 enum Succession {
-  /// Returns when nothing does; for another role does not return: the same process goes on as that, and containers do not notice.
+  /// Returns when nothing does; for another role does not return: the same process goes on as that, and containers do
+  /// not notice.
   /// - Parameter isStopping: nobody wants a daemon here now; the next start goes on from there.
-  static func run(after verdict: RoleWatch.Verdict, of identity: NodeIdentity, _ options: DaemonInvocation, isStopping: Bool) throws {
+  static func run(
+    after verdict: RoleWatch.Verdict, of identity: NodeIdentity, _ options: DaemonInvocation, isStopping: Bool
+  ) throws {
     let directory = DataDirectory(options.dataDir)
     switch verdict {
     case .asBefore: return
@@ -31,11 +34,13 @@ enum Succession {
     """
   }
 
-  /// Becomes `warren start` on the same directory, in the same process, so that whoever watches over it sees nothing end.
+  /// Becomes `warren start` on the same directory, in the same process, so that whoever watches over it sees nothing
+  /// end.
   /// - Returns: only what went wrong.
   static func restart(_ options: DaemonInvocation, adding more: [String] = []) -> WarrenError {
     let directory = DataDirectory(options.dataDir)
-    let arguments = [CommandLine.arguments.first ?? "warren", "start", "--data-dir", directory.path] + options.logArguments + more
+    let arguments =
+      [CommandLine.arguments.first ?? "warren", "start", "--data-dir", directory.path] + options.logArguments + more
     // Of a program that was replaced on disk meanwhile only this name is left.
     let link = "/proc/self/exe"
     let program = DaemonSocket.target(of: link).flatMap { access($0, X_OK) == 0 ? $0 : nil } ?? link
@@ -49,7 +54,9 @@ enum Succession {
     pointers.append(nil)
     execv(program, pointers)
     return WarrenError(
-      .internalError, "cannot start \(program) again; \(String(cString: strerror(errno))); start it: warren start --data-dir \(directory.path)")
+      .internalError,
+      "cannot start \(program) again; \(String(cString: strerror(errno))); start it: warren start --data-dir \(directory.path)"
+    )
   }
 
   /// Sockets, logs and locks are this daemon's; the next one opens its own.

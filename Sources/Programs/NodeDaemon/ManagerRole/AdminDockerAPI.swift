@@ -19,7 +19,9 @@ struct AdminDockerAPI: Service {
   private let cache = NIOLockedValueBox<(index: LogIndex, catalog: Catalog)?>(nil)
 
   /// Daemons that share a directory have sockets with other names.
-  private var path: String { socket.hasSuffix("/warren.sock") ? socket.dropLast("warren.sock".count) + "docker.sock" : socket + ".docker" }
+  private var path: String {
+    socket.hasSuffix("/warren.sock") ? socket.dropLast("warren.sock".count) + "docker.sock" : socket + ".docker"
+  }
 
   func run() async throws {
     let listener: UnixListener

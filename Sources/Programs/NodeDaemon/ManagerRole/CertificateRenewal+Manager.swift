@@ -12,7 +12,8 @@ import WarrenAPI
 extension CertificateRenewal {
   /// Of a manager: it signs its own next certificate while it leads, and asks the others otherwise.
   init(
-    _ membership: NodeMembership, _ credentials: CurrentCredentials, others: CertificateCalls, store: ClusterStore, log: RaftMember, book: PeerBook,
+    _ membership: NodeMembership, _ credentials: CurrentCredentials, others: CertificateCalls, store: ClusterStore,
+    log: RaftMember, book: PeerBook,
     logger: Logger
   ) {
     let trust = StoredTrust(store)
@@ -40,7 +41,8 @@ extension CertificateRenewal {
         }
         if let signed = try membership.resigned(shown, in: store.view, logger: logger) { return signed }
         do {
-          let certificate = try await verifier.verify(try shown.chain.map { try $0.der }, as: .client, now: .now, grace: RenewalSchedule.grace)
+          let certificate = try await verifier.verify(
+            try shown.chain.map { try $0.der }, as: .client, now: .now, grace: RenewalSchedule.grace)
           let issued = try await admission.renew(certificate, request: request)
           return try NodeCredentials(chain: issued.chain, key: key, trust: issued.trust)
         } catch let error as WarrenError where error.code == .unavailable {
@@ -53,17 +55,24 @@ extension CertificateRenewal {
 }
 
 extension NodeMembership {
-  /// A certificate that ran out while this manager was off, or was made while its clock was wrong, is of no use to ask the others for the next, and
-  /// they may be no better off. A manager has the authority's key: it signs another for the same key, which everybody knows.
+  /// A certificate that ran out while this manager was off, or was made while its clock was wrong, is of no use to ask
+  /// the others for the next, and they may be no better off. A manager has the authority's key: it signs another for
+  /// the same key, which everybody knows.
   /// - Parameter view: where the authority is.
   /// - Returns: nil when the certificate is of this time.
-  func resigned(_ own: NodeCredentials, in view: @autoclosure () throws -> StoreView, logger: Logger) throws -> NodeCredentials? {
+  func resigned(_ own: NodeCredentials, in view: @autoclosure () throws -> StoreView, logger: Logger) throws
+    -> NodeCredentials?
+  {
     let schedule = RenewalSchedule(own.certificate, trust: own.trust, spread: 0)
-    guard schedule.expiresAt < .now || .now < schedule.issuedAt, let cluster = try view().cluster, let record = cluster.authority else { return nil }
+    guard schedule.expiresAt < .now || .now < schedule.issuedAt, let cluster = try view().cluster,
+      let record = cluster.authority
+    else { return nil }
     let authority = try CertificateAuthority(record, cluster: cluster.id, sealedWith: try sealingKeys())
     let chain = try authority.issue(own.identity, for: own.key.publicKey, now: .now)
     let made = try NodeCredentials(chain: chain, key: own.key, trust: authority.trust)
-    logger.notice("certificate.signed-here", metadata: ["node": "\(made.identity.node)", "serial": "\(made.certificate.serialText)"])
+    logger.notice(
+      "certificate.signed-here",
+      metadata: ["node": "\(made.identity.node)", "serial": "\(made.certificate.serialText)"])
     return made
   }
 }

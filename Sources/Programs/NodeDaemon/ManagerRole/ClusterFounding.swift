@@ -5,10 +5,11 @@ import Crypto
 import Logging
 import RaftStorage
 
-/// What there has to be for a cluster to be in a store: the cluster itself, its authority, and a certificate of that for this node.
+/// What there has to be for a cluster to be in a store: the cluster itself, its authority, and a certificate of that
+/// for this node.
 ///
-/// Repeatable: a crash on the way is made good by the next start, and a start that finds all of it writes nothing. A store of a version that
-/// had no authority gets one.
+/// Repeatable: a crash on the way is made good by the next start, and a start that finds all of it writes nothing. A
+/// store of a version that had no authority gets one.
 struct ClusterFounding {
   let membership: NodeMembership
   let store: ClusterStore
@@ -18,7 +19,8 @@ struct ClusterFounding {
   private var cluster: ClusterID { membership.storage.identity.clusterID }
   private var directory: SecurityDirectory { configuration.security }
 
-  /// - Returns: nil when the node's keys cannot be used. It runs without them then: containers do not wait for what can be repaired later.
+  /// - Returns: nil when the node's keys cannot be used. It runs without them then: containers do not wait for what can
+  ///   be repaired later.
   func run() async throws -> NodeCredentials? {
     let hadAuthority = store.view.cluster?.authority != nil
     try await storeCluster(authority: hadAuthority ? nil : newAuthority())
@@ -29,7 +31,8 @@ struct ClusterFounding {
   }
 
   private func newAuthority() throws -> AuthorityRecord {
-    let record = try CertificateAuthority.create(cluster: cluster, now: .now).record(sealedWith: directory.sealingKeys())
+    let record = try CertificateAuthority.create(cluster: cluster, now: .now).record(
+      sealedWith: directory.sealingKeys())
     let pins = try TrustBundle(record).pins
     logger.info("authority.created", metadata: ["cluster": "\(cluster)", "pin": "\(pins[0])"])
     return record
@@ -41,7 +44,8 @@ struct ClusterFounding {
       guard stored.id == cluster else {
         throw WarrenError(
           .dataLoss,
-          "the log is of cluster \(cluster) but its state of cluster \(stored.id); restore a copy of the data directory, or start in an empty one")
+          "the log is of cluster \(cluster) but its state of cluster \(stored.id); restore a copy of the data directory, or start in an empty one"
+        )
       }
       if stored.authority == nil { stored.authority = authority }
       stored.lastMemberID = max(stored.lastMemberID, membership.storage.identity.memberID)
@@ -66,7 +70,8 @@ struct ClusterFounding {
     let chain = try authority.issue(identity, for: key.publicKey, now: .now)
     let made = try NodeCredentials(chain: chain, key: key, trust: authority.trust)
     try directory.keep(made, sealedWith: keys)
-    logger.info("certificate.issued", metadata: ["node": "\(identity.node)", "serial": "\(made.certificate.serialText)"])
+    logger.info(
+      "certificate.issued", metadata: ["node": "\(identity.node)", "serial": "\(made.certificate.serialText)"])
     return made
   }
 }

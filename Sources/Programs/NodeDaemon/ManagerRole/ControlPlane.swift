@@ -38,7 +38,9 @@ struct ControlPlane: Sendable {
     var credentials: NodeCredentials?
     do {
       credentials = try configuration.directory.credentials()
-      if let own = credentials, let signed = try membership.resigned(own, in: StoredState.view(committedIn: storage), logger: logger) {
+      if let own = credentials,
+        let signed = try membership.resigned(own, in: StoredState.view(committedIn: storage), logger: logger)
+      {
         try configuration.security.keep(signed, sealedWith: try membership.sealingKeys())
         credentials = signed
       }
@@ -58,7 +60,8 @@ struct ControlPlane: Sendable {
     store.attach(to: log)
     supersession.attach(to: log)
     let announcement = NodeAnnouncement(
-      configuration: configuration, member: storage.identity.memberID, requestedRange: range, store: store, logger: logger)
+      configuration: configuration, member: storage.identity.memberID, requestedRange: range, store: store,
+      logger: logger)
     if log.isAlone {
       credentials = try await ClusterFounding(membership: membership, store: store, logger: logger).run()
       try await announcement.begin(keys: credentials.map { [$0.certificate.keyFingerprint] })
@@ -70,14 +73,17 @@ struct ControlPlane: Sendable {
     }
     if let transport {
       book.attach(to: log, transport)
-      if let credentials, let told = await ManagerHints(addresses: membership.hints, credentials: credentials, logger: logger).ask() {
+      if let credentials,
+        let told = await ManagerHints(addresses: membership.hints, credentials: credentials, logger: logger).ask()
+      {
         book.learn(told)
       }
     }
     return ControlPlane(
       store: store, log: log,
       duties: LeaderDuties(
-        store: store, log: log, downAfter: configuration.nodeDownAfter, sealer: SecretSealer(keys: membership.sealingKeys),
+        store: store, log: log, downAfter: configuration.nodeDownAfter,
+        sealer: SecretSealer(keys: membership.sealingKeys),
         alertTransport: HTTPAlertTransport(), logger: logger),
       book: book, events: events, transport: transport, credentials: credentials, announcement: announcement)
   }

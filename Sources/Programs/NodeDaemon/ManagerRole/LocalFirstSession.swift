@@ -3,7 +3,8 @@ import Dispatching
 import NIOConcurrencyHelpers
 import Worker
 
-/// The session of a worker whose node is a manager, too: within the process while that manager leads, else over the network with another.
+/// The session of a worker whose node is a manager, too: within the process while that manager leads, else over the
+/// network with another.
 struct LocalFirstSession: ManagerSession {
   /// This manager's, while it leads.
   let local: @Sendable () -> Dispatcher?

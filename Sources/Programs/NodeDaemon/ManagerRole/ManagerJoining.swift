@@ -7,8 +7,8 @@ import Raft
 import RaftStorage
 import WarrenAPI
 
-/// How a machine becomes a manager of a cluster that there is: it gets its certificate, the cluster's sealing keys and a number among the
-/// members of Raft, and begins with an empty log. The others bring that up to date before it counts.
+/// How a machine becomes a manager of a cluster that there is: it gets its certificate, the cluster's sealing keys and
+/// a number among the members of Raft, and begins with an empty log. The others bring that up to date before it counts.
 ///
 /// After a crash in the middle the same command goes on where it was.
 struct ManagerJoining {
@@ -31,8 +31,10 @@ struct ManagerJoining {
         "\(configuration.dataDirectory) does not say which member of the cluster this is; empty it, remove the node on another manager "
           + "(warren node remove \(configuration.nodeID)), and join again")
     }
-    let identity = LogIdentity(clusterID: credentials.identity.cluster, nodeID: configuration.nodeID, memberID: member.rawValue)
-    let log = try LogDatabase.create(dataDirectory: configuration.dataDirectory, identity: identity, founders: [], logger: logger)
+    let identity = LogIdentity(
+      clusterID: credentials.identity.cluster, nodeID: configuration.nodeID, memberID: member.rawValue)
+    let log = try LogDatabase.create(
+      dataDirectory: configuration.dataDirectory, identity: identity, founders: [], logger: logger)
     directory.hasJoined()
     return log
   }
@@ -43,7 +45,8 @@ struct ManagerJoining {
     guard kept.identity.node == configuration.nodeID, kept.identity.role == .manager else {
       throw WarrenError(
         .failedPrecondition,
-        "\(configuration.dataDirectory) has the keys of \(kept.identity); join under that name, or name another directory with --data-dir")
+        "\(configuration.dataDirectory) has the keys of \(kept.identity); join under that name, or name another directory with --data-dir"
+      )
     }
     return kept
   }
@@ -53,14 +56,18 @@ struct ManagerJoining {
       throw WarrenError(
         .invalidArgument,
         "\(configuration.dataDirectory) holds no manager to resume, and to join a cluster \(leaders.isEmpty ? "--leader HOST:PORT and " : "")--token, "
-          + "--token-file or WARREN_TOKEN is missing; get a token on a manager with 'warren cluster join-token manager'")
+          + "--token-file or WARREN_TOKEN is missing; get a token on a manager with 'warren cluster join-token manager'"
+      )
     }
     let join = try ClusterJoin(
       leaders, token: token.text, node: try configuration.joiningNode(), version: WarrenVersion.current,
       key: try directory.joiningKey(), now: { .now })
     let member = try await join.run()
-    guard let keys = member.sealingKeys, member.managers.contains(where: { $0.node == configuration.nodeID && $0.memberID != 0 }) else {
-      throw WarrenError(.failedPrecondition, "\(member.through) is too old to admit managers; upgrade it, then join again")
+    guard let keys = member.sealingKeys,
+      member.managers.contains(where: { $0.node == configuration.nodeID && $0.memberID != 0 })
+    else {
+      throw WarrenError(
+        .failedPrecondition, "\(member.through) is too old to admit managers; upgrade it, then join again")
     }
     // The identity is the last of the three: with it a next run takes what is kept.
     try PeerBook.write(member.managers.map(PeerBook.Entry.init), dataDirectory: configuration.dataDirectory)
@@ -82,6 +89,7 @@ extension PeerBook {
 
 extension PeerBook.Entry {
   init(_ manager: ClusterJoin.Manager) {
-    self.init(node: manager.node, member: manager.memberID, raftAddress: manager.raftAddress, apiAddress: manager.apiAddress)
+    self.init(
+      node: manager.node, member: manager.memberID, raftAddress: manager.raftAddress, apiAddress: manager.apiAddress)
   }
 }

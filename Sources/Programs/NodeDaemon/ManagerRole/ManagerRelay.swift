@@ -46,7 +46,8 @@ struct ManagerRelay: Service {
     let view = store.view
     let workers = view.nodes.filter(\.isWorker).compactMap(MeshPeer.init)
     // One worker has nobody to be relayed to.
-    guard let range = view.cluster?.range, let own = view.node(configuration.nodeID).flatMap(MeshPeer.init), own.relayLane != nil, workers.count > 1
+    guard let range = view.cluster?.range, let own = view.node(configuration.nodeID).flatMap(MeshPeer.init),
+      own.relayLane != nil, workers.count > 1
     else {
       await mesh.follow(nil)
       if wasRelaying { try? await rules.remove() }

@@ -53,7 +53,9 @@ struct ManagerRole: NodeRole {
     let identity = membership.storage.identity
     logger.info(
       "\(membership.event)",
-      metadata: ["cluster": "\(identity.clusterID)", "node": "\(identity.nodeID)", "version": "\(WarrenVersion.current)"])
+      metadata: [
+        "cluster": "\(identity.clusterID)", "node": "\(identity.nodeID)", "version": "\(WarrenVersion.current)",
+      ])
     raftPorts = try membership.configuration.listen(on: .raft, for: .managers, logger: logger)
     control = try await ControlPlane.start(membership, range: invocation.clusterRange, ports: raftPorts, logger: logger)
     credentials = CurrentCredentials(control.credentials)
@@ -84,7 +86,8 @@ struct ManagerRole: NodeRole {
     if let network {
       let standing = StandingWatch(store: store, gate: network.gate, transport: control.transport)
       let others = CertificateCalls(credentials, ofManager: configuration.nodeID, store: store, book: book)
-      parts.renewal = CertificateRenewal(membership, credentials, others: others, store: store, log: log, book: book, logger: logger)
+      parts.renewal = CertificateRenewal(
+        membership, credentials, others: others, store: store, log: log, book: book, logger: logger)
       parts.serving = [standing, RecordWatch(node: configuration.nodeID, store: store, log: log, doubts: doubts)]
     }
     if let transport = control.transport {
@@ -96,7 +99,8 @@ struct ManagerRole: NodeRole {
     parts.serving += [
       server,
       AdminDockerAPI(
-        socket: configuration.socket, routes: DockerRoutes(cluster: cluster, node: configuration.nodeID, version: WarrenVersion.current),
+        socket: configuration.socket,
+        routes: DockerRoutes(cluster: cluster, node: configuration.nodeID, version: WarrenVersion.current),
         store: store,
         logger: logger),
       SocketRegistration(socket: configuration.socket, address: configuration.apiAddress.description),

@@ -6,7 +6,8 @@ import ManagerCore
 import NodeMembership
 import ServiceLifecycle
 
-/// Keeps what the store says of this manager true: where it is reached, what machine it is on, which member of Raft it is.
+/// Keeps what the store says of this manager true: where it is reached, what machine it is on, which member of Raft it
+/// is.
 struct NodeAnnouncement: Service {
   let configuration: DaemonConfiguration
   let member: UInt64
@@ -27,11 +28,14 @@ struct NodeAnnouncement: Service {
       if configuration.runsContainers { (node.state, node.message) = (stored?.state ?? .down, stored?.message ?? "") }
       node.memberID = member
       // A worker reports its own. The first is needed before that, to choose the cluster's range.
-      if let key, !configuration.runsContainers || node.description.underlay == nil && transaction.view.nodes.count <= 1 {
+      if let key, !configuration.runsContainers || node.description.underlay == nil && transaction.view.nodes.count <= 1
+      {
         let port = configuration.meshPort ?? node.description.underlay?.port ?? Underlay.defaultPort
         node.description.underlay = try configuration.underlay(publicKey: key.publicKey, port: port)
       }
-      if var cluster = transaction.view.cluster, cluster.range == nil, let requestedRange, cluster.requestedRange != requestedRange {
+      if var cluster = transaction.view.cluster, cluster.range == nil, let requestedRange,
+        cluster.requestedRange != requestedRange
+      {
         cluster.requestedRange = requestedRange
         try transaction.put(cluster)
       }
@@ -43,15 +47,17 @@ struct NodeAnnouncement: Service {
     }
   }
 
-  /// The same at the start of a manager that is alone. A full disk does not keep its containers from coming up, as long as the node is known by
-  /// its keys: what else has changed is stored by `run` once there is room.
+  /// The same at the start of a manager that is alone. A full disk does not keep its containers from coming up, as long
+  /// as the node is known by its keys: what else has changed is stored by `run` once there is room.
   func begin(keys: [String]?) async throws {
     do {
       try await store(keys: keys)
       // Before the first service can be created.
       try await store.update { try AddressRules.admitNodesToNetwork(in: &$0) }
     } catch let error as WarrenError where error.code == .resourceExhausted {
-      guard let known = store.view.node(configuration.nodeID), (keys ?? []).allSatisfy(known.keys.contains) else { throw error }
+      guard let known = store.view.node(configuration.nodeID), (keys ?? []).allSatisfy(known.keys.contains) else {
+        throw error
+      }
       logger.warning("node.announcement.postponed", metadata: ["reason": "\(error)"])
     }
   }

@@ -19,8 +19,11 @@ struct NodeMembership: Sendable {
   var isNew: Bool { event != "node.resumed" }
 
   /// Resumes what the directory holds; of an empty one it makes what `purpose` says.
-  /// - Throws: when a different node id is asked for than the directory has, when it is empty and must not be, when another process uses it.
-  static func open(_ options: DaemonInvocation, as purpose: ManagerRole.Purpose, logger: Logger) async throws -> NodeMembership {
+  /// - Throws: when a different node id is asked for than the directory has, when it is empty and must not be, when
+  ///   another process uses it.
+  static func open(_ options: DaemonInvocation, as purpose: ManagerRole.Purpose, logger: Logger) async throws
+    -> NodeMembership
+  {
     if case .join(_, .some) = purpose { try SupersededMark(DataDirectory(options.dataDir).path).setAside() }
     let exists = LogDatabase.exists(dataDirectory: options.dataDir)
     let directory = DataDirectory(options.dataDir)
@@ -43,8 +46,8 @@ struct NodeMembership: Sendable {
       let bridge = try claims(configuration)
       try await configuration.takeNetwork(after: earlier.flatMap { try? configured(nodeID, $0) }, logger: logger)
       try directory.prepare()
-      // Before the log, so that a crash between the two cannot leave a node that forgot its options; after it again, because only then
-      // the directory is ours alone.
+      // Before the log, so that a crash between the two cannot leave a node that forgot its options; after it again,
+      // because only then the directory is ours alone.
       try directory.keep(settings)
       let storage = try await makeLog(configuration, purpose, options.console, logger)
       try directory.keep(settings)
@@ -64,8 +67,12 @@ struct NodeMembership: Sendable {
     }
     let configuration = try configured(nodeID, settings)
     try configuration.check(range: options.clusterRange)
-    if let wanted = options.clusterRange, let range = try StoredState.view(committedIn: storage).cluster?.range, range != wanted {
-      throw WarrenError(.failedPrecondition, "the cluster's range is \(range), and cannot be changed to \(wanted); leave --cluster-range out")
+    if let wanted = options.clusterRange, let range = try StoredState.view(committedIn: storage).cluster?.range,
+      range != wanted
+    {
+      throw WarrenError(
+        .failedPrecondition,
+        "the cluster's range is \(range), and cannot be changed to \(wanted); leave --cluster-range out")
     }
     let bridge = try claims(configuration)
     try await configuration.takeNetwork(after: earlier.flatMap { try? configured(nodeID, $0) }, logger: logger)
@@ -75,28 +82,44 @@ struct NodeMembership: Sendable {
     return resumed
   }
 
-  private static func check(_ directory: DataDirectory, for purpose: ManagerRole.Purpose, exists: Bool, isPrepared: Bool) throws {
+  private static func check(
+    _ directory: DataDirectory, for purpose: ManagerRole.Purpose, exists: Bool, isPrepared: Bool
+  ) throws {
     switch purpose {
     case .initialise where isPrepared:
-      throw WarrenError(.failedPrecondition, "\(directory.path) has begun to join a cluster; run 'warren start', or use another directory")
+      throw WarrenError(
+        .failedPrecondition,
+        "\(directory.path) has begun to join a cluster; run 'warren start', or use another directory")
     case .resume where !exists && !isPrepared:
       throw WarrenError(
-        .notFound, "\(directory.path) holds no node to resume; make a cluster with 'warren cluster init', or name the data directory with --data-dir")
+        .notFound,
+        "\(directory.path) holds no node to resume; make a cluster with 'warren cluster init', or name the data directory with --data-dir"
+      )
     case .join(_, let token?):
-      guard let keys = try directory.security.keptSealingKeys(), let kept = try? directory.security.credentials(sealedWith: keys) else { return }
+      guard let keys = try directory.security.keptSealingKeys(),
+        let kept = try? directory.security.credentials(sealedWith: keys)
+      else { return }
       try directory.check(token, isOfClusterOf: kept)
     default: break
     }
   }
 
-  /// Of a directory that has none: by itself for a cluster that begins, as its cluster says for one that joins or was promoted.
-  private static func makeLog(_ configuration: DaemonConfiguration, _ purpose: ManagerRole.Purpose, _ console: Console, _ logger: Logger) async throws
+  /// Of a directory that has none: by itself for a cluster that begins, as its cluster says for one that joins or was
+  /// promoted.
+  private static func makeLog(
+    _ configuration: DaemonConfiguration, _ purpose: ManagerRole.Purpose, _ console: Console, _ logger: Logger
+  ) async throws
     -> LogDatabase
   {
     switch purpose {
     case .join(let leaders, let token):
-      return try await ManagerJoining(configuration: configuration, leaders: leaders, token: token, console: console, logger: logger).run()
-    case .resume: return try await ManagerJoining(configuration: configuration, leaders: [], token: nil, console: console, logger: logger).run()
+      return try await ManagerJoining(
+        configuration: configuration, leaders: leaders, token: token, console: console, logger: logger
+      ).run()
+    case .resume:
+      return try await ManagerJoining(
+        configuration: configuration, leaders: [], token: nil, console: console, logger: logger
+      ).run()
     case .initialise:
       let identity = LogIdentity(clusterID: .random(), nodeID: configuration.nodeID)
       // An attempt to join that failed would have the next start take the log for one that was given up.
@@ -110,7 +133,9 @@ struct NodeMembership: Sendable {
   @Sendable func sealingKeys() throws -> SealingKeyring {
     let directory = configuration.security
     if let keys = try directory.keptSealingKeys() { return keys }
-    throw WarrenError(.failedPrecondition, "\(directory.sealingKeysFile) is missing on node \(configuration.nodeID); restore a copy of it")
+    throw WarrenError(
+      .failedPrecondition,
+      "\(directory.sealingKeysFile) is missing on node \(configuration.nodeID); restore a copy of it")
   }
 
   /// What only one daemon of a machine can have, asked for before anything is made.

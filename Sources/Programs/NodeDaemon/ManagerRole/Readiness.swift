@@ -11,7 +11,8 @@ struct Readiness: Service {
   let raftAddress: HostPort
   let console: Console
   let logger: Logger
-  /// Whether the worker knows what it runs and holds a session. Not waited for long: without containerd a manager still serves.
+  /// Whether the worker knows what it runs and holds a session. Not waited for long: without containerd a manager still
+  /// serves.
   let workerIsConnected: @Sendable () async -> Bool
 
   func run() async throws {
@@ -27,11 +28,13 @@ struct Readiness: Service {
     try? await gracefulShutdown()
   }
 
-  /// Makes `call` until it is answered. That other managers did not answer in time is no reason to end: they may the next time. Nor is it that
-  /// they do not know this one any more: `RoleWatch` finds out what it has become.
+  /// Makes `call` until it is answered. That other managers did not answer in time is no reason to end: they may the
+  /// next time. Nor is it that they do not know this one any more: `RoleWatch` finds out what it has become.
   static func untilAnswered(_ call: () async throws -> Void) async throws {
     while true {
-      do { return try await call() } catch let error as WarrenError where [.deadlineExceeded, .unauthenticated].contains(error.code) {
+      do { return try await call() } catch let error as WarrenError
+        where [.deadlineExceeded, .unauthenticated].contains(error.code)
+      {
         // The call itself has waited for a leader; this is for what is refused at once.
         try await Task.sleep(for: .milliseconds(100))
       }
@@ -42,7 +45,8 @@ struct Readiness: Service {
   private func sayWhatIsMissing() async {
     guard (try? await Task.sleep(for: .seconds(10))) != nil else { return }
     SystemdNotifier.ready("started, but the other managers have not reached it at \(raftAddress)")
-    logger.warning("daemon.not-ready", metadata: ["waits_for": "the other managers", "they_look_for_it_at": "\(raftAddress)"])
+    logger.warning(
+      "daemon.not-ready", metadata: ["waits_for": "the other managers", "they_look_for_it_at": "\(raftAddress)"])
   }
 
   private func untilServing() async throws {

@@ -3,7 +3,8 @@ import Consensus
 import Logging
 import NIOConcurrencyHelpers
 
-/// What a manager does that hears that its cluster was recovered or restored without it: it notes that for ever, and ends.
+/// What a manager does that hears that its cluster was recovered or restored without it: it notes that for ever, and
+/// ends.
 final class Supersession: Sendable {
   private struct State {
     var log: RaftMember?

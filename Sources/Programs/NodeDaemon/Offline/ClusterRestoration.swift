@@ -47,9 +47,11 @@ package struct ClusterRestoration: Sendable {
     let nodeID = try worker ?? DaemonConfiguration.nodeID(options.nodeID)
     let configuration = try DaemonConfiguration(nodeID: nodeID, dataDirectory: directory.path, settings: settings)
     if let taken = before.node(nodeID), !taken.isManager, expectsWorkers, worker == nil {
-      throw WarrenError(.alreadyExists, "node \(nodeID) is a worker of the cluster; give this machine another name with --node-id")
+      throw WarrenError(
+        .alreadyExists, "node \(nodeID) is a worker of the cluster; give this machine another name with --node-id")
     }
-    let refounding = Refounding(manager: nodeID, runsContainers: configuration.runsContainers, now: .now, backup: backup.madeAt)
+    let refounding = Refounding(
+      manager: nodeID, runsContainers: configuration.runsContainers, now: .now, backup: backup.madeAt)
     var after = try refounding(before)
     var remarks: [String] = []
     if case .repository(var repository) = source {
@@ -58,10 +60,12 @@ package struct ClusterRestoration: Sendable {
     }
     let identity = LogIdentity(clusterID: backup.cluster, nodeID: nodeID, memberID: refounding.founder(of: before))
     let beginning = LogBeginning(
-      identity: identity, state: try StoredState.snapshot(of: after), index: after.index, term: max(backup.header.term, 1))
+      identity: identity, state: try StoredState.snapshot(of: after), index: after.index,
+      term: max(backup.header.term, 1))
     let givenUp = refounding.givenUp(in: before)
     try configuration.checkListeners()
-    // The one that had this machine's name, too: it may be another machine, and would be fenced. If it was this one its port is free.
+    // The one that had this machine's name, too: it may be another machine, and would be fenced. If it was this one its
+    // port is free.
     if !force { try await LastManager.refuseReachable(givenUp + [before.node(nodeID)].compactMap { $0 }) }
     try directory.prepare()
     try directory.keep(settings)
@@ -127,20 +131,25 @@ package struct ClusterRestoration: Sendable {
   }
 
   /// What a restoration that was interrupted leaves behind.
-  private static let leftovers = ["settings.json", "settings.json.new", "security", "raft.lock", "raft.unfinished", "lost+found"]
+  private static let leftovers = [
+    "settings.json", "settings.json.new", "security", "raft.lock", "raft.unfinished", "lost+found",
+  ]
 
   /// - Throws: when somebody lives in the directory, or did.
   private static func check(_ directory: DataDirectory, takes keys: SealingKeyring) throws {
     let advice = "restore into an empty or a new one, with --data-dir"
     if LogDatabase.exists(dataDirectory: directory.path) {
-      throw WarrenError(.alreadyExists, "\(directory.path) holds a manager already; start that with 'warren start', or \(advice)")
+      throw WarrenError(
+        .alreadyExists, "\(directory.path) holds a manager already; start that with 'warren start', or \(advice)")
     }
     try directory.refuseWorker()
     if let foreign = directory.names.first(where: { !leftovers.contains($0) }) {
       throw WarrenError(.failedPrecondition, "\(directory.path) is not empty (it has \(foreign) in it); \(advice)")
     }
     // An attempt to join that failed leaves keys, too, but no certificate.
-    if let kept = try directory.security.keptSealingKeys(), kept != keys, try directory.security.credentials(sealedWith: kept) != nil {
+    if let kept = try directory.security.keptSealingKeys(), kept != keys,
+      try directory.security.credentials(sealedWith: kept) != nil
+    {
       throw WarrenError(.failedPrecondition, "\(directory.path) has the sealing keys of something else; \(advice)")
     }
   }

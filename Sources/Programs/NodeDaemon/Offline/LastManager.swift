@@ -21,12 +21,15 @@ struct LastManager {
     let before = try StoredState.view(snapshot: content.snapshot, entries: content.entries)
     guard before.cluster?.id == identity.clusterID else {
       throw WarrenError(
-        .failedPrecondition, "this manager never got the cluster's state; recover on another one, or restore a backup: warren cluster restore FILE")
+        .failedPrecondition,
+        "this manager never got the cluster's state; recover on another one, or restore a backup: warren cluster restore FILE"
+      )
     }
     let others = refounding.givenUp(in: before)
     console.write(Self.text(others, term: content.lastTerm))
     guard confirmed else {
-      return console.line("Nothing was changed. If those managers are lost for good, and this log is newest: \(command)")
+      return console.line(
+        "Nothing was changed. If those managers are lost for good, and this log is newest: \(command)")
     }
     try configuration.checkListeners()
     if !forced { try await Self.refuseReachable(others) }

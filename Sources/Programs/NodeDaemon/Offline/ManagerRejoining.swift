@@ -26,11 +26,13 @@ package struct ManagerRejoining: Sendable {
     guard let keys = try security.keptSealingKeys(), let own = try security.credentials(sealedWith: keys) else {
       throw WarrenError(
         .notFound,
-        "\(dataDir) has no keys of a node; remove the node on another manager (warren node remove NODE), and join with a token: warren manager join")
+        "\(dataDir) has no keys of a node; remove the node on another manager (warren node remove NODE), and join with a token: warren manager join"
+      )
     }
     let node = own.identity.node
     guard own.identity.role == .manager else {
-      throw WarrenError(.failedPrecondition, "\(dataDir) belongs to \(own.identity), which has no log to lose; start it: warren start")
+      throw WarrenError(
+        .failedPrecondition, "\(dataDir) belongs to \(own.identity), which has no log to lose; start it: warren start")
     }
     try SupersededMark(dataDir).check()
     let hasLog = LogDatabase.exists(dataDirectory: dataDir)
@@ -56,18 +58,25 @@ package struct ManagerRejoining: Sendable {
   /// - Throws: `.failedPrecondition` when the manager can go on by its log.
   static func checkDamaged(_ dataDir: String) throws {
     let found: LogRecovery.Report
-    do { found = try LogRecovery(dataDirectory: dataDir).inspect() } catch let error as WarrenError where error.code == .dataLoss { return }
+    do { found = try LogRecovery(dataDirectory: dataDir).inspect() } catch let error as WarrenError
+      where error.code == .dataLoss
+    { return }
     guard found.damage == nil else { return }
-    throw WarrenError(.failedPrecondition, "the log in \(dataDir) is intact, nothing was changed; start it: warren start --data-dir \(dataDir)")
+    throw WarrenError(
+      .failedPrecondition,
+      "the log in \(dataDir) is intact, nothing was changed; start it: warren start --data-dir \(dataDir)")
   }
 
   private func newMember(_ own: NodeCredentials) async throws -> CertificateCalls.Renewed {
-    var others = try manager?.split(separator: ",").map { try HostPort(parsing: String($0), option: "--manager").description } ?? []
+    var others =
+      try manager?.split(separator: ",").map { try HostPort(parsing: String($0), option: "--manager").description }
+      ?? []
     if others.isEmpty, let book = try? PeerBook(dataDirectory: dataDir, logger: .silent) {
       others = book.apiAddresses(except: own.identity.node)
     }
     guard !others.isEmpty else {
-      throw WarrenError(.invalidArgument, "\(dataDir) does not say where the other managers are; name them with --manager HOST:PORT")
+      throw WarrenError(
+        .invalidArgument, "\(dataDir) does not say where the other managers are; name them with --manager HOST:PORT")
     }
     let key = P256.Signing.PrivateKey()
     let calls = CertificateCalls(CurrentCredentials(own), now: { .now }) { [others] in others }

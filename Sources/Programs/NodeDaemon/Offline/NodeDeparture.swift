@@ -19,8 +19,10 @@ package struct NodeDeparture: Sendable {
   let console: Console
   let waitForDrain: @Sendable (WarrenClient, _ node: String) async throws -> Void
 
-  package init(dataDir: String, force: Bool, console: Console, waitForDrain: @escaping @Sendable (WarrenClient, _ node: String) async throws -> Void)
-  {
+  package init(
+    dataDir: String, force: Bool, console: Console,
+    waitForDrain: @escaping @Sendable (WarrenClient, _ node: String) async throws -> Void
+  ) {
     self.dataDir = dataDir
     self.force = force
     self.console = console
@@ -43,7 +45,9 @@ package struct NodeDeparture: Sendable {
       )
     }
     var wasTold = true
-    do { try await leave(own, try await addresses(directory, own), directory, mayDrain: isServed) } catch  where force && !isServed {
+    do { try await leave(own, try await addresses(directory, own), directory, mayDrain: isServed) } catch
+      where force && !isServed
+    {
       wasTold = false
       // The recovery or restore has removed a superseded manager already.
       if (try? SupersededMark(directory.path).check()) != nil {
@@ -64,7 +68,9 @@ package struct NodeDeparture: Sendable {
       console.note("Note: containers of the node were not stopped, since no daemon runs")
     }
     let volumes = await VolumeDirectories(root: "\(directory.path)/volumes").list(nil, withSizes: false)
-    for volume in volumes { console.note("Note: the data of volume \(volume.name) stays in \(directory.path)/volumes/\(volume.dataID)/data") }
+    for volume in volumes {
+      console.note("Note: the data of volume \(volume.name) stays in \(directory.path)/volumes/\(volume.dataID)/data")
+    }
     console.line("✓ Node left the cluster: \(own.identity.node)")
     return wasTold
   }
@@ -96,7 +102,9 @@ package struct NodeDeparture: Sendable {
       // Not this one, which will end.
       known = try PeerBook(dataDirectory: directory.path, logger: .silent).apiAddresses(except: own.identity.node)
     } else {
-      if let journal = try? Worker.Journal(path: "\(directory.path)/worker.sqlite") { known = try await journal.managers().map(\.address) }
+      if let journal = try? Worker.Journal(path: "\(directory.path)/worker.sqlite") {
+        known = try await journal.managers().map(\.address)
+      }
       known += try directory.settings()?.managers ?? []
     }
     known = known.filter { !$0.isEmpty }
@@ -105,10 +113,13 @@ package struct NodeDeparture: Sendable {
       .failedPrecondition,
       own.identity.role == .manager
         ? "\(own.identity.node) is the only manager: the cluster would be gone with it; to end it, run: warren reset"
-        : "\(dataDir) does not say where the managers are; remove the node on one of them: warren node remove \(own.identity.node)")
+        : "\(dataDir) does not say where the managers are; remove the node on one of them: warren node remove \(own.identity.node)"
+    )
   }
 
-  private func leave(_ own: NodeCredentials, _ managers: [String], _ directory: DataDirectory, mayDrain: Bool) async throws {
+  private func leave(_ own: NodeCredentials, _ managers: [String], _ directory: DataDirectory, mayDrain: Bool)
+    async throws
+  {
     let node = own.identity.node.rawValue
     @Sendable func tls(_ own: NodeCredentials) -> ManagerTLS { ManagerTLS(CurrentCredentials(own), now: { .now }) }
     try await WarrenClient.connected(to: ManagerReach(managers), tls: tls(own)) { client in
@@ -127,7 +138,8 @@ package struct NodeDeparture: Sendable {
         // The answer was lost with the connection, which is cut as soon as it is so.
         return
       } catch {
-        // Nothing is to be changed by what was refused. With a certificate of now: the daemon may have renewed it meanwhile.
+        // Nothing is to be changed by what was refused. With a certificate of now: the daemon may have renewed it
+        // meanwhile.
         guard drains, before == .active else { throw error }
         do {
           try await WarrenClient.connected(to: ManagerReach(managers), tls: tls(credentials(directory))) { client in
@@ -161,7 +173,9 @@ package struct NodeDeparture: Sendable {
     while try directory.isInUse() || hasKeys(directory) {
       guard ContinuousClock.now < end else {
         throw WarrenError(
-          .deadlineExceeded, "node \(own.identity.node) is out of the cluster, and its daemon has not ended yet; check its log, then stop it")
+          .deadlineExceeded,
+          "node \(own.identity.node) is out of the cluster, and its daemon has not ended yet; check its log, then stop it"
+        )
       }
       // Another process ends: its lock is all that can be seen of it.
       try await Task.sleep(for: .milliseconds(200))

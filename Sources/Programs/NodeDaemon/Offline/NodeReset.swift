@@ -19,7 +19,9 @@ package struct NodeReset {
   package init(dataDir: String, deletesVolumes: Bool, console: Console) throws {
     (directory, self.deletesVolumes, self.console) = (DataDirectory(dataDir), deletesVolumes, console)
     guard FileManager.default.fileExists(atPath: directory.path) else {
-      throw WarrenError(.notFound, "\(directory.path) does not exist, so there is nothing to reset; name the node's directory with --data-dir")
+      throw WarrenError(
+        .notFound,
+        "\(directory.path) does not exist, so there is nothing to reset; name the node's directory with --data-dir")
     }
     if (try? directory.credentials()) == nil { try directory.checkVacant() }
     try directory.prepare()
@@ -39,7 +41,9 @@ package struct NodeReset {
   /// It can be repeated: what says whose containers they are goes last.
   package func run() async throws {
     if await SystemdUnit.runs(directory) { try await SystemdUnit.disable() }
-    if try directory.isInUse() { throw WarrenError(.failedPrecondition, "a daemon runs on \(directory.path); stop it, then reset") }
+    if try directory.isInUse() {
+      throw WarrenError(.failedPrecondition, "a daemon runs on \(directory.path); stop it, then reset")
+    }
     do {
       if let credentials = try directory.credentials() { try await removeRunningParts(of: credentials) }
     } catch let error as WarrenError where error.code == .dataLoss {
@@ -47,7 +51,9 @@ package struct NodeReset {
     }
     try directory.depart()
     let kept = directory.foreignNames + ["lost+found"] + (deletesVolumes ? [] : ["volumes"])
-    for name in directory.names where !kept.contains(name) { try FileManager.default.removeItem(atPath: "\(directory.path)/\(name)") }
+    for name in directory.names where !kept.contains(name) {
+      try FileManager.default.removeItem(atPath: "\(directory.path)/\(name)")
+    }
     for name in directory.foreignNames { console.note("Note: \(directory.path)/\(name) is not Warren's, and stays") }
     for volume in await VolumeDirectories(root: "\(directory.path)/volumes").list(nil, withSizes: false) {
       console.note("Note: the data of volume \(volume.name) stays in \(directory.path)/volumes/\(volume.dataID)/data")
@@ -71,9 +77,11 @@ package struct NodeReset {
     }
     let journal = try await WorkerNode.journal(configuration, logger: logger)
     let unused = NetworkSession(
-      seeds: [], journal: journal, logger: logger, refused: {}, dial: ManagerConnections(credentials: CurrentCredentials(credentials)).dial)
+      seeds: [], journal: journal, logger: logger, refused: {},
+      dial: ManagerConnections(credentials: CurrentCredentials(credentials)).dial)
     let worker = try await WorkerNode(
-      configuration, of: identity.cluster, bridge: try BridgeClaim(configuration.bridge), keys: [], journal: journal, session: NoManager(),
+      configuration, of: identity.cluster, bridge: try BridgeClaim(configuration.bridge), keys: [], journal: journal,
+      session: NoManager(),
       remote: unused, logger: logger)
     let running = Task { try await worker.run() }
     let isEmpty = await worker.agent.dismiss(within: timeout)
@@ -81,13 +89,17 @@ package struct NodeReset {
     running.cancel()
     _ = await running.result
     if !isEmpty {
-      throw WarrenError(.deadlineExceeded, "the containers did not stop, so the node's state is kept; see 'warren doctor', then reset again")
+      throw WarrenError(
+        .deadlineExceeded,
+        "the containers did not stop, so the node's state is kept; see 'warren doctor', then reset again")
     }
   }
 }
 
 private struct NoManager: ManagerSession {
-  func open(_ node: ClusterNode) async throws -> AsyncThrowingStream<Assignment, any Error> { AsyncThrowingStream { _ in } }
+  func open(_ node: ClusterNode) async throws -> AsyncThrowingStream<Assignment, any Error> {
+    AsyncThrowingStream { _ in }
+  }
   func update(_ node: ClusterNode) async throws {}
   func report(_ node: NodeID, backups: [BackupRecord]) async throws {}
   func askForLeases(_ node: NodeID, _ requests: [LeaseRequest]) async throws -> [LeaseAnswer] { [] }

@@ -6,7 +6,8 @@ import ProgramSupport
 
 /// `--detach`: hands the node of a data directory to systemd.
 ///
-/// The command that makes the node goes on as `warren start --detach`. The exec releases its locks and ports for the unit.
+/// The command that makes the node goes on as `warren start --detach`. The exec releases its locks and ports for the
+/// unit.
 package enum Detachment {
   /// Tells that second command that the node is new, and which kind. Only a manager that joins is kept if it
   /// does not start.
@@ -31,7 +32,8 @@ package enum Detachment {
   static func finish(_ invocation: DaemonInvocation) async throws {
     let (directory, created) = (DataDirectory(invocation.dataDir), Environment.process[marker] ?? "")
     do {
-      try await SystemdUnit.enable(for: directory, logArguments: invocation.logArguments, program: try WorkerNode.ownProgram())
+      try await SystemdUnit.enable(
+        for: directory, logArguments: invocation.logArguments, program: try WorkerNode.ownProgram())
       if !created.isEmpty { try await awaitContact() }
     } catch let error as WarrenError where created == "manager" {
       // It may have been given a vote by now, and the other managers would then need it for their quorum.
@@ -52,9 +54,11 @@ package enum Detachment {
     let socket = try directory.settings()?.socket.map { " --socket \($0)" } ?? ""
     let next =
       isManager
-      ? ["warren stack deploy -c compose.yaml NAME\(socket)", "warren cluster join-token worker\(socket)"] : ["warren node list    (on a manager)"]
+      ? ["warren stack deploy -c compose.yaml NAME\(socket)", "warren cluster join-token worker\(socket)"]
+      : ["warren node list    (on a manager)"]
     let lines = [
-      "✓ \(head)", "  Cluster ID: \(identity?.cluster.rawValue ?? "")", "  Node ID: \(node)", "  Log: journalctl -u warren", "", "Next steps:",
+      "✓ \(head)", "  Cluster ID: \(identity?.cluster.rawValue ?? "")", "  Node ID: \(node)",
+      "  Log: journalctl -u warren", "", "Next steps:",
     ]
     for line in lines + next.map({ "  \($0)" }) { invocation.console.line(line) }
   }
@@ -91,7 +95,9 @@ package enum Detachment {
     let deadline = ContinuousClock.now + contactTimeout
     while case let status = try await SystemdUnit.property("StatusText"), status != SystemdNotifier.inContact {
       if ContinuousClock.now > deadline {
-        throw WarrenError(.deadlineExceeded, "the daemon has \(status); check the addresses and the firewall, and see: journalctl -u warren")
+        throw WarrenError(
+          .deadlineExceeded,
+          "the daemon has \(status); check the addresses and the firewall, and see: journalctl -u warren")
       }
       try await Task.sleep(for: .milliseconds(200))
     }

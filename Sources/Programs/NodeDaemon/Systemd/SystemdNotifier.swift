@@ -17,13 +17,16 @@ package enum SystemdNotifier {
 
   static func ready(_ status: String = inContact) {
     guard let address, let socket = try? Socket(AF_UNIX, .datagram) else { return }
-    let bytes = address.hasPrefix("@") ? UInt16(AF_UNIX).nativeBytes + [0] + address.utf8.dropFirst() : RawAddress(path: address).bytes
+    let bytes =
+      address.hasPrefix("@")
+      ? UInt16(AF_UNIX).nativeBytes + [0] + address.utf8.dropFirst() : RawAddress(path: address).bytes
     socket.send(Array("READY=1\nSTATUS=\(status)\n".utf8), to: RawAddress(bytes: bytes))
   }
 
   /// Whether standard error is the journal: systemd.exec(5), `$JOURNAL_STREAM`.
   package static var logsToJournal: Bool {
     var status = stat()
-    return fstat(STDERR_FILENO, &status) == 0 && getenv("JOURNAL_STREAM").map { String(cString: $0) } == "\(status.st_dev):\(status.st_ino)"
+    return fstat(STDERR_FILENO, &status) == 0
+      && getenv("JOURNAL_STREAM").map { String(cString: $0) } == "\(status.st_dev):\(status.st_ino)"
   }
 }

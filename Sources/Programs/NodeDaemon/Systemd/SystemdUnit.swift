@@ -27,22 +27,31 @@ enum SystemdUnit {
   /// Whether the unit starts the node of this directory.
   static func runs(_ directory: DataDirectory) async -> Bool {
     guard isAvailable, let command = try? await property("ExecStart"), !command.isEmpty else { return false }
-    return command.contains("--data-dir") ? command.contains("--data-dir \(directory.path) ") : directory.path == DataDirectory.defaultPath
+    return command.contains("--data-dir")
+      ? command.contains("--data-dir \(directory.path) ") : directory.path == DataDirectory.defaultPath
   }
 
   /// - Throws: why a node could not be handed to it.
   static func checkUsable(for directory: DataDirectory) async throws {
-    guard isAvailable else { throw WarrenError(.failedPrecondition, "--detach needs systemd, which does not run here; leave --detach out") }
-    guard geteuid() == 0 else { throw WarrenError(.permissionDenied, "--detach starts a system service; run it as root") }
+    guard isAvailable else {
+      throw WarrenError(.failedPrecondition, "--detach needs systemd, which does not run here; leave --detach out")
+    }
+    guard geteuid() == 0 else {
+      throw WarrenError(.permissionDenied, "--detach starts a system service; run it as root")
+    }
     guard try await property("LoadState") == "loaded" else {
-      throw WarrenError(.failedPrecondition, "systemd has no usable unit \(name); install the package, or run 'make install'")
+      throw WarrenError(
+        .failedPrecondition, "systemd has no usable unit \(name); install the package, or run 'make install'")
     }
     guard try await property("SubState") != "running" else {
       throw WarrenError(
-        .alreadyExists, "\(name) already runs a node on this machine; see 'systemctl status warren', or remove it with 'warren reset'")
+        .alreadyExists,
+        "\(name) already runs a node on this machine; see 'systemctl status warren', or remove it with 'warren reset'")
     }
     guard directory.path.wholeMatch(of: /[A-Za-z0-9\/._+@-]+/) != nil else {
-      throw WarrenError(.invalidArgument, "a unit file cannot hold the path \(directory.path.quoted); use letters, digits and /._+@- in --data-dir")
+      throw WarrenError(
+        .invalidArgument,
+        "a unit file cannot hold the path \(directory.path.quoted); use letters, digits and /._+@- in --data-dir")
     }
   }
 
@@ -50,7 +59,8 @@ enum SystemdUnit {
   static func enable(for directory: DataDirectory, logArguments: [String], program: String) async throws {
     if directory.path != DataDirectory.defaultPath || logArguments != ["--log-format", "text"] {
       let command = ([program, "start", "--data-dir", directory.path] + logArguments).joined(separator: " ")
-      try FileManager.default.createDirectory(atPath: "/etc/systemd/system/warren.service.d", withIntermediateDirectories: true)
+      try FileManager.default.createDirectory(
+        atPath: "/etc/systemd/system/warren.service.d", withIntermediateDirectories: true)
       try "[Unit]\nRequiresMountsFor=\(directory.path)\n\n[Service]\nExecStart=\nExecStart=\(command)\n".write(
         toFile: dropIn, atomically: true, encoding: .utf8)
     } else {
@@ -59,8 +69,11 @@ enum SystemdUnit {
     for arguments in [["daemon-reload"], ["enable", name]] { try await Tool.check("systemctl", arguments) }
     let since = "@\(time(nil))"
     if try await Tool.run("systemctl", ["start", name], timeout: jobTimeout).succeeded { return }
-    let log = (try? await Tool.check("journalctl", ["--unit", name, "--since", since, "--output", "cat", "--no-pager"])) ?? ""
-    let reason = log.split(separator: "\n").last { $0.hasPrefix("error: ") }?.dropFirst("error: ".count) ?? "see: journalctl -u warren"
+    let log =
+      (try? await Tool.check("journalctl", ["--unit", name, "--since", since, "--output", "cat", "--no-pager"])) ?? ""
+    let reason =
+      log.split(separator: "\n").last { $0.hasPrefix("error: ") }?.dropFirst("error: ".count)
+      ?? "see: journalctl -u warren"
     throw WarrenError(.failedPrecondition, "the daemon did not start; \(reason)")
   }
 

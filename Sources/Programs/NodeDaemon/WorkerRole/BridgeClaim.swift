@@ -2,8 +2,9 @@ import ClusterModel
 import Glibc
 import HostNetwork
 
-/// A bridge, and the network namespaces and the nftables table named after it, belong to one daemon of a machine: a second one would take them
-/// for leftovers and cut the first one's containers off. Held until `deinit`; the kernel releases it when the process dies.
+/// A bridge, and the network namespaces and the nftables table named after it, belong to one daemon of a machine: a
+/// second one would take them for leftovers and cut the first one's containers off. Held until `deinit`; the kernel
+/// releases it when the process dies.
 final class BridgeClaim: Sendable {
   private let descriptor: Int32
 
@@ -36,6 +37,8 @@ final class BridgeClaim: Sendable {
 
   private static func failure(_ verb: String, _ path: String) -> WarrenError {
     let isDenied = errno == EACCES || errno == EPERM
-    return WarrenError(isDenied ? .permissionDenied : .failedPrecondition, "cannot \(verb) \(path); \(String(cString: strerror(errno))); run as root")
+    return WarrenError(
+      isDenied ? .permissionDenied : .failedPrecondition,
+      "cannot \(verb) \(path); \(String(cString: strerror(errno))); run as root")
   }
 }

@@ -2,7 +2,8 @@ import ClusterModel
 import ClusterTLS
 import Worker
 
-/// How this node's worker connects to managers: each time with the certificate that it has then, and only to managers of its cluster.
+/// How this node's worker connects to managers: each time with the certificate that it has then, and only to managers
+/// of its cluster.
 struct ManagerConnections: Sendable {
   let credentials: CurrentCredentials
 

@@ -4,10 +4,12 @@ import Crypto
 import Logging
 import RaftStorage
 
-/// What the data directory of a node that is only a worker is: the member of one cluster under one node id. Holds the directory's lock.
+/// What the data directory of a node that is only a worker is: the member of one cluster under one node id. Holds the
+/// directory's lock.
 struct WorkerMembership: Sendable {
   /// Brings back what one of the managers gives a new node for a token.
-  typealias Join = @Sendable (ClusterNode, _ managers: [String], JoinSecret, P256.Signing.PrivateKey) async throws -> NodeCredentials
+  typealias Join =
+    @Sendable (ClusterNode, _ managers: [String], JoinSecret, P256.Signing.PrivateKey) async throws -> NodeCredentials
 
   let configuration: DaemonConfiguration
   let credentials: NodeCredentials
@@ -18,9 +20,10 @@ struct WorkerMembership: Sendable {
   let isNew: Bool
   private let lock: DirectoryLock
 
-  /// Resumes what the directory holds, for which neither managers nor a token are needed; or joins a cluster with an empty one.
-  /// - Throws: when the directory is of something else, when another node id or another cluster is asked for than it has, when another
-  ///   process uses it, and what `join` throws.
+  /// Resumes what the directory holds, for which neither managers nor a token are needed; or joins a cluster with an
+  /// empty one.
+  /// - Throws: when the directory is of something else, when another node id or another cluster is asked for than it
+  ///   has, when another process uses it, and what `join` throws.
   static func open(
     _ options: DaemonInvocation, managers: [String], token: JoinSecret?, logger: Logger, join: Join
   ) async throws -> WorkerMembership {
@@ -61,7 +64,8 @@ struct WorkerMembership: Sendable {
       credentials = try await Self.join(configuration, managers: managers, token: token, directory, join)
     }
     return WorkerMembership(
-      configuration: configuration, credentials: credentials, managers: settings.managers ?? [], bridge: bridge, isNew: kept == nil, lock: lock)
+      configuration: configuration, credentials: credentials, managers: settings.managers ?? [], bridge: bridge,
+      isNew: kept == nil, lock: lock)
   }
 
   private static func kept(in directory: DataDirectory) throws -> NodeCredentials? {
@@ -85,14 +89,17 @@ struct WorkerMembership: Sendable {
   }
 
   private static func join(
-    _ configuration: DaemonConfiguration, managers: [String], token: JoinSecret?, _ directory: DataDirectory, _ join: Join
+    _ configuration: DaemonConfiguration, managers: [String], token: JoinSecret?, _ directory: DataDirectory,
+    _ join: Join
   ) async throws -> NodeCredentials {
     guard let token else { throw nothingToResume(directory, managers: managers) }
     // This node's own keys, which no other has: a worker is given none of the cluster's.
     let keys = try directory.security.sealingKeys()
     let made = try await join(try configuration.joiningNode(), managers, token, try directory.security.joiningKey())
     guard made.identity.node == configuration.nodeID, made.identity.role == .worker else {
-      throw WarrenError(.internalError, "the cluster took this machine in as \(made.identity), not as worker \(configuration.nodeID); join again")
+      throw WarrenError(
+        .internalError,
+        "the cluster took this machine in as \(made.identity), not as worker \(configuration.nodeID); join again")
     }
     try directory.security.keep(made, sealedWith: keys)
     directory.security.hasJoined()

@@ -37,7 +37,8 @@ struct WorkerNode: Service {
   ///   - session: the way to the managers.
   /// - Throws: when no containerd is found and none can be started.
   init(
-    _ configuration: DaemonConfiguration, of cluster: ClusterID, bridge: BridgeClaim?, keys: [String], member: UInt64 = 0,
+    _ configuration: DaemonConfiguration, of cluster: ClusterID, bridge: BridgeClaim?, keys: [String],
+    member: UInt64 = 0,
     managers: [String] = [], listeners: [YieldingListener] = [],
     journal: Worker.Journal, session: any ManagerSession, remote: NetworkSession, logger: Logger
   ) async throws {
@@ -51,7 +52,8 @@ struct WorkerNode: Service {
     var daemon = ContainerdDaemon.Configuration(directory: "\(data)/containerd", searchPath: searchPath)
     daemon.socketPath = configuration.containerdAddress
     containerd = try await ContainerdDaemon.find(daemon, logger: logger)
-    client = try ContainerdClient(socketPath: containerd.socketPath, namespace: configuration.containerdNamespace, logger: logger)
+    client = try ContainerdClient(
+      socketPath: containerd.socketPath, namespace: configuration.containerdNamespace, logger: logger)
     containers = Containers(
       client: client,
       configuration: ContainerConfiguration(
@@ -66,7 +68,8 @@ struct WorkerNode: Service {
     await firewall.relayIPv6(with: try Self.ownProgram())
     let key = try MeshKey(dataDirectory: data)
     let resolver = ResolverSupervisor(
-      program: try Self.ownProgram(), path: network.configuration.runPath("names"), servers: configuration.nameServers, logger: logger)
+      program: try Self.ownProgram(), path: network.configuration.runPath("names"), servers: configuration.nameServers,
+      logger: logger)
     let mesh = Mesh(configuration.meshSettings(key, managers: managers), logger: logger)
     routing = ClusterRouting(
       node: nodeID, publicKey: key.publicKey, network: network, mesh: mesh, resolver: resolver, logger: logger)
@@ -172,7 +175,9 @@ struct WorkerNode: Service {
     [
       SelfCheck("containerd") { [client] in _ = try await client.version() },
       SelfCheck("session") { [agent] in
-        guard await agent.isConnected else { throw WarrenError(.unavailable, "the worker has no session to a manager; see the log") }
+        guard await agent.isConnected else {
+          throw WarrenError(.unavailable, "the worker has no session to a manager; see the log")
+        }
       },
     ]
   }

@@ -41,7 +41,9 @@ struct WorkerRole: NodeRole {
   func session(over network: NetworkSession) -> any ManagerSession { network }
 
   func parts(worker: WorkerNode?, doubts: Doubts) throws -> RoleParts {
-    guard let worker else { throw WarrenError(.internalError, "a worker has no agent; this is a bug in warren; report it") }
+    guard let worker else {
+      throw WarrenError(.internalError, "a worker has no agent; this is a bug in warren; report it")
+    }
     var parts = RoleParts(connect: { body in
       let managers = try ManagerReach(await membership.knownManagers(worker.journal))
       try await WarrenClient.connected(to: managers, tls: ManagerTLS(credentials, now: { .now }), body)
@@ -51,7 +53,8 @@ struct WorkerRole: NodeRole {
     }
     parts.serving = [
       WorkerReadiness(
-        agent: worker.agent, session: worker.session, identity: membership.credentials.identity, isNew: membership.isNew,
+        agent: worker.agent, session: worker.session, identity: membership.credentials.identity,
+        isNew: membership.isNew,
         console: console, logger: logger)
     ]
     return parts
@@ -60,7 +63,8 @@ struct WorkerRole: NodeRole {
   private static func join(
     _ node: ClusterNode, _ managers: [String], _ token: JoinSecret, _ key: P256.Signing.PrivateKey, console: Console
   ) async throws -> NodeCredentials {
-    let join = try ClusterJoin(managers, token: token.text, node: node, version: WarrenVersion.current, key: key, now: { .now })
+    let join = try ClusterJoin(
+      managers, token: token.text, node: node, version: WarrenVersion.current, key: key, now: { .now })
     let member = try await join.run()
     for note in member.notes { console.note("Note: \(note)") }
     return member.credentials

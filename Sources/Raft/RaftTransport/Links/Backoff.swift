@@ -1,5 +1,5 @@
-/// How long to wait before the next attempt to reach a member: at once, 2 and 3 ms after it was lost, then 10 ms doubling to 1 s, each a
-/// quarter more or less.
+/// How long to wait before the next attempt to reach a member: at once, 2 and 3 ms after it was lost, then 10 ms
+/// doubling to 1 s, each a quarter more or less.
 package struct Backoff: Sendable {
   package static let hurried: [Duration] = [.zero, .milliseconds(2), .milliseconds(3)]
   private static let first = Duration.milliseconds(10)
@@ -15,8 +15,8 @@ package struct Backoff: Sendable {
 
   package init() {}
 
-  /// There is reason to hope, or to be sure soon that there is none: begins anew. The death of one member asks for a few, and another may follow
-  /// at once; but whoever accepts connections only to close them must not keep us busy.
+  /// There is reason to hope, or to be sure soon that there is none: begins anew. The death of one member asks for a
+  /// few, and another may follow at once; but whoever accepts connections only to close them must not keep us busy.
   /// - Returns: whether it begins anew.
   package mutating func hurry(at now: Duration) -> Bool {
     let earned = Int((now - countedAt) / Self.hurryInterval)

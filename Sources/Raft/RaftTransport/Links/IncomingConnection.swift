@@ -57,7 +57,8 @@ final class IncomingConnection: ChannelInboundHandler {
       } else {
         report(.inadmissible, ["kind": "\(message.kind)", "from": "\(message.from)"])
       }
-    case .status(let status) where peer != nil && purpose == .control: core.user?.receive(status, from: peer?.id ?? .none)
+    case .status(let status) where peer != nil && purpose == .control:
+      core.user?.receive(status, from: peer?.id ?? .none)
     case .offer, .chunk:
       // A sender that holds to the window never fills the buffer.
       if let frames, case .enqueued = frames.yield(frame) { return expectFrame() }

@@ -2,7 +2,8 @@ import Logging
 import NIOCore
 import Raft
 
-/// The connection over which messages of one purpose are sent to a member; made anew whenever it ends. Used on the event loop only.
+/// The connection over which messages of one purpose are sent to a member; made anew whenever it ends. Used on the
+/// event loop only.
 final class Link {
   private enum State {
     case waiting(Scheduled<Void>?)

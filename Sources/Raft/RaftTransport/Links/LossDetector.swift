@@ -1,5 +1,5 @@
-/// When a member's process is very probably gone: each connection with it was closed by the other end, and attempts to make a new one
-/// found nobody who completes a handshake.
+/// When a member's process is very probably gone: each connection with it was closed by the other end, and attempts to
+/// make a new one found nobody who completes a handshake.
 package struct LossDetector: Sendable {
   /// How a connection ended that had been established.
   package enum End: Sendable {

@@ -69,7 +69,9 @@ final class Outbox: Sendable {
   }
 
   /// - Returns: how many messages were dropped.
-  func close(_ member: MemberID, _ purpose: Purpose) -> Int { state.withLockedValue { $0.queues[member]?[purpose].close() ?? 0 } }
+  func close(_ member: MemberID, _ purpose: Purpose) -> Int {
+    state.withLockedValue { $0.queues[member]?[purpose].close() ?? 0 }
+  }
 
   func remove(_ member: MemberID) { state.withLockedValue { $0.queues[member] = nil } }
 

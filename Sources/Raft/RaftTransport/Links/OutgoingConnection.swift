@@ -37,14 +37,16 @@ final class OutgoingConnection: ChannelInboundHandler {
   private var reader = FrameSplitter(limit: FrameLimits.hello)
   private var timer: Scheduled<Void>?
   private var isUp = false
-  /// Another manager of the cluster answers at the address. It is greeted only to hear whether it superseded this member.
+  /// Another manager of the cluster answers at the address. It is greeted only to hear whether it superseded this
+  /// member.
   private var isAnotherManager = false
   private var isOver = false
   private var end = LossDetector.End.byPeer
   private(set) var channel: (any Channel)?
 
   init(
-    _ hello: Hello, _ security: TransportSecurity, _ incidents: Incidents, toAnyManager: Bool = false, limit: Duration, loop: any EventLoop,
+    _ hello: Hello, _ security: TransportSecurity, _ incidents: Incidents, toAnyManager: Bool = false, limit: Duration,
+    loop: any EventLoop,
     _ callbacks: Callbacks
   ) {
     self.toAnyManager = toAnyManager
@@ -81,7 +83,8 @@ final class OutgoingConnection: ChannelInboundHandler {
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
     if case .handshakeCompleted? = event as? TLSUserEvent {
-      guard case .mutualTLS(let certificates) = security, let certificate = try? context.pipeline.syncOperations.nioSSL_peerCertificate(),
+      guard case .mutualTLS(let certificates) = security,
+        let certificate = try? context.pipeline.syncOperations.nioSSL_peerCertificate(),
         certificates.member(certificate) == hello.to || certificates.isManager(certificate)
       else {
         incidents.report(.refused, ["peer": "\(hello.to)", "reason": "its certificate is not this member's"])
@@ -123,7 +126,10 @@ final class OutgoingConnection: ChannelInboundHandler {
     } else if case .welcome(let refusal) = frame {
       if let refusal {
         // Who is told that it was given up wants no more of us, which is as it should be.
-        if !toAnyManager { incidents.report(.refusedByPeer, ["peer": "\(hello.to)", "reason": "\(refusal)", "purpose": "\(hello.purpose)"]) }
+        if !toAnyManager {
+          incidents.report(
+            .refusedByPeer, ["peer": "\(hello.to)", "reason": "\(refusal)", "purpose": "\(hello.purpose)"])
+        }
         if refusal == .superseded { callbacks?.superseded() }
         return finish(.failed(answered: true))
       }

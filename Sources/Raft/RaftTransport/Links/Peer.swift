@@ -98,7 +98,9 @@ final class Peer {
   /// Ends the connections over which it showed such a certificate. Links make theirs anew.
   func cut(_ isDistrusted: (NIOSSLCertificate) -> Bool) {
     let shown = { (channel: (any Channel)?) in try? channel?.pipeline.syncOperations.nioSSL_peerCertificate() }
-    for connection in links.map(\.connection) + [sending] where shown(connection?.channel).map(isDistrusted) == true { connection?.close() }
+    for connection in links.map(\.connection) + [sending] where shown(connection?.channel).map(isDistrusted) == true {
+      connection?.close()
+    }
     for connection in incoming.values where shown(connection.channel).map(isDistrusted) == true { connection.close() }
   }
 

@@ -22,7 +22,9 @@ package struct SendQueue: Sendable {
 
   /// False when it must be dropped: there is no connection or no room. A message of any size fits into an empty queue.
   package mutating func add(_ message: Message) -> Bool {
-    guard isOpen, messages.count < limit.messages, messages.isEmpty || bytes + message.queueSize <= limit.bytes else { return false }
+    guard isOpen, messages.count < limit.messages, messages.isEmpty || bytes + message.queueSize <= limit.bytes else {
+      return false
+    }
     messages.append(message)
     bytes += message.queueSize
     return true

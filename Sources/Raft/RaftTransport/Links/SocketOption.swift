@@ -9,7 +9,8 @@ struct SocketOption {
     [
       SocketOption(option: .init(level: .tcp, name: .tcp_nodelay), value: 1),
       SocketOption(option: .init(level: .socket, name: .so_keepalive), value: 1),
-      // tcp(7): TCP_KEEPIDLE and TCP_KEEPINTVL in seconds, TCP_USER_TIMEOUT in milliseconds; the latter also decides how many probes.
+      // tcp(7): TCP_KEEPIDLE and TCP_KEEPINTVL in seconds, TCP_USER_TIMEOUT in milliseconds; the latter also decides
+      // how many probes.
       SocketOption(option: .init(level: .tcp, name: .init(rawValue: 4)), value: 1),
       SocketOption(option: .init(level: .tcp, name: .init(rawValue: 5)), value: 1),
       SocketOption(option: .init(level: .tcp, name: .init(rawValue: 18)), value: Int(silence / .milliseconds(1))),

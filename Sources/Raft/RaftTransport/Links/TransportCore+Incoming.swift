@@ -6,8 +6,9 @@ import Raft
 
 // What others make.
 extension TransportCore {
-  /// A connection to the listener. When there are too many whose maker has not said who it is, of one source or in all, the one that came first
-  /// goes: a member says so at once. Those from an address that a member has, or came from before, make room for none from elsewhere.
+  /// A connection to the listener. When there are too many whose maker has not said who it is, of one source or in all,
+  /// the one that came first goes: a member says so at once. Those from an address that a member has, or came from
+  /// before, make room for none from elsewhere.
   func accept(_ channel: any Channel) throws {
     if isStopped { return channel.close(promise: nil) }
     let address = channel.remoteAddress?.ipAddress ?? ""
@@ -15,7 +16,8 @@ extension TransportCore {
     let strangers = incoming.values.filter { $0.peer == nil }
     let neighbours = strangers.filter { $0.source == source }
     let others = isOfMember(address) ? [] : strangers.filter { !isOfMember($0.source) }
-    let crowd = neighbours.count >= limits.strangersOfOneSource ? neighbours : others.count >= limits.strangers ? others : []
+    let crowd =
+      neighbours.count >= limits.strangersOfOneSource ? neighbours : others.count >= limits.strangers ? others : []
     if let oldest = crowd.min(by: { $0.since < $1.since }) {
       let from = oldest.channel.remoteAddress?.description ?? ""
       incidents.report(.refused, ["address": "\(from)", "reason": "too many connections wait for a handshake"])
@@ -27,7 +29,9 @@ extension TransportCore {
     incoming[ObjectIdentifier(connection)] = connection
   }
 
-  private func isOfMember(_ address: String) -> Bool { peers.values.contains { $0.origin == address || $0.address.host == address } }
+  private func isOfMember(_ address: String) -> Bool {
+    peers.values.contains { $0.origin == address || $0.address.host == address }
+  }
 
   /// Why the connection is not wanted; nil when it is.
   func refusal(of hello: Hello, _ certificate: NIOSSLCertificate?) -> Refusal? {
@@ -61,11 +65,13 @@ extension TransportCore {
     if let peer = connection.peer, peers[peer.id] === peer { peer.ended(connection, end) }
   }
 
-  /// Whether its sender may send it here, over a connection for that purpose. What is forwarded keeps the member it came from.
+  /// Whether its sender may send it here, over a connection for that purpose. What is forwarded keeps the member it
+  /// came from.
   func isAdmissible(_ message: Message, from sender: MemberID, _ purpose: Purpose) -> Bool {
     guard message.to == configuration.member, Purpose(of: message) == purpose else { return false }
     switch message.kind {
-    case .propose, .readIndex, .transferLeader: return message.from == sender || message.from == configuration.member || peers[message.from] != nil
+    case .propose, .readIndex, .transferLeader:
+      return message.from == sender || message.from == configuration.member || peers[message.from] != nil
     default: return message.from == sender
     }
   }

@@ -29,7 +29,8 @@ final class TransportCore {
   var now: Duration { .nanoseconds(Int64(NIODeadline.now().uptimeNanoseconds)) }
 
   /// - Throws: what BoringSSL says of the certificates.
-  init(_ configuration: TransportConfiguration, _ loop: any EventLoop, _ outbox: Outbox, _ incidents: Incidents) throws {
+  init(_ configuration: TransportConfiguration, _ loop: any EventLoop, _ outbox: Outbox, _ incidents: Incidents) throws
+  {
     self.configuration = configuration
     self.loop = loop
     self.outbox = outbox
@@ -39,15 +40,16 @@ final class TransportCore {
     try setSecurity(configuration.security)
   }
 
-  /// For connections made from now on. Those there are go on, unless an authority counts no more: whom it vouched for has to show another
-  /// certificate then, and all connections are made anew.
+  /// For connections made from now on. Those there are go on, unless an authority counts no more: whom it vouched for
+  /// has to show another certificate then, and all connections are made anew.
   func setSecurity(_ new: TransportSecurity) throws {
     let old = security
     if case .mutualTLS(let certificates) = new {
       (clientTLS, serverTLS) = (try certificates.context(isServer: false), try certificates.context(isServer: true))
     }
     security = new
-    guard case .mutualTLS(let before) = old, case .mutualTLS(let now) = new, !Set(before.roots).isSubset(of: now.roots) else { return }
+    guard case .mutualTLS(let before) = old, case .mutualTLS(let now) = new, !Set(before.roots).isSubset(of: now.roots)
+    else { return }
     for peer in peers.values { peer.cut { _ in true } }
   }
 
@@ -93,18 +95,23 @@ final class TransportCore {
 
   // MARK: Outgoing
 
-  func connection(to peer: Peer, _ purpose: Purpose, limit: Duration, _ callbacks: OutgoingConnection.Callbacks) -> OutgoingConnection {
+  func connection(to peer: Peer, _ purpose: Purpose, limit: Duration, _ callbacks: OutgoingConnection.Callbacks)
+    -> OutgoingConnection
+  {
     let hello = Hello(
       cluster: configuration.cluster, from: configuration.member, to: peer.id, purpose: purpose,
       address: configuration.advertised, founder: configuration.founder(), takesStatus: configuration.now != nil)
     var callbacks = callbacks
     callbacks.superseded = { [configuration] in configuration.superseded(peer.address) }
-    return OutgoingConnection(hello, security, incidents, toAnyManager: peer.isFormer, limit: limit, loop: loop, callbacks)
+    return OutgoingConnection(
+      hello, security, incidents, toAnyManager: peer.isFormer, limit: limit, loop: loop, callbacks)
   }
 
   func connect(_ connection: OutgoingConnection, to address: HostPort, limit: Duration) {
     var bootstrap = ClientBootstrap(group: loop).connectTimeout(TimeAmount(limit))
-    for option in SocketOption.all(silence: limits.silence) { bootstrap = bootstrap.channelOption(option.option, value: option.value) }
+    for option in SocketOption.all(silence: limits.silence) {
+      bootstrap = bootstrap.channelOption(option.option, value: option.value)
+    }
     // Names take a thread and more time; most addresses are none.
     let literal = try? SocketAddress(ipAddress: address.host, port: address.port)
     let connected = literal.map(bootstrap.connect(to:)) ?? bootstrap.connect(host: address.host, port: address.port)

@@ -1,10 +1,12 @@
 import Raft
 
-/// How a snapshot goes over a connection: offer, answer with the first missing chunk, chunks, an acknowledgement for each, end.
+/// How a snapshot goes over a connection: offer, answer with the first missing chunk, chunks, an acknowledgement for
+/// each, end.
 enum SnapshotTransfer {
   /// - Throws: why it did not arrive.
   static func send(
-    _ message: Message, _ offer: SnapshotOffer, from user: any RaftTransportUser, window: Int, over wire: consuming SnapshotWire
+    _ message: Message, _ offer: SnapshotOffer, from user: any RaftTransportUser, window: Int,
+    over wire: consuming SnapshotWire
   ) async throws {
     try await wire.send(.offer(message, offer))
     guard case .answer(let firstChunk) = try await wire.next() else { throw TransferFailure.disorder }
@@ -25,8 +27,11 @@ enum SnapshotTransfer {
   }
 
   /// - Throws: why it did not arrive; `TransferFailure.disorder` is the sender's fault.
-  static func receive(from member: MemberID, as receiver: MemberID, for user: any RaftTransportUser, over wire: consuming SnapshotWire) async throws {
-    guard case .offer(let message, let offer) = try await wire.next(), message.from == member, message.to == receiver else {
+  static func receive(
+    from member: MemberID, as receiver: MemberID, for user: any RaftTransportUser, over wire: consuming SnapshotWire
+  ) async throws {
+    guard case .offer(let message, let offer) = try await wire.next(), message.from == member, message.to == receiver
+    else {
       throw TransferFailure.disorder
     }
     guard let first = try? await user.acceptSnapshot(offer), (0...offer.chunks).contains(first) else {
@@ -35,7 +40,9 @@ enum SnapshotTransfer {
     }
     try await wire.send(.answer(firstChunk: first))
     for number in first..<offer.chunks {
-      guard case .chunk(number, let data) = try await wire.next(), data.count == min(offer.chunkSize, offer.size - number * offer.chunkSize) else {
+      guard case .chunk(number, let data) = try await wire.next(),
+        data.count == min(offer.chunkSize, offer.size - number * offer.chunkSize)
+      else {
         throw TransferFailure.disorder
       }
       try await user.storeSnapshotChunk(number, data, of: offer)

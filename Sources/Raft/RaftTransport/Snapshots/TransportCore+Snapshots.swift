@@ -6,7 +6,9 @@ extension TransportCore {
   /// Starts what a `.snapshot` message asks for. One at a time to each member.
   func sendSnapshot(_ message: Message) {
     guard let user else { return }
-    guard !isStopped, let peer = peers[message.to], !peer.isSendingSnapshot else { return user.snapshotSent(to: message.to, succeeded: false) }
+    guard !isStopped, let peer = peers[message.to], !peer.isSendingSnapshot else {
+      return user.snapshotSent(to: message.to, succeeded: false)
+    }
     peer.isSendingSnapshot = true
     let core = NIOLoopBound(self, eventLoop: loop)
     let (window, loop) = (limits.chunksInFlight, loop)
@@ -32,7 +34,9 @@ extension TransportCore {
 
   private func sentSnapshot(to member: MemberID, _ result: Result<Void, any Error>) {
     peers[member]?.isSendingSnapshot = false
-    if case .failure(let error) = result { incidents.report(.snapshotFailed, ["peer": "\(member)", "reason": "\(error)"]) }
+    if case .failure(let error) = result {
+      incidents.report(.snapshotFailed, ["peer": "\(member)", "reason": "\(error)"])
+    }
   }
 
   private struct Wire: Sendable {

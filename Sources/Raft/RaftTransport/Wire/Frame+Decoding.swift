@@ -8,7 +8,9 @@ extension Frame {
   /// - Throws: `.unknown` when only this frame must be left out; else nothing from this sender can be trusted.
   package init(_ bytes: ByteBuffer) throws(FrameError) {
     var bytes = bytes
-    guard let length = bytes.readInteger(as: UInt32.self), length <= FrameLimits.head, let head = bytes.readBytes(length: Int(length)) else {
+    guard let length = bytes.readInteger(as: UInt32.self), length <= FrameLimits.head,
+      let head = bytes.readBytes(length: Int(length))
+    else {
       throw .malformed
     }
     let frame: Warren_Raft_V1_Frame
@@ -22,7 +24,8 @@ extension Frame {
     case .hello(let hello):
       guard let purpose = Purpose(rawValue: hello.purpose.rawValue) else { throw .unknown }
       let greeting = Hello(
-        version: hello.version, cluster: ClusterID(hello.clusterID), from: MemberID(rawValue: hello.from), to: MemberID(rawValue: hello.to),
+        version: hello.version, cluster: ClusterID(hello.clusterID), from: MemberID(rawValue: hello.from),
+        to: MemberID(rawValue: hello.to),
         purpose: purpose, address: HostPort(hello.address), founder: hello.founder, takesStatus: hello.takesStatus)
       self = .hello(greeting)
     case .welcome(let welcome):
@@ -46,7 +49,9 @@ extension Frame {
   }
 
   private static func offer(_ wire: Warren_Raft_V1_SnapshotOffer) throws(FrameError) -> Frame {
-    guard wire.size <= FrameLimits.snapshot, (1...UInt64(FrameLimits.chunk)).contains(wire.chunkSize) else { throw .beyondLimits }
+    guard wire.size <= FrameLimits.snapshot, (1...UInt64(FrameLimits.chunk)).contains(wire.chunkSize) else {
+      throw .beyondLimits
+    }
     var none = ByteBuffer()
     var message = try Raft.Message(wire.message, &none)
     guard message.kind == .snapshot else { throw .malformed }
@@ -66,9 +71,12 @@ extension Raft.Message {
   init(_ wire: Warren_Raft_V1_Message, _ payload: inout ByteBuffer) throws(FrameError) {
     guard let kind = UInt8(exactly: wire.kind.rawValue).flatMap(Kind.init), !kind.isLocal else { throw .unknown }
     let numbers = [wire.to, wire.from, wire.term, wire.logTerm, wire.index, wire.commit, wire.rejectHint]
-    guard numbers.allSatisfy({ $0 < FrameLimits.number }), wire.context.count <= FrameLimits.context else { throw .beyondLimits }
+    guard numbers.allSatisfy({ $0 < FrameLimits.number }), wire.context.count <= FrameLimits.context else {
+      throw .beyondLimits
+    }
     self.init(
-      kind, to: MemberID(rawValue: wire.to), from: MemberID(rawValue: wire.from), term: wire.term, logTerm: wire.logTerm, index: wire.index,
+      kind, to: MemberID(rawValue: wire.to), from: MemberID(rawValue: wire.from), term: wire.term,
+      logTerm: wire.logTerm, index: wire.index,
       commit: wire.commit, isRejection: wire.isRejection, rejectHint: wire.rejectHint, isTransfer: wire.isTransfer,
       readPosition: wire.readPosition, context: [UInt8](wire.context))
     if !wire.entryTerms.isEmpty { entries = try entries(of: wire, &payload) }
@@ -77,13 +85,19 @@ extension Raft.Message {
   private func entries(of wire: Warren_Raft_V1_Message, _ payload: inout ByteBuffer) throws(FrameError) -> [Entry] {
     let count = wire.entryTerms.count
     guard count <= FrameLimits.entries else { throw .beyondLimits }
-    guard kind == .append || kind == .propose, wire.entryKinds.count == count, wire.entrySizes.count == count else { throw .malformed }
+    guard kind == .append || kind == .propose, wire.entryKinds.count == count, wire.entrySizes.count == count else {
+      throw .malformed
+    }
     // Before anything is allocated: sizes that do not add up are not worth it.
-    guard wire.entrySizes.reduce(UInt64(0), { $0 + UInt64($1) }) == UInt64(payload.readableBytes) else { throw .malformed }
+    guard wire.entrySizes.reduce(UInt64(0), { $0 + UInt64($1) }) == UInt64(payload.readableBytes) else {
+      throw .malformed
+    }
     var entries: [Entry] = []
     entries.reserveCapacity(count)
     for offset in 0..<count {
-      guard let number = UInt8(exactly: wire.entryKinds[offset]), let kind = Entry.Kind(rawValue: number) else { throw .unknown }
+      guard let number = UInt8(exactly: wire.entryKinds[offset]), let kind = Entry.Kind(rawValue: number) else {
+        throw .unknown
+      }
       guard wire.entryTerms[offset] < FrameLimits.number else { throw .beyondLimits }
       guard let data = payload.readBytes(length: Int(wire.entrySizes[offset])) else { throw .malformed }
       entries.append(Entry(term: wire.entryTerms[offset], index: entryIndex(offset), kind: kind, data: data))
@@ -95,13 +109,16 @@ extension Raft.Message {
 extension SnapshotMetadata {
   init(_ wire: Warren_Raft_V1_SnapshotMetadata) throws(FrameError) {
     let lists = [wire.voters, wire.votersOutgoing, wire.learners, wire.learnersNext]
-    guard wire.index < FrameLimits.number, wire.term < FrameLimits.number, lists.allSatisfy({ $0.count <= FrameLimits.members }) else {
+    guard wire.index < FrameLimits.number, wire.term < FrameLimits.number,
+      lists.allSatisfy({ $0.count <= FrameLimits.members })
+    else {
       throw .beyondLimits
     }
     let members = lists.map { MemberSet($0.map { MemberID(rawValue: $0) }) }
     self.init(
       index: wire.index, term: wire.term,
       configuration: ConfigurationState(
-        voters: members[0], votersOutgoing: members[1], learners: members[2], learnersNext: members[3], autoLeave: wire.autoLeave))
+        voters: members[0], votersOutgoing: members[1], learners: members[2], learnersNext: members[3],
+        autoLeave: wire.autoLeave))
   }
 }

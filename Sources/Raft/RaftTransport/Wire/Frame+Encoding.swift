@@ -56,7 +56,8 @@ extension Frame {
     case .chunk(let number, _): frame.chunk.number = UInt64(number)
     case .stored(let number): frame.stored.number = UInt64(number)
     case .end: frame.end = .init()
-    case .status(let status): (frame.status.time, frame.status.leader) = (status.time.nanosecondsSinceEpoch, status.leader.rawValue)
+    case .status(let status):
+      (frame.status.time, frame.status.leader) = (status.time.nanosecondsSinceEpoch, status.leader.rawValue)
     }
     return frame
   }
@@ -65,8 +66,12 @@ extension Frame {
 extension Warren_Raft_V1_Message {
   init(_ message: Raft.Message) throws(FrameError) {
     // The numbers are the same: a test says so.
-    guard !message.kind.isLocal, let kind = Warren_Raft_V1_Kind(rawValue: Int(message.kind.rawValue)) else { throw .malformed }
-    guard message.entries.count <= FrameLimits.entries, message.context.count <= FrameLimits.context else { throw .beyondLimits }
+    guard !message.kind.isLocal, let kind = Warren_Raft_V1_Kind(rawValue: Int(message.kind.rawValue)) else {
+      throw .malformed
+    }
+    guard message.entries.count <= FrameLimits.entries, message.context.count <= FrameLimits.context else {
+      throw .beyondLimits
+    }
     self.init()
     self.kind = kind
     to = message.to.rawValue
@@ -81,7 +86,9 @@ extension Warren_Raft_V1_Message {
     readPosition = message.readPosition
     if !message.context.isEmpty { context = .init(message.context) }
     guard !message.entries.isEmpty else { return }
-    for (offset, entry) in message.entries.enumerated() where entry.index != message.entryIndex(offset) { throw .malformed }
+    for (offset, entry) in message.entries.enumerated() where entry.index != message.entryIndex(offset) {
+      throw .malformed
+    }
     entryTerms = message.entries.map(\.term)
     entryKinds = message.entries.map { UInt32($0.kind.rawValue) }
     entrySizes = message.entries.map { UInt32($0.data.count) }
@@ -89,7 +96,8 @@ extension Warren_Raft_V1_Message {
 }
 
 extension Raft.Message {
-  /// What the index of an entry follows from: an append's count on from the position before them, a proposal's have none yet.
+  /// What the index of an entry follows from: an append's count on from the position before them, a proposal's have
+  /// none yet.
   func entryIndex(_ offset: Int) -> LogIndex { kind == .append ? index &+ UInt64(offset) &+ 1 : 0 }
 }
 

@@ -47,7 +47,8 @@ package struct Hello: Hashable, Sendable {
 package enum Purpose: Int, Sendable, CaseIterable {
   /// What is small and must not wait.
   case control = 1
-  /// Appends and forwarded proposals. All appends, also empty ones: the order of a leader's appends says where the follower's log ends.
+  /// Appends and forwarded proposals. All appends, also empty ones: the order of a leader's appends says where the
+  /// follower's log ends.
   case bulk = 2
   /// One snapshot.
   case snapshot = 3

@@ -144,7 +144,8 @@ struct RepositoryFiles: Sendable {
       curl.add("cacert", try scratch.write(Array(restic.access.caCertificates.utf8), as: "ca"))
     }
     for key in ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"] { curl.environment[key.lowercased()] = variables[key] }
-    let login = isS3 ? ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"] : ["RESTIC_REST_USERNAME", "RESTIC_REST_PASSWORD"]
+    let login =
+      isS3 ? ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"] : ["RESTIC_REST_USERNAME", "RESTIC_REST_PASSWORD"]
     if variables[login[0]] != nil { curl.add("user", login.map { variables[$0] ?? "" }.joined(separator: ":")) }
     guard isS3 else { return curl }
     curl.add("aws-sigv4", "aws:amz:\(variables["AWS_DEFAULT_REGION"] ?? variables["AWS_REGION"] ?? "us-east-1"):s3")

@@ -8,8 +8,8 @@ package import SwiftProtobuf
 
 /// One connection to containerd's socket, for one containerd namespace.
 ///
-/// Connects again by itself after a restart of containerd: a call made meanwhile waits for the socket until its timeout; a call that
-/// was under way fails with `unavailable`, and its caller knows whether it may be repeated.
+/// Connects again by itself after a restart of containerd: a call made meanwhile waits for the socket until its
+/// timeout; a call that was under way fails with `unavailable`, and its caller knows whether it may be repeated.
 package final class ContainerdClient: Sendable {
   package typealias Transport = HTTP2ClientTransport.Posix
 
@@ -37,7 +37,9 @@ package final class ContainerdClient: Sendable {
         config.http2.targetWindowSize = 1 << 20
         config.channelDebuggingCallbacks.onCreateHTTP2Stream = ClosedStreamGuard.install
         config.channelDebuggingCallbacks.onCreateTCPConnection = { channel in
-          channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(PingShield(), position: .first) }
+          channel.eventLoop.makeCompletedFuture {
+            try channel.pipeline.syncOperations.addHandler(PingShield(), position: .first)
+          }
         }
       })
     grpc = GRPCClient(transport: transport)
@@ -106,8 +108,8 @@ package final class ContainerdClient: Sendable {
     }
   }
 
-  /// Makes a call that makes something, and waits for its end for a while also when the caller's task is cancelled: containerd may go on with
-  /// it, and what is removed meanwhile would be made afterwards.
+  /// Makes a call that makes something, and waits for its end for a while also when the caller's task is cancelled:
+  /// containerd may go on with it, and what is removed meanwhile would be made afterwards.
   /// - Throws: also `CancellationError`; then it may have been made.
   @discardableResult
   func making<Request: Message, Response>(
@@ -149,7 +151,8 @@ package final class ContainerdClient: Sendable {
     return try await unary("tell its version", timeout: timeout, service.version).version
   }
 
-  /// Does work that may take any time, for as long as containerd answers at all: one that hangs would keep it waiting for ever.
+  /// Does work that may take any time, for as long as containerd answers at all: one that hangs would keep it waiting
+  /// for ever.
   ///
   /// - Throws: `WarrenError(.deadlineExceeded)` or `.unavailable` when it does not answer, and what `body` throws.
   package func whileAnswering<Result: Sendable>(

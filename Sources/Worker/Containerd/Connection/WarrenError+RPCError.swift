@@ -11,7 +11,8 @@ extension WarrenError {
     switch code {
     case .unavailable, .deadlineExceeded:
       self.init(
-        code, "containerd at \(socketPath) did not answer (could not \(action)): \(error.message); check that it runs, then try again",
+        code,
+        "containerd at \(socketPath) did not answer (could not \(action)): \(error.message); check that it runs, then try again",
         cause: ContainerdUnreachable(code: error.code, cause: error.cause))
     default:
       self.init(code, "containerd could not \(action): \(error.message)", cause: error.cause)
@@ -19,7 +20,8 @@ extension WarrenError {
   }
 }
 
-/// The cause of an error that is containerd's absence, not its answer. What was asked for may or may not have been done.
+/// The cause of an error that is containerd's absence, not its answer. What was asked for may or may not have been
+/// done.
 package struct ContainerdUnreachable: Error, CustomStringConvertible {
   var code: RPCError.Code
   var cause: (any Error)?

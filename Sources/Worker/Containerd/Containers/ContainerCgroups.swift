@@ -4,8 +4,8 @@ import Glibc
 
 /// The cgroups of the containers of one containerd namespace: `/<namespace>/<id>` in each hierarchy.
 ///
-/// The runtime removes them with the container, but not when it was killed before it had written down that it made them, and not when the
-/// kernel still called one busy after the fifth try.
+/// The runtime removes them with the container, but not when it was killed before it had written down that it made
+/// them, and not when the kernel still called one busy after the fifth try.
 struct ContainerCgroups: Sendable {
   let namespace: String
   var root = "/sys/fs/cgroup"
@@ -21,7 +21,8 @@ struct ContainerCgroups: Sendable {
 
   /// Kills a process group of the container, and its session: shells and timeout(1) make groups of their own.
   ///
-  /// - Parameter group: the pid of the process that leads it, or led it. When none of them is left, the number may be a stranger's.
+  /// - Parameter group: the pid of the process that leads it, or led it. When none of them is left, the number may be a
+  ///   stranger's.
   func endGroup(_ group: Int32, of id: String) {
     guard group > 1 else { return }
     let members = hierarchies().flatMap { Self.processes("\($0)/\(namespace)/\(id)") }
@@ -36,7 +37,8 @@ struct ContainerCgroups: Sendable {
     hierarchies().contains { Self.processes("\($0)/\(namespace)/\(id)").contains(pid) }
   }
 
-  /// Where cgroups of version 2 are mounted alone, or each of version 1 with, on a hybrid machine, version 2 beside them.
+  /// Where cgroups of version 2 are mounted alone, or each of version 1 with, on a hybrid machine, version 2 beside
+  /// them.
   private func hierarchies() -> [String] {
     if access("\(root)/cgroup.controllers", F_OK) == 0 { return [root] }
     return Self.folders(root).map { "\(root)/\($0)" }.filter { access("\($0)/cgroup.procs", F_OK) == 0 }
@@ -56,8 +58,8 @@ struct ContainerCgroups: Sendable {
     kernelText("\(path)/cgroup.procs").split(separator: "\n").compactMap { Int32($0) }.filter { $0 > 1 }
   }
 
-  /// A runtime freezes a container to signal all of it, and leaves it so when it is killed meanwhile. With cgroups of version 1 no signal ends a
-  /// frozen process. https://docs.kernel.org/admin-guide/cgroup-v1/freezer-subsystem.html
+  /// A runtime freezes a container to signal all of it, and leaves it so when it is killed meanwhile. With cgroups of
+  /// version 1 no signal ends a frozen process. https://docs.kernel.org/admin-guide/cgroup-v1/freezer-subsystem.html
   private static func thaw(_ path: String) {
     guard let state = FileHandle(forWritingAtPath: "\(path)/freezer.state") else { return }
     try? state.write(contentsOf: Data("THAWED".utf8))

@@ -8,8 +8,8 @@ package struct ContainerRecipe: Sendable {
     case namespace(path: String)
   }
 
-  /// Unique in the containerd namespace; also the name of its snapshot and cgroup. Letters, digits, and single `.`, `_` or `-`
-  /// between them; at most 76 characters.
+  /// Unique in the containerd namespace; also the name of its snapshot and cgroup. Letters, digits, and single `.`, `_`
+  /// or `-` between them; at most 76 characters.
   package var id: String
   package var image: PreparedImage
   /// Names a writable layer that outlives the container. It is made if it does not exist.

@@ -12,8 +12,8 @@ extension Containers {
     let hasTerminal: Bool
   }
 
-  /// Looks whether what is to be mounted from the node is there. A file system whose server is gone is waited for, so do it before `prepare`
-  /// and where that holds up nobody else.
+  /// Looks whether what is to be mounted from the node is there. A file system whose server is gone is waited for, so
+  /// do it before `prepare` and where that holds up nobody else.
   ///
   /// - Throws: `WarrenError(.failedPrecondition)` naming what is missing or does not answer.
   package func checkMounts(_ spec: ContainerSpec) async throws {
@@ -21,10 +21,12 @@ extension Containers {
       guard let isThere = try await NodePath.exists(mount.source, clock: .continuous) else {
         throw WarrenError(
           .failedPrecondition,
-          "the file system of \(mount.source), which is to be mounted at \(mount.target), does not answer; check its server, or unmount it")
+          "the file system of \(mount.source), which is to be mounted at \(mount.target), does not answer; check its server, or unmount it"
+        )
       }
       guard isThere else {
-        throw WarrenError(.failedPrecondition, "there is no \(mount.source) on this node to mount at \(mount.target); create it first")
+        throw WarrenError(
+          .failedPrecondition, "there is no \(mount.source) on this node to mount at \(mount.target); create it first")
       }
     }
   }
@@ -34,8 +36,8 @@ extension Containers {
     try await createTask(try await prepare(recipe))
   }
 
-  /// Prepares the container's files and records it. Needs neither the network namespace nor the mounted files to exist yet, so they
-  /// can be made at the same time.
+  /// Prepares the container's files and records it. Needs neither the network namespace nor the mounted files to exist
+  /// yet, so they can be made at the same time.
   ///
   /// - Throws: `WarrenError(.alreadyExists)` when there is a container or a leftover of that name: delete it first.
   package func prepare(_ recipe: ContainerRecipe) async throws -> Prepared {
@@ -49,7 +51,9 @@ extension Containers {
     }
   }
 
-  private func record(_ recipe: ContainerRecipe, on mounts: [Containerd_Types_Mount], stopSignal: Signal) async throws -> Prepared {
+  private func record(_ recipe: ContainerRecipe, on mounts: [Containerd_Types_Mount], stopSignal: Signal) async throws
+    -> Prepared
+  {
     let files = LayeredFiles(mounts)
     var facts = NodeFacts.probe(socketPath: client.socketPath)
     facts.appArmorProfile = await appArmor.ensureLoaded(logger: logger)

@@ -43,7 +43,8 @@ extension Containers {
         if response == nil { try await endShim(id) }
         guard let response, started else { return nil }
         let code = Int32(truncatingIfNeeded: response.exitStatus)
-        return ExitStatus(code: code, reason: Self.reason(code: code, outOfMemory: false), at: Timestamp(response.exitedAt))
+        return ExitStatus(
+          code: code, reason: Self.reason(code: code, outOfMemory: false), at: Timestamp(response.exitedAt))
       } catch let error as WarrenError where attempt < Self.removeAttempts {
         // Still stopping, or its shim has just died and containerd is cleaning up behind it.
         logger.debug("container.delete.retry", metadata: ["container": "\(id)", "error": "\(error)"])
@@ -54,7 +55,8 @@ extension Containers {
     return nil
   }
 
-  /// Ends a shim of which containerd knows no container: containerd died when it had just started the shim, or before it had ended it.
+  /// Ends a shim of which containerd knows no container: containerd died when it had just started the shim, or before
+  /// it had ended it.
   private func endShim(_ id: String) async throws {
     for attempt in 1...Self.removeAttempts {
       let processes = Shim.processes(of: id, namespace: client.namespace)

@@ -26,8 +26,8 @@ extension Containers {
     return stream
   }
 
-  /// containerd does not confirm a subscription. So a mark is published until it arrives: from then on nothing is missed, and the
-  /// list that follows leaves no gap.
+  /// containerd does not confirm a subscription. So a mark is published until it arrives: from then on nothing is
+  /// missed, and the list that follows leaves no gap.
   private func subscribe(_ continuation: AsyncStream<[ContainerInfo]>.Continuation) async throws {
     let mark = UInt64.random(in: .min ... .max)
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -48,7 +48,9 @@ extension Containers {
   private func receive(mark: UInt64, _ handle: @escaping @Sendable () -> Void) async throws {
     let namespace = client.namespace
     let request = Containerd_Services_Events_V1_SubscribeRequest.with {
-      $0.filters = ["namespace==\"\(namespace)\",topic~=\"^/tasks/\"", "namespace==\"\(namespace)\",topic==\"\(Self.markTopic)\""]
+      $0.filters = [
+        "namespace==\"\(namespace)\",topic~=\"^/tasks/\"", "namespace==\"\(namespace)\",topic==\"\(Self.markTopic)\"",
+      ]
     }
     try await client.call("subscribe to events", timeout: nil) { metadata, options in
       try await client.events.subscribe(request, metadata: metadata, options: options) { response in

@@ -9,14 +9,17 @@ extension Containers {
   ///
   /// - Parameter input: ends, or says `.stdinClosed`, when the command's stdin ends.
   /// - Parameter leavesNoZombies: kills it with `ProcessTree`, which may let a script run one more step.
-  /// - Returns: its output as it comes; `.exit` is last, with 127 when there is no such program and 126 when it cannot be run. A reader that
-  ///   stops early ends the command, and what it has started, with SIGKILL.
-  /// - Throws: `WarrenError` when there is nothing to run it in: the container does not run; or when there is no such user.
+  /// - Returns: its output as it comes; `.exit` is last, with 127 when there is no such program and 126 when it cannot
+  ///   be run. A reader that stops early ends the command, and what it has started, with SIGKILL.
+  /// - Throws: `WarrenError` when there is nothing to run it in: the container does not run; or when there is no such
+  ///   user.
   package func exec(
     in id: String, _ command: ExecCommand, input: AsyncStream<ExecInput>, leavesNoZombies: Bool = false,
     isPrivileged: Bool = false, isDump: Bool = false
   ) async throws -> AsyncThrowingStream<ExecOutput, any Error> {
-    guard !command.arguments.isEmpty else { throw WarrenError(.invalidArgument, "no command to run was given; name a program") }
+    guard !command.arguments.isEmpty else {
+      throw WarrenError(.invalidArgument, "no command to run was given; name a program")
+    }
     var process = try await execProcess(id, command)
     if isPrivileged {
       let available = NodeFacts.probe(socketPath: client.socketPath).capabilities
@@ -28,7 +31,8 @@ extension Containers {
       leavesNoZombies: leavesNoZombies,
       fifos: try ExecFIFOs(directory: "\(configuration.runDirectory)/exec/\(execID)", hasErrorStream: !command.tty))
     do {
-      // Not cut short by cancellation: a command whose output nobody takes while it starts holds up all that is asked of its container.
+      // Not cut short by cancellation: a command whose output nobody takes while it starts holds up all that is asked
+      // of its container.
       let streams = try await freezer.whileThawed(id) { [process] in
         try await ContainerdClient.finishing { try await exec.start(process, size: command.size) }
       }

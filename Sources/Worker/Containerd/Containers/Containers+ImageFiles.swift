@@ -4,10 +4,14 @@ import Foundation
 extension Containers {
   /// Runs `body` with the node's path of a directory of the recipe's image, or with nil if the image has none there.
   /// Call it before `prepare`: it uses the container's snapshot, so that a crash leaves only what `delete` finds.
-  package func withImageDirectory(_ path: String, of recipe: ContainerRecipe, _ body: (String?) async throws -> Void) async throws {
+  package func withImageDirectory(_ path: String, of recipe: ContainerRecipe, _ body: (String?) async throws -> Void)
+    async throws
+  {
     let layers = LayeredFiles(try await prepareSnapshot(recipe)).layers
     do {
-      try await withMounted(layers, at: "\(configuration.runDirectory)/image-\(recipe.id)") { try await body(Self.directory(path, in: $0)) }
+      try await withMounted(layers, at: "\(configuration.runDirectory)/image-\(recipe.id)") {
+        try await body(Self.directory(path, in: $0))
+      }
     } catch {
       try? await deleteSnapshot(recipe.id)
       throw error
@@ -21,10 +25,14 @@ extension Containers {
     let descriptors = layers.map { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
     defer { for descriptor in descriptors { close(descriptor) } }
     let options = "lowerdir=" + descriptors.map { "/proc/self/fd/\($0)" }.joined(separator: ":")
-    try FileManager.default.createDirectory(atPath: root, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    try FileManager.default.createDirectory(
+      atPath: root, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
     defer { Self.unmountImage(at: root) }
-    guard options.withCString({ mount("overlay", root, "overlay", UInt(MS_RDONLY | MS_NOSUID | MS_NODEV), $0) }) == 0 else {
-      throw WarrenError(.failedPrecondition, "cannot mount the image to fill a volume; \(String(cString: strerror(errno))); use the option nocopy")
+    guard options.withCString({ mount("overlay", root, "overlay", UInt(MS_RDONLY | MS_NOSUID | MS_NODEV), $0) }) == 0
+    else {
+      throw WarrenError(
+        .failedPrecondition,
+        "cannot mount the image to fill a volume; \(String(cString: strerror(errno))); use the option nocopy")
     }
     try await body(root)
   }

@@ -14,13 +14,20 @@ extension Containers {
         let response = try await client.unary("wait for the container \(id)", timeout: nil, client.tasks.wait) {
           $0.containerID = id
         }
-        return await exitStatus(of: id, code: Int32(truncatingIfNeeded: response.exitStatus), at: Timestamp(response.exitedAt))
+        return await exitStatus(
+          of: id, code: Int32(truncatingIfNeeded: response.exitStatus), at: Timestamp(response.exitedAt))
       } catch let error as WarrenError where error.code != .notFound {
         // containerd or the shim's connection went away in the middle; whether the task is still there decides.
-        if let shim = Shim(of: id, namespace: client.namespace), let exit = try await wait(id, askingUntilContainerdIsBack: shim) { return exit }
+        if let shim = Shim(of: id, namespace: client.namespace),
+          let exit = try await wait(id, askingUntilContainerdIsBack: shim)
+        {
+          return exit
+        }
         try await Task.sleep(for: backoff.next())
         do {
-          guard try await process(id) != nil else { throw WarrenError(.notFound, "the container \(id) is gone; its exit code is lost") }
+          guard try await process(id) != nil else {
+            throw WarrenError(.notFound, "the container \(id) is gone; its exit code is lost")
+          }
         } catch let error as WarrenError where error.code != .notFound {
           continue
         }

@@ -6,8 +6,8 @@ import SwiftProtobuf
 
 /// The containers of one containerd namespace.
 ///
-/// Holds no state of its own: containerd and the labels Warren writes are the truth, so everything here works on containers that an
-/// earlier process made.
+/// Holds no state of its own: containerd and the labels Warren writes are the truth, so everything here works on
+/// containers that an earlier process made.
 package struct Containers: Sendable {
   let client: ContainerdClient
   let configuration: ContainerConfiguration

@@ -15,7 +15,8 @@ struct ExecFIFOs {
   init(directory: String, hasErrorStream: Bool) throws {
     self.directory = directory
     self.hasErrorStream = hasErrorStream
-    try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    try FileManager.default.createDirectory(
+      atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
     for path in [stdin, stdout, stderr] where !path.isEmpty && mkfifo(path, 0o600) != 0 {
       throw Self.failure("make", path)
     }
@@ -38,6 +39,9 @@ struct ExecFIFOs {
   }
 
   private static func failure(_ action: String, _ path: String) -> WarrenError {
-    WarrenError(.internalError, "could not \(action) \(path): \(String(cString: strerror(errno))); check that the folder is writable and not full")
+    WarrenError(
+      .internalError,
+      "could not \(action) \(path): \(String(cString: strerror(errno))); check that the folder is writable and not full"
+    )
   }
 }

@@ -23,7 +23,9 @@ extension ExecProcess {
         $0.containerID = containerID
         $0.execID = execID
       }
-      do { return Int32(clamping: try await client.tasks.start(request, metadata: metadata, options: options).pid) } catch let error as RPCError {
+      do {
+        return Int32(clamping: try await client.tasks.start(request, metadata: metadata, options: options).pid)
+      } catch let error as RPCError {
         throw ExecRefusal(error.message) ?? error as any Error
       }
     }
@@ -94,12 +96,16 @@ extension ExecProcess {
   }
 
   func reader(_ descriptor: Int32) async throws -> Reader {
-    try await NIOPipeBootstrap(group: .singletonMultiThreadedEventLoopGroup).takingOwnershipOfDescriptor(input: descriptor) { channel in
+    try await NIOPipeBootstrap(group: .singletonMultiThreadedEventLoopGroup).takingOwnershipOfDescriptor(
+      input: descriptor
+    ) { channel in
       channel.eventLoop.makeCompletedFuture { try Reader(wrappingChannelSynchronously: channel) }
     }
   }
 
   func writer(_ descriptor: Int32) async throws -> any Channel {
-    try await NIOPipeBootstrap(group: .singletonMultiThreadedEventLoopGroup).takingOwnershipOfDescriptor(output: descriptor).get()
+    try await NIOPipeBootstrap(group: .singletonMultiThreadedEventLoopGroup).takingOwnershipOfDescriptor(
+      output: descriptor
+    ).get()
   }
 }

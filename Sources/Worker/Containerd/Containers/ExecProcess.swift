@@ -17,7 +17,8 @@ struct ExecProcess: Sendable {
     var stdout: Reader
     /// Nil with a terminal, which has one stream only.
     var stderr: Reader?
-    /// The command's, on the node; also the number of the session and process group that it leads, as the runtime starts it with setsid(2).
+    /// The command's, on the node; also the number of the session and process group that it leads, as the runtime
+    /// starts it with setsid(2).
     var pid: Int32 = 0
 
     func close() { for channel in [stdin, stdout.channel, stderr?.channel] { channel?.close(promise: nil) } }
@@ -157,7 +158,9 @@ struct ExecProcess: Sendable {
       let limit = Task {
         // A reader may take its time over what the command had written.
         let before = flow.withLockedValue { $0.taken }
-        repeat { try await Task.sleep(for: Self.drainLimit) } while flow.withLockedValue { $0.untaken > 0 && $0.taken < before + Self.mostLeft }
+        repeat {
+          try await Task.sleep(for: Self.drainLimit)
+        } while flow.withLockedValue { $0.untaken > 0 && $0.taken < before + Self.mostLeft }
         for channel in [streams.stdout.channel, streams.stderr?.channel] { try? await channel?.close() }
       }
       try? await drained

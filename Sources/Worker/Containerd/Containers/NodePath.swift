@@ -5,12 +5,13 @@ import NIOConcurrencyHelpers
 
 /// Looks for files of the node that a user named.
 ///
-/// A file system whose server is gone may never answer, and nothing ends the thread that asks it: so that is one of its own, and not one of
-/// the few on which all of Warren runs.
+/// A file system whose server is gone may never answer, and nothing ends the thread that asks it: so that is one of its
+/// own, and not one of the few on which all of Warren runs.
 enum NodePath {
   /// How many threads ask for a path now.
   private static let asking = NIOLockedValueBox<[String: Int]>([:])
-  /// For one path, and more than the worker looks for at once: so many have not been answered for long, and another would not be.
+  /// For one path, and more than the worker looks for at once: so many have not been answered for long, and another
+  /// would not be.
   private static let mostAsking = 64
 
   /// - Parameter look: access(2), but in tests.

@@ -47,6 +47,8 @@ struct ProcessTree {
   /// Zombies included.
   private static func children(of pid: Int32) -> [Int32] {
     let threads = fileNames(in: "/proc/\(pid)/task")
-    return threads.flatMap { kernelText("/proc/\(pid)/task/\($0)/children").split(separator: " ").compactMap { Int32($0) } }
+    return threads.flatMap {
+      kernelText("/proc/\(pid)/task/\($0)/children").split(separator: " ").compactMap { Int32($0) }
+    }
   }
 }

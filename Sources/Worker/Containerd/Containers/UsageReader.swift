@@ -10,7 +10,9 @@ package struct UsageReader: Sendable {
 
   package init(namespace: String) { self.init(namespace: namespace, read: { kernelText($0) }) }
 
-  init(namespace: String, read: @escaping @Sendable (String) -> String) { (self.namespace, self.read) = (namespace, read) }
+  init(namespace: String, read: @escaping @Sendable (String) -> String) {
+    (self.namespace, self.read) = (namespace, read)
+  }
 
   /// - Parameter pid: a process in its network namespace, if it has one of its own.
   /// - Returns: nil when it has no cgroup any more.
@@ -29,7 +31,9 @@ package struct UsageReader: Sendable {
     var usage = ResourceUsage()
     let ticks = lines("/proc/stat").first?.compactMap { Double($0) } ?? []
     // user, nice, system, irq and softirq; not idle, iowait and steal.
-    if ticks.count > 6 { usage.cpuSeconds = [0, 1, 2, 5, 6].reduce(0) { $0 + ticks[$1] } / Double(sysconf(Int32(_SC_CLK_TCK))) }
+    if ticks.count > 6 {
+      usage.cpuSeconds = [0, 1, 2, 5, 6].reduce(0) { $0 + ticks[$1] } / Double(sysconf(Int32(_SC_CLK_TCK)))
+    }
     let memory = lines("/proc/meminfo")
     usage.memoryLimitBytes = Self.sum(after: "MemTotal", in: memory) * 1024
     usage.memoryBytes = usage.memoryLimitBytes - Self.sum(after: "MemAvailable", in: memory) * 1024
@@ -45,7 +49,9 @@ package struct UsageReader: Sendable {
     usage.memoryBytes = number("\(group)/memory.current") ?? 0
     usage.memoryLimitBytes = number("\(group)/memory.max") ?? 0
     let disks = lines("\(group)/io.stat")
-    (usage.diskReadBytes, usage.diskWrittenBytes) = (Self.sum(after: "rbytes", in: disks), Self.sum(after: "wbytes", in: disks))
+    (usage.diskReadBytes, usage.diskWrittenBytes) = (
+      Self.sum(after: "rbytes", in: disks), Self.sum(after: "wbytes", in: disks)
+    )
     usage.processes = Int(number("\(group)/pids.current") ?? 0)
     return usage
   }
@@ -59,7 +65,9 @@ package struct UsageReader: Sendable {
     // No limit reads as the largest whole number of pages.
     usage.memoryLimitBytes = number(path("memory.limit_in_bytes")).flatMap { $0 < 1 << 62 ? $0 : nil } ?? 0
     let disks = lines(path("blkio.throttle.io_service_bytes_recursive"))
-    (usage.diskReadBytes, usage.diskWrittenBytes) = (Self.sum(after: "Read", in: disks), Self.sum(after: "Write", in: disks))
+    (usage.diskReadBytes, usage.diskWrittenBytes) = (
+      Self.sum(after: "Read", in: disks), Self.sum(after: "Write", in: disks)
+    )
     usage.processes = Int(number(path("pids.current")) ?? 0)
     return usage
   }

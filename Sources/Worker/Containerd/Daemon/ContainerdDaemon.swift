@@ -4,8 +4,9 @@ package import Logging
 
 /// The containerd this node uses: the system's when it answers, else one of Warren's own.
 ///
-/// Warren's own runs in a session of its own and is never tied to the life of Warren: containers belong to their shims, so they outlive
-/// both. When Warren was killed, the containerd it left behind is taken over. Under systemd, Warren's unit needs `KillMode=process`.
+/// Warren's own runs in a session of its own and is never tied to the life of Warren: containers belong to their shims,
+/// so they outlive both. When Warren was killed, the containerd it left behind is taken over. Under systemd, Warren's
+/// unit needs `KillMode=process`.
 package struct ContainerdDaemon: Sendable {
   package struct Configuration: Sendable {
     /// `nil` asks `systemSocket` first; a path is used as it is, and never replaced by an own containerd.
@@ -15,7 +16,8 @@ package struct ContainerdDaemon: Sendable {
     package var directory: String
     /// Where programs are looked for.
     package var searchPath: [String]
-    /// Plugins of an own containerd to be left out, beside those that Warren has no use for: `io.containerd.snapshotter.v1.overlayfs`.
+    /// Plugins of an own containerd to be left out, beside those that Warren has no use for:
+    /// `io.containerd.snapshotter.v1.overlayfs`.
     package var withoutPlugins: [String] = []
     /// For the pauses between two starts of an own containerd.
     package var clock: any Clock<Duration> = .continuous
@@ -38,7 +40,9 @@ package struct ContainerdDaemon: Sendable {
   ///
   /// - Throws: `WarrenError` when there is none and none can be started.
   package static func find(_ configuration: Configuration, logger: Logger) async throws -> ContainerdDaemon {
-    if let socketPath = configuration.socketPath { return ContainerdDaemon(socketPath: socketPath, choice: .system, own: nil) }
+    if let socketPath = configuration.socketPath {
+      return ContainerdDaemon(socketPath: socketPath, choice: .system, own: nil)
+    }
     let note = configuration.directory + "/choice"
     let earlier = choice(in: configuration.directory)
     let system = ContainerdDaemon(socketPath: configuration.systemSocket, choice: .system, own: nil)

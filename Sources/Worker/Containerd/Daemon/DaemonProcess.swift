@@ -28,7 +28,8 @@ struct DaemonProcess: Sendable {
   var isRunning: Bool {
     var status: Int32 = 0
     let ended = waitpid(pid, &status, WNOHANG)
-    // One that was found may be a child, too: of what this process was before execv(2). Only of others is there nothing to collect.
+    // One that was found may be a child, too: of what this process was before execv(2). Only of others is there nothing
+    // to collect.
     return ended == 0 || (ended < 0 && kill(pid, 0) == 0)
   }
 

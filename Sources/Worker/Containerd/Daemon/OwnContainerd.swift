@@ -16,7 +16,8 @@ struct OwnContainerd: Sendable {
 
   private static let longestSocketPath = 107
   private static let watchInterval = Duration.milliseconds(500)
-  /// containerd does not listen before it has heard of its containers' shims, one after the other, and gives each a minute.
+  /// containerd does not listen before it has heard of its containers' shims, one after the other, and gives each a
+  /// minute.
   private static let loadLimit = Duration.seconds(120)
   private static let answerLimit = Duration.seconds(20)
   private static let stopLimit = Duration.seconds(10)
@@ -38,10 +39,13 @@ struct OwnContainerd: Sendable {
     self.logger = logger
     socketPath = Self.socketPath(in: directory)
     guard socketPath.utf8.count <= Self.longestSocketPath else {
-      throw WarrenError(.invalidArgument, "the path \(socketPath) is too long for a socket; use a data directory with a shorter path")
+      throw WarrenError(
+        .invalidArgument, "the path \(socketPath) is too long for a socket; use a data directory with a shorter path")
     }
     guard let program = searchPath.map({ $0 + "/containerd" }).first(where: { access($0, X_OK) == 0 }) else {
-      throw WarrenError(.failedPrecondition, "no containerd answers and none is installed; install it, on Debian: apt-get install containerd runc")
+      throw WarrenError(
+        .failedPrecondition,
+        "no containerd answers and none is installed; install it, on Debian: apt-get install containerd runc")
     }
     self.program = program
   }
@@ -67,7 +71,8 @@ struct OwnContainerd: Sendable {
   /// Takes over what an earlier Warren has left running.
   private func adopt() async throws -> DaemonProcess? {
     let text = fileText(pidFile)
-    guard let pid = text.flatMap({ Int32($0) }), let process = DaemonProcess(running: pid, commandContains: configFile) else { return nil }
+    guard let pid = text.flatMap({ Int32($0) }), let process = DaemonProcess(running: pid, commandContains: configFile)
+    else { return nil }
     let begun = ContinuousClock.now
     while process.isRunning {
       let answers = await ContainerdProbe.answers(socketPath, within: .seconds(10))
@@ -94,7 +99,8 @@ struct OwnContainerd: Sendable {
     try Self.keep(configuration, in: configFile)
     shortenLog()
     let process = try DaemonProcess(
-      launching: [program, "--config", configFile], output: logFile, environment: ["PATH=" + searchPath.joined(separator: ":")])
+      launching: [program, "--config", configFile], output: logFile,
+      environment: ["PATH=" + searchPath.joined(separator: ":")])
     do { try Self.keep("\(process.pid)", in: pidFile) } catch {
       // It runs all the same, and has to be watched.
       logger.warning("containerd.pid-not-kept", metadata: ["pid": "\(process.pid)", "error": "\(error)"])
@@ -109,7 +115,8 @@ struct OwnContainerd: Sendable {
     if FileManager.default.contents(atPath: path) != data { try data.write(to: URL(filePath: path), options: .atomic) }
   }
 
-  /// Moves the end of a log that has become long to `.1`. containerd has the file open and appends to it, so it is emptied and not replaced.
+  /// Moves the end of a log that has become long to `.1`. containerd has the file open and appends to it, so it is
+  /// emptied and not replaced.
   private func shortenLog() {
     var log = clinux_file()
     guard clinux_stat(logFile, &log), log.size > Self.mostLogBytes else { return }
@@ -140,8 +147,9 @@ struct OwnContainerd: Sendable {
     }
   }
 
-  /// Version 2 is read by 1.6, 1.7 and 2.x. The plugins left out are Kubernetes' and snapshotters that need set-up. A shim that does not
-  /// answer in time when containerd starts is taken for dead, and its container killed: on a busy machine the usual 5 s are too short.
+  /// Version 2 is read by 1.6, 1.7 and 2.x. The plugins left out are Kubernetes' and snapshotters that need set-up. A
+  /// shim that does not answer in time when containerd starts is taken for dead, and its container killed: on a busy
+  /// machine the usual 5 s are too short.
   private var configuration: String {
     """
     # Written by Warren at each start.

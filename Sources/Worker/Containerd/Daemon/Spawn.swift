@@ -5,7 +5,8 @@ package import Glibc
 /// POSIX_SPAWN_SETSID, which the Glibc module leaves out.
 private let newSession: Int16 = 0x80
 
-/// Starts a program with no signal ignored or blocked, and with no descriptor of this process but its standard input, output and error.
+/// Starts a program with no signal ignored or blocked, and with no descriptor of this process but its standard input,
+/// output and error.
 ///
 /// Whatever other threads open meanwhile stays here: the program itself closes all that it was not given.
 ///
@@ -17,7 +18,8 @@ private let newSession: Int16 = 0x80
 /// - Returns: its process id. Someone has to wait for it.
 /// - Throws: `.internalError` when there is no such program, or no room for a process.
 package func spawn(
-  _ arguments: [String], environment: [String], inNewSession: Bool = false, streams: (UnsafeMutablePointer<posix_spawn_file_actions_t>) -> Void
+  _ arguments: [String], environment: [String], inNewSession: Bool = false,
+  streams: (UnsafeMutablePointer<posix_spawn_file_actions_t>) -> Void
 ) throws(WarrenError) -> Int32 {
   var attributes = posix_spawnattr_t()
   posix_spawnattr_init(&attributes)
@@ -28,7 +30,8 @@ package func spawn(
   sigfillset(&all)
   posix_spawnattr_setsigmask(&attributes, &none)
   posix_spawnattr_setsigdefault(&attributes, &all)
-  posix_spawnattr_setflags(&attributes, (inNewSession ? newSession : 0) | Int16(POSIX_SPAWN_SETSIGMASK) | Int16(POSIX_SPAWN_SETSIGDEF))
+  posix_spawnattr_setflags(
+    &attributes, (inNewSession ? newSession : 0) | Int16(POSIX_SPAWN_SETSIGMASK) | Int16(POSIX_SPAWN_SETSIGDEF))
 
   var actions = posix_spawn_file_actions_t()
   posix_spawn_file_actions_init(&actions)
@@ -42,7 +45,9 @@ package func spawn(
   var pid: pid_t = 0
   let failure = posix_spawn(&pid, arguments[0], &actions, &attributes, &argv, &envp)
   guard failure == 0 else {
-    throw WarrenError(.internalError, "could not start \(arguments[0]): \(String(cString: strerror(failure))); check that it is a program")
+    throw WarrenError(
+      .internalError,
+      "could not start \(arguments[0]): \(String(cString: strerror(failure))); check that it is a program")
   }
   return pid
 }

@@ -2,8 +2,8 @@ import ClusterModel
 import NIOCore
 import OCI
 
-/// Receives a download into containerd. Unfinished downloads are kept without a lease, so that also the next pull goes on where this
-/// one stopped. What is finished is kept by a lease that named its digest before.
+/// Receives a download into containerd. Unfinished downloads are kept without a lease, so that also the next pull goes
+/// on where this one stopped. What is finished is kept by a lease that named its digest before.
 struct ContentSink: BlobSink {
   typealias Body = @Sendable (_ offset: Int64, _ write: @escaping Write) async throws -> Void
 
@@ -25,7 +25,9 @@ struct ContentSink: BlobSink {
   }
 
   private func receive(_ body: @escaping Body) async throws {
-    let ingest = Ingest(client: content.client, ref: Ingest.reference(for: descriptor), total: descriptor.size, expected: descriptor.digest)
+    let ingest = Ingest(
+      client: content.client, ref: Ingest.reference(for: descriptor), total: descriptor.size,
+      expected: descriptor.digest)
     do {
       try await ingest.run { session in
         do { try await body(await session.offset) { try await session.write($0) } } catch let error as WarrenError {
@@ -40,7 +42,9 @@ struct ContentSink: BlobSink {
       try await body(descriptor.size) { _ in }
     } catch let error as WarrenError where !(error.cause is ContainerdUnreachable) {
       await content.abort(ingest.ref)
-      if error.code == .failedPrecondition || error.code == .invalidArgument { throw ContentStore.damaged(descriptor.digest, error) }
+      if error.code == .failedPrecondition || error.code == .invalidArgument {
+        throw ContentStore.damaged(descriptor.digest, error)
+      }
       throw WarrenError(error.code, error.message, cause: ContentRefused())
     }
   }

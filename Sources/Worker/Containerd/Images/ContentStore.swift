@@ -5,7 +5,8 @@ import NIOCore
 import OCI
 import SwiftProtobuf
 
-/// containerd's content-addressed store: blobs by digest, with labels that keep what they point to from garbage collection.
+/// containerd's content-addressed store: blobs by digest, with labels that keep what they point to from garbage
+/// collection.
 struct ContentStore: Sendable {
   let client: ContainerdClient
 
@@ -24,11 +25,13 @@ struct ContentStore: Sendable {
   /// - Throws: `WarrenError`, `.notFound` if it is not there, `.dataLoss` if it is not what its digest says.
   func read(_ digest: Digest) async throws -> [UInt8] {
     let bytes = try await client.call("read content \(digest)") { metadata, options in
-      try await client.content.read(.with { $0.digest = "\(digest)" }, metadata: metadata, options: options) { response in
+      try await client.content.read(.with { $0.digest = "\(digest)" }, metadata: metadata, options: options) {
+        response in
         var bytes: [UInt8] = []
         for try await part in response.messages {
           guard bytes.count + part.data.count <= Self.maximumDocument else {
-            throw WarrenError(.resourceExhausted, "\(digest) is larger than 8 MiB, the limit for a manifest or an image configuration.")
+            throw WarrenError(
+              .resourceExhausted, "\(digest) is larger than 8 MiB, the limit for a manifest or an image configuration.")
           }
           bytes += part.data
         }
@@ -46,7 +49,8 @@ struct ContentStore: Sendable {
     let bytes = try await read(digest)
     do { return try JSONDecoder().decode(type, from: Data(bytes)) } catch {
       throw WarrenError(
-        .invalidArgument, "\(digest) is not a valid image \(T.self == ImageConfig.self ? "configuration" : "manifest"): build the image again.",
+        .invalidArgument,
+        "\(digest) is not a valid image \(T.self == ImageConfig.self ? "configuration" : "manifest"): build the image again.",
         cause: error)
     }
   }
@@ -55,7 +59,8 @@ struct ContentStore: Sendable {
   func store(_ bytes: [UInt8], as descriptor: Descriptor, labels: [String: String] = [:], lease: String) async throws {
     let ref = Ingest.reference(for: descriptor)
     do {
-      try await Ingest(client: client, ref: ref, total: descriptor.size, expected: descriptor.digest, lease: lease).run { session in
+      try await Ingest(client: client, ref: ref, total: descriptor.size, expected: descriptor.digest, lease: lease).run
+      { session in
         try await session.writeSkippingStored(ByteBuffer(bytes: bytes))
         _ = try await session.commit(labels: labels)
       }
@@ -103,6 +108,8 @@ struct ContentStore: Sendable {
 
   static func damaged(_ digest: Digest, _ cause: any Error) -> WarrenError {
     WarrenError(
-      .dataLoss, "what was received for \(digest) does not have that digest: try again; if it stays so, its source is damaged.", cause: cause)
+      .dataLoss,
+      "what was received for \(digest) does not have that digest: try again; if it stays so, its source is damaged.",
+      cause: cause)
   }
 }

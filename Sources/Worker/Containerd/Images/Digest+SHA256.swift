@@ -6,7 +6,8 @@ extension Digest {
   /// The digest of content held in memory.
   package init(of content: [UInt8]) { self.init(bytes: SHA256.hash(data: content)) }
 
-  /// The name of the file system made by applying layers in order: each layer hashed with the name of what lies below it.
+  /// The name of the file system made by applying layers in order: each layer hashed with the name of what lies below
+  /// it.
   /// https://github.com/opencontainers/image-spec/blob/main/config.md#layer-chainid
   package static func chainIDs(of diffIDs: [Digest]) -> [Digest] {
     var chain: [Digest] = []

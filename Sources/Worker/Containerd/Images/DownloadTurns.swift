@@ -1,7 +1,8 @@
 import NIOConcurrencyHelpers
 import OCI
 
-/// Lets one download at a time write a blob. Who comes meanwhile waits, however long it takes, and then finds the blob or goes on with it.
+/// Lets one download at a time write a blob. Who comes meanwhile waits, however long it takes, and then finds the blob
+/// or goes on with it.
 ///
 /// containerd refuses a second writer at once, and who asks it again and again keeps it from everything else.
 final class DownloadTurns: Sendable {

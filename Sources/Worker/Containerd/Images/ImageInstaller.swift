@@ -1,7 +1,8 @@
 import ClusterModel
 import OCI
 
-/// Makes an image out of content that is in containerd: chooses the platform, ties the content together, unpacks, names.
+/// Makes an image out of content that is in containerd: chooses the platform, ties the content together, unpacks,
+/// names.
 struct ImageInstaller: Sendable {
   let client: ContainerdClient
   let leases: Leases
@@ -23,13 +24,16 @@ struct ImageInstaller: Sendable {
   }
 
   /// Reads the manifest and configuration of `target` for this platform.
-  /// - Throws: `WarrenError`: `.notFound` if a part is not in containerd, `.failedPrecondition` if there is none for this platform.
+  /// - Throws: `WarrenError`: `.notFound` if a part is not in containerd, `.failedPrecondition` if there is none for
+  ///   this platform.
   func parts(of target: Descriptor, name: String) async throws -> Parts {
     try check(target, name: name)
     var current = target
     var indexes: [Digest] = []
     while MediaType.isIndex(current.mediaType) {
-      guard indexes.count < 4 else { throw WarrenError(.invalidArgument, "the index of image \(name) is nested too deeply: build the image again.") }
+      guard indexes.count < 4 else {
+        throw WarrenError(.invalidArgument, "the index of image \(name) is nested too deeply: build the image again.")
+      }
       indexes.append(current.digest)
       current = try choose(from: try await content.decode(Index.self, current.digest), name: name)
     }
@@ -44,7 +48,8 @@ struct ImageInstaller: Sendable {
     let chosen: Descriptor
     do { chosen = try index.manifest(for: platform) } catch {
       throw WarrenError(
-        .failedPrecondition, "cannot run image \(name) on this node: \(error). Build it for \(platform), or place the service on other nodes.",
+        .failedPrecondition,
+        "cannot run image \(name) on this node: \(error). Build it for \(platform), or place the service on other nodes.",
         cause: PlatformMismatch())
     }
     try check(chosen, name: name)
@@ -55,7 +60,9 @@ struct ImageInstaller: Sendable {
   private func check(_ document: Descriptor, name: String) throws {
     guard 0...Int64(ContentStore.maximumDocument) ~= document.size else {
       throw WarrenError(
-        .failedPrecondition, "cannot run image \(name): its index gives \(document.digest) the size \(document.size). Build the image again.")
+        .failedPrecondition,
+        "cannot run image \(name): its index gives \(document.digest) the size \(document.size). Build the image again."
+      )
     }
   }
 
@@ -76,7 +83,8 @@ struct ImageInstaller: Sendable {
 
   /// All content of `parts` is there: unpack it and give it its name.
   func install(
-    _ parts: Parts, as name: String, target: Descriptor, from source: ImageNames.Source?, lease: String, meter: PullMeter
+    _ parts: Parts, as name: String, target: Descriptor, from source: ImageNames.Source?, lease: String,
+    meter: PullMeter
   ) async throws -> PreparedImage {
     var below = parts.manifestDescriptor.digest
     for index in parts.indexes.reversed() {
@@ -84,7 +92,9 @@ struct ImageInstaller: Sendable {
       below = index
     }
     var edges = ["containerd.io/gc.ref.content.config": "\(parts.manifest.config.digest)"]
-    for (number, layer) in parts.manifest.layers.enumerated() { edges["containerd.io/gc.ref.content.l.\(number)"] = "\(layer.digest)" }
+    for (number, layer) in parts.manifest.layers.enumerated() {
+      edges["containerd.io/gc.ref.content.l.\(number)"] = "\(layer.digest)"
+    }
     try await content.label(parts.manifestDescriptor.digest, edges)
 
     let count = parts.manifest.layers.count
@@ -97,7 +107,9 @@ struct ImageInstaller: Sendable {
 
   /// The image under `name` if all of it is here and unpacked, else nil.
   func installed(_ entry: ImageNames.Entry) async throws -> PreparedImage? {
-    guard let parts = try await unlessMissing({ try await parts(of: entry.target, name: entry.name) }) else { return nil }
+    guard let parts = try await unlessMissing({ try await parts(of: entry.target, name: entry.name) }) else {
+      return nil
+    }
     guard let top = Digest.chainIDs(of: parts.config.diffIDs).last,
       try await Unpacker(client: client, snapshotter: snapshotter).exists("\(top)")
     else { return nil }
@@ -110,6 +122,7 @@ struct ImageInstaller: Sendable {
   }
 
   private func prepared(_ parts: Parts, name: String, target: Descriptor, top: Digest) -> PreparedImage {
-    PreparedImage(reference: name, digest: "\(target.digest)", config: parts.config, chainID: "\(top)", snapshotter: snapshotter)
+    PreparedImage(
+      reference: name, digest: "\(target.digest)", config: parts.config, chainID: "\(top)", snapshotter: snapshotter)
   }
 }

@@ -82,7 +82,8 @@ struct ImageNames: Sendable {
   }
 
   private static func entry(_ image: Containerd_Services_Images_V1_Image) throws -> Entry {
-    let target = Descriptor(mediaType: image.target.mediaType, digest: try Digest(image.target.digest), size: image.target.size)
+    let target = Descriptor(
+      mediaType: image.target.mediaType, digest: try Digest(image.target.digest), size: image.target.size)
     return Entry(
       name: image.name, target: target, createdAt: Timestamp(image.createdAt),
       usedAt: Timestamp(image.updatedAt),

@@ -24,7 +24,8 @@ struct ImagePuller: Sendable {
         meter.expect(layers.reduce(0) { $0 + $1.size })
         try await fetchLayers(layers, reference, from: client, lease: lease, meter: meter)
         try await keepPrevious(name, unless: root.descriptor.digest, lease: lease)
-        var prepared = try await installer.install(parts, as: name, target: root.descriptor, from: .registry, lease: lease, meter: meter)
+        var prepared = try await installer.install(
+          parts, as: name, target: root.descriptor, from: .registry, lease: lease, meter: meter)
         prepared.isPulled = true
         meter.say("pulled \(reference)")
         return prepared
@@ -35,7 +36,9 @@ struct ImagePuller: Sendable {
   /// When a tag moves, its previous image stays as `name@digest`: running revisions and rollbacks are pinned to that.
   private func keepPrevious(_ name: String, unless digest: Digest, lease: String) async throws {
     let names = ImageNames(client: installer.client)
-    guard let previous = try await names.entry(name), previous.target.digest != digest, try await names.isPulled(previous) else { return }
+    guard let previous = try await names.entry(name), previous.target.digest != digest,
+      try await names.isPulled(previous)
+    else { return }
     try await names.set("\(name)@\(previous.target.digest)", to: previous.target, from: .registry, lease: lease)
   }
 
@@ -47,7 +50,8 @@ struct ImagePuller: Sendable {
     var indexes: [Digest] = []
     while MediaType.isIndex(current.descriptor.mediaType) {
       guard indexes.count < 4 else {
-        throw WarrenError(.invalidArgument, "the index of image \(reference) is nested too deeply: build the image again.")
+        throw WarrenError(
+          .invalidArgument, "the index of image \(reference) is nested too deeply: build the image again.")
       }
       try await content.store(current.bytes, as: current.descriptor, labels: source(reference), lease: lease)
       indexes.append(current.descriptor.digest)
@@ -58,7 +62,9 @@ struct ImagePuller: Sendable {
     try installer.check(manifest, name: "\(reference)")
     try await content.store(current.bytes, as: current.descriptor, labels: source(reference), lease: lease)
     guard manifest.config.size <= ContentStore.maximumDocument else {
-      throw WarrenError(.resourceExhausted, "the configuration of image \(reference) is larger than 8 MiB, which is refused: build the image again.")
+      throw WarrenError(
+        .resourceExhausted,
+        "the configuration of image \(reference) is larger than 8 MiB, which is refused: build the image again.")
     }
     try await fetch(manifest.config, reference, from: client, lease: lease) { _ in }
     let config = try await content.decode(ImageConfig.self, manifest.config.digest)
@@ -66,7 +72,9 @@ struct ImagePuller: Sendable {
     return .init(indexes: indexes, manifestDescriptor: current.descriptor, manifest: manifest, config: config)
   }
 
-  private func fetchLayers(_ layers: [Descriptor], _ reference: ImageReference, from client: RegistryClient, lease: String, meter: PullMeter)
+  private func fetchLayers(
+    _ layers: [Descriptor], _ reference: ImageReference, from client: RegistryClient, lease: String, meter: PullMeter
+  )
     async throws
   {
     var waiting = layers.distinct(by: \.digest)[...]
@@ -86,8 +94,8 @@ struct ImagePuller: Sendable {
         while try await group.next() != nil { next() }
       }
     } catch let error as WarrenError where error.cause is ContentRefused {
-      // Where the disk is full, what came of the other layers would keep it so for as long as somebody tries again. What another pull
-      // has begun, or goes on with, is not thrown away.
+      // Where the disk is full, what came of the other layers would keep it so for as long as somebody tries again.
+      // What another pull has begun, or goes on with, is not thrown away.
       let ours = begun.withLockedValue { $0 }
       for layer in layers where ours.contains(layer.digest) && turns.enterIfFree(layer.digest) {
         await content.abort(Ingest.reference(for: layer))
@@ -99,7 +107,8 @@ struct ImagePuller: Sendable {
 
   /// Downloads a blob that may be there, or be half there.
   private func fetch(
-    _ blob: Descriptor, _ reference: ImageReference, from client: RegistryClient, lease: String, progress: @escaping @Sendable (Int64) -> Void
+    _ blob: Descriptor, _ reference: ImageReference, from client: RegistryClient, lease: String,
+    progress: @escaping @Sendable (Int64) -> Void
   ) async throws {
     // The lease first: so what is there, or comes, cannot be collected in between.
     try await content.keep(blob.digest, in: lease)
@@ -112,10 +121,14 @@ struct ImagePuller: Sendable {
     ["containerd.io/distribution.source.\(reference.registry)": reference.repository]
   }
 
-  private func decode<T: Decodable>(_ type: T.Type, _ document: FetchedManifest, _ reference: ImageReference) throws -> T {
+  private func decode<T: Decodable>(_ type: T.Type, _ document: FetchedManifest, _ reference: ImageReference) throws
+    -> T
+  {
     do { return try JSONDecoder().decode(type, from: Data(document.bytes)) } catch {
       throw WarrenError(
-        .invalidArgument, "manifest \(document.descriptor.digest) of image \(reference) is not valid: build the image again.", cause: error)
+        .invalidArgument,
+        "manifest \(document.descriptor.digest) of image \(reference) is not valid: build the image again.",
+        cause: error)
     }
   }
 }

@@ -13,7 +13,9 @@ extension ImageStore {
 
   /// Removes pulled images that are not in use, least recently used first. Images from archives always stay.
   /// - Parameter inUse: asked again after each removal, because tasks arrive meanwhile.
-  package func collect(while needsSpace: @Sendable () -> Bool, inUse: @Sendable () async throws -> Set<String>) async throws {
+  package func collect(while needsSpace: @Sendable () -> Bool, inUse: @Sendable () async throws -> Set<String>)
+    async throws
+  {
     var kept = Self.normalize(try await inUse())
     for entry in try await names.all().sorted(on: \.usedAt) where needsSpace() && !kept.contains(entry.name) {
       guard await !pulls.references.contains(entry.name), try await names.isPulled(entry) else { continue }

@@ -12,7 +12,8 @@ package actor ImageStore {
   private let leases: Leases
   /// overlayfs, or native where that does not work.
   private var snapshotter: String?
-  /// What images were found to be, by name: their documents need not be read again while the name means the same content.
+  /// What images were found to be, by name: their documents need not be read again while the name means the same
+  /// content.
   private var known: [String: PreparedImage] = [:]
   private static let mostKnown = 256
   /// Names that were in use at the last `noteUse`, or asked for since.
@@ -29,19 +30,22 @@ package actor ImageStore {
     self.logger = logger
   }
 
-  /// Removes what pulls and loads that are over have left: those of a process that was killed, or whose end containerd did not hear.
+  /// Removes what pulls and loads that are over have left: those of a process that was killed, or whose end containerd
+  /// did not hear.
   package func removeLeftovers() async throws { try await leases.removeLeftovers() }
 
-  /// The image, from this node if it is here, else from its registry. Everyone who asks for the same image shares one pull;
-  /// whoever is cancelled leaves it to the others.
+  /// The image, from this node if it is here, else from its registry. Everyone who asks for the same image shares one
+  /// pull; whoever is cancelled leaves it to the others.
   /// - Parameters:
   ///   - digest: what the tag is pinned to; empty when it is not. An image from an archive is used in any case.
-  ///   - refresh: whether to ask the registry what an unpinned tag means now. If it does not say, this node's copy is used.
-  ///   - fromPeer: has it loaded here from a node that has it from an archive; false when none has. That comes before the
-  ///     registry, where the same name may be another image.
+  ///   - refresh: whether to ask the registry what an unpinned tag means now. If it does not say, this node's copy is
+  ///     used.
+  ///   - fromPeer: has it loaded here from a node that has it from an archive; false when none has. That comes before
+  ///     the registry, where the same name may be another image.
   package func ensure(
     _ reference: String, digest: String = "", refresh: Bool = false, mayPull: Bool = true, login: RegistryLogin? = nil,
-    progress: @escaping @Sendable (PullProgress) -> Void = { _ in }, fromPeer: @escaping @Sendable () async throws -> Bool = { false }
+    progress: @escaping @Sendable (PullProgress) -> Void = { _ in },
+    fromPeer: @escaping @Sendable () async throws -> Bool = { false }
   ) async throws -> PreparedImage {
     let reference = try Self.parse(reference)
     used.insert("\(reference)")
@@ -75,7 +79,9 @@ package actor ImageStore {
     }
   }
 
-  private func load(_ reference: ImageReference, fromPeer: @escaping @Sendable () async throws -> Bool) async throws -> PreparedImage? {
+  private func load(_ reference: ImageReference, fromPeer: @escaping @Sendable () async throws -> Bool) async throws
+    -> PreparedImage?
+  {
     struct NotShared: Error {}
     do {
       return try await pulls.run("share \(reference)", progress: { _ in }) { _ in
@@ -90,7 +96,8 @@ package actor ImageStore {
     guard let entry = try await names.entry("\(try Self.parse(reference))"), try await !names.isPulled(entry) else {
       throw WarrenError(.notFound, "no image \(reference) was loaded on this node")
     }
-    let export = try ImageExport(try await installer().parts(of: entry.target, name: entry.name), as: entry.name, client: client)
+    let export = try ImageExport(
+      try await installer().parts(of: entry.target, name: entry.name), as: entry.name, client: client)
     return AsyncThrowingStream { try await export.next() }
   }
 
@@ -105,7 +112,8 @@ package actor ImageStore {
         }
       }
     } catch {
-      logger.warning("image.not-resolved", metadata: ["image": "\(reference)", "reason": "\(error)", "using": "this node's copy"])
+      logger.warning(
+        "image.not-resolved", metadata: ["image": "\(reference)", "reason": "\(error)", "using": "this node's copy"])
       return nil
     }
   }
@@ -123,7 +131,8 @@ package actor ImageStore {
     try await pull(try Self.parse(reference), login: login, progress: progress)
   }
 
-  /// Reads an OCI layout or `docker save` archive: tar, plain or compressed with gzip or zstd. All of it is loaded, or nothing.
+  /// Reads an OCI layout or `docker save` archive: tar, plain or compressed with gzip or zstd. All of it is loaded, or
+  /// nothing.
   package func load(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [NodeImage] {
     let installer = try await installer()
     let names = try await ImageLoader(installer: installer).load(archive)
@@ -146,7 +155,8 @@ package actor ImageStore {
       let size = (try? await installer.parts(of: entry.target, name: entry.name).size) ?? entry.target.size
       images.append(
         NodeImage(
-          reference: entry.name, digest: "\(entry.target.digest)", sizeBytes: size, createdAt: entry.createdAt, inUse: used.contains(entry.name)))
+          reference: entry.name, digest: "\(entry.target.digest)", sizeBytes: size, createdAt: entry.createdAt,
+          inUse: used.contains(entry.name)))
     }
     return images
   }
@@ -161,7 +171,8 @@ package actor ImageStore {
   }
 
   /// Removes every image that is neither in use nor being pulled, and the content and snapshots that only they used.
-  /// - Parameter inUse: references that must stay. Asked before each removal: one waits for containerd to collect, and tasks come meanwhile.
+  /// - Parameter inUse: references that must stay. Asked before each removal: one waits for containerd to collect, and
+  ///   tasks come meanwhile.
   /// - Returns: the names removed, and the bytes freed: of content, and of what was unpacked from it.
   package func prune(
     only references: [String] = [], inUse: @Sendable () async throws -> Set<String>
@@ -185,7 +196,8 @@ package actor ImageStore {
   }
 
   private func pull(
-    _ reference: ImageReference, as name: ImageReference? = nil, login: RegistryLogin?, progress: @escaping @Sendable (PullProgress) -> Void
+    _ reference: ImageReference, as name: ImageReference? = nil, login: RegistryLogin?,
+    progress: @escaping @Sendable (PullProgress) -> Void
   ) async throws -> PreparedImage {
     let puller = ImagePuller(installer: try await installer(), registry: configuration(with: login), turns: turns)
     let logger = logger
@@ -194,7 +206,9 @@ package actor ImageStore {
       logger.info("image.pull.started", metadata: ["image": "\(reference)"])
       do {
         let image = try await puller.pull(reference, as: "\(name ?? reference)", meter: PullMeter(report: report))
-        logger.info("image.pulled", metadata: ["image": "\(reference)", "digest": "\(image.digest)", "took": "\(ContinuousClock.now - start)"])
+        logger.info(
+          "image.pulled",
+          metadata: ["image": "\(reference)", "digest": "\(image.digest)", "took": "\(ContinuousClock.now - start)"])
         return image
       } catch {
         logger.warning("image.pull.failed", metadata: ["image": "\(reference)", "reason": "\(error)"])
@@ -203,7 +217,8 @@ package actor ImageStore {
     }
   }
 
-  /// A reference with a tag and a digest is also satisfied by the tag alone if it is that digest: images loaded from archives have no digest in their name.
+  /// A reference with a tag and a digest is also satisfied by the tag alone if it is that digest: images loaded from
+  /// archives have no digest in their name.
   private func local(_ reference: ImageReference) async throws -> PreparedImage? {
     let installer = try await installer()
     let tagged = reference.digest == nil ? nil : reference.tag.map { "\(reference.name):\($0)" }
@@ -220,7 +235,9 @@ package actor ImageStore {
   }
 
   private func installed(_ entry: ImageNames.Entry, _ installer: ImageInstaller) async throws -> PreparedImage? {
-    if let image = known[entry.name], image.digest == "\(entry.target.digest)", try await installer.isUnpacked(image) { return image }
+    if let image = known[entry.name], image.digest == "\(entry.target.digest)", try await installer.isUnpacked(image) {
+      return image
+    }
     guard let image = try await installer.installed(entry) else { return nil }
     if known.count >= Self.mostKnown { known = [:] }
     known[entry.name] = image
@@ -231,7 +248,8 @@ package actor ImageStore {
   private func unpackAgain(_ entry: ImageNames.Entry, _ installer: ImageInstaller) async throws -> PreparedImage {
     let parts = try await installer.parts(of: entry.target, name: entry.name)
     return try await leases.with(collect: false) { lease in
-      try await installer.install(parts, as: entry.name, target: entry.target, from: entry.source, lease: lease, meter: PullMeter { _ in })
+      try await installer.install(
+        parts, as: entry.name, target: entry.target, from: entry.source, lease: lease, meter: PullMeter { _ in })
     }
   }
 

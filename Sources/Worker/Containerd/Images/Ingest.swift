@@ -5,8 +5,8 @@ import NIOConcurrencyHelpers
 import NIOCore
 import OCI
 
-/// Writes one blob into containerd over the interactive `Write` stream. What was written stays under `ref` when the stream ends,
-/// and the next one goes on there.
+/// Writes one blob into containerd over the interactive `Write` stream. What was written stays under `ref` when the
+/// stream ends, and the next one goes on there.
 struct Ingest: Sendable {
   typealias Request = Containerd_Services_Content_V1_WriteContentRequest
   typealias Response = Containerd_Services_Content_V1_WriteContentResponse
@@ -29,12 +29,15 @@ struct Ingest: Sendable {
   }
 
   /// Opens the blob for writing and runs `body`; its errors come out unchanged.
-  /// - Throws: `WarrenError`: `.alreadyExists` if the content is there, `.unavailable` if another writer holds `ref` for long.
+  /// - Throws: `WarrenError`: `.alreadyExists` if the content is there, `.unavailable` if another writer holds `ref`
+  ///   for long.
   @discardableResult
   func run<R: Sendable>(_ body: @escaping @Sendable (IngestSession) async throws -> R) async throws -> R {
     var waited = Duration.zero
     while true {
-      do { return try await attempt(body) } catch let error as WarrenError where error.code == .unavailable && error.message.contains("locked") {
+      do { return try await attempt(body) } catch let error as WarrenError
+        where error.code == .unavailable && error.message.contains("locked")
+      {
         // Another writer, or one whose connection broke and which containerd has not noticed yet.
         guard waited < .seconds(60) else { throw error }
         let pause = Duration.milliseconds(200)
@@ -47,7 +50,8 @@ struct Ingest: Sendable {
   private func attempt<R: Sendable>(_ body: @escaping @Sendable (IngestSession) async throws -> R) async throws -> R {
     let (replies, feed) = AsyncThrowingStream<Response, any Error>.makeStream()
     let outcome = NIOLockedValueBox<Result<R, any Error>?>(nil)
-    return try await client.call("write content \(expected?.description ?? ref)", timeout: nil, lease: lease) { metadata, options in
+    return try await client.call("write content \(expected?.description ?? ref)", timeout: nil, lease: lease) {
+      metadata, options in
       do {
         try await client.content.write(
           metadata: metadata, options: options,
@@ -79,11 +83,17 @@ struct Ingest: Sendable {
       } catch {
         feed.finish(throwing: error)
         // Where nobody has cancelled us, it was the end of the stream that cancelled the body, and its error says why.
-        if case .failure(let original)? = outcome.withLockedValue({ $0 }), !(original is CancellationError) || Task.isCancelled { throw original }
+        if case .failure(let original)? = outcome.withLockedValue({ $0 }),
+          !(original is CancellationError) || Task.isCancelled
+        {
+          throw original
+        }
         if case .success(let result)? = outcome.withLockedValue({ $0 }) { return result }
         throw error
       }
-      guard let result = outcome.withLockedValue({ $0 }) else { throw RPCError(code: .unavailable, message: "the stream ended early") }
+      guard let result = outcome.withLockedValue({ $0 }) else {
+        throw RPCError(code: .unavailable, message: "the stream ended early")
+      }
       return try result.get()
     }
   }

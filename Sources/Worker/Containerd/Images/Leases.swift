@@ -49,7 +49,9 @@ struct Leases: Sendable {
   func removeLeftovers() async throws {
     let leases = try await client.unary("list leases", client.leases.list).leases
     // containerd does not keep a label without a value.
-    let ours = leases.filter { $0.labels[Self.purposeLabel] == Self.purpose && $0.labels[Self.ownerLabel, default: ""] == owner }
+    let ours = leases.filter {
+      $0.labels[Self.purposeLabel] == Self.purpose && $0.labels[Self.ownerLabel, default: ""] == owner
+    }
     // After the list: a lease is in use before it is made.
     for id in Set(ours.map(\.id)).subtracting(active.withLockedValue { $0 }) { await delete(id, collect: true) }
   }

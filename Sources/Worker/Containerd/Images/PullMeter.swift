@@ -30,7 +30,9 @@ struct PullMeter: Sendable {
   }
 
   func say(_ message: String, isRetry: Bool = false) {
-    var update = state.withLockedValue { PullProgress(message: message, doneBytes: $0.done.values.reduce(0, +), totalBytes: $0.total) }
+    var update = state.withLockedValue {
+      PullProgress(message: message, doneBytes: $0.done.values.reduce(0, +), totalBytes: $0.total)
+    }
     update.isRetry = isRetry
     report(update)
   }

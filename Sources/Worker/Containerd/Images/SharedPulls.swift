@@ -1,6 +1,7 @@
 import ClusterModel
 
-/// Lets everyone who wants the same image share one pull. Who is cancelled leaves; when nobody is left, the pull is cancelled.
+/// Lets everyone who wants the same image share one pull. Who is cancelled leaves; when nobody is left, the pull is
+/// cancelled.
 actor SharedPulls {
   typealias Progress = @Sendable (PullProgress) -> Void
 
@@ -24,7 +25,8 @@ actor SharedPulls {
 
   /// - Parameter pull: is run unless one for `reference` is under way already.
   func run(
-    _ reference: String, progress: @escaping Progress, pull: @escaping @Sendable (_ progress: @escaping Progress) async throws -> PreparedImage
+    _ reference: String, progress: @escaping Progress,
+    pull: @escaping @Sendable (_ progress: @escaping Progress) async throws -> PreparedImage
   ) async throws -> PreparedImage {
     try Task.checkCancellation()
     lastID += 1
@@ -44,7 +46,9 @@ actor SharedPulls {
     }
   }
 
-  private func start(_ reference: String, _ pull: @escaping @Sendable (_ progress: @escaping Progress) async throws -> PreparedImage) {
+  private func start(
+    _ reference: String, _ pull: @escaping @Sendable (_ progress: @escaping Progress) async throws -> PreparedImage
+  ) {
     lastID += 1
     let id = lastID
     let task = Task {

@@ -22,9 +22,12 @@ struct UnpackedLayers: Sendable {
 
   private func names(_ snapshotter: String) async throws -> [String] {
     try await client.call("list the unpacked layers") { metadata, options in
-      try await client.snapshots.list(.with { $0.snapshotter = snapshotter }, metadata: metadata, options: options) { response in
+      try await client.snapshots.list(.with { $0.snapshotter = snapshotter }, metadata: metadata, options: options) {
+        response in
         var names: [String] = []
-        for try await message in response.messages { names += message.info.filter { $0.kind == .committed }.map(\.name) }
+        for try await message in response.messages {
+          names += message.info.filter { $0.kind == .committed }.map(\.name)
+        }
         return names
       }
     }

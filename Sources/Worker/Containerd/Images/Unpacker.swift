@@ -15,15 +15,21 @@ struct Unpacker: Sendable {
   static func choose(_ client: ContainerdClient, leases: Leases) async throws -> String? {
     let overlay = Unpacker(client: client, snapshotter: "overlayfs")
     if try await overlay.isLoaded() {
-      guard let mounts = try? await leases.with(collect: false, { try await overlay.canMount(lease: $0) }) else { return nil }
+      guard let mounts = try? await leases.with(collect: false, { try await overlay.canMount(lease: $0) }) else {
+        return nil
+      }
       if mounts { return overlay.snapshotter }
     }
     if try await Unpacker(client: client, snapshotter: "native").isLoaded() { return "native" }
-    throw WarrenError(.failedPrecondition, "containerd has no usable overlayfs or native snapshotter: see its log for why they did not load.")
+    throw WarrenError(
+      .failedPrecondition,
+      "containerd has no usable overlayfs or native snapshotter: see its log for why they did not load.")
   }
 
   private func isLoaded() async throws -> Bool {
-    do { _ = try await exists("warren-probe") } catch let error as WarrenError where [.invalidArgument, .failedPrecondition].contains(error.code) {
+    do { _ = try await exists("warren-probe") } catch let error as WarrenError
+      where [.invalidArgument, .failedPrecondition].contains(error.code)
+    {
       return false
     }
     return true
@@ -41,7 +47,9 @@ struct Unpacker: Sendable {
     // If the directories cannot be made, containerd has mounts that this process does not see.
     if root.hasPrefix("/"), ["lower", "upper", "work", "merged"].allSatisfy({ mkdir("\(root)/\($0)", 0o700) == 0 }) {
       let options = "lowerdir=\(root)/lower,upperdir=\(root)/upper,workdir=\(root)/work"
-      works = options.withCString { mount("overlay", "\(root)/merged", "overlay", 0, $0) == 0 || ![EINVAL, ENODEV].contains(errno) }
+      works = options.withCString {
+        mount("overlay", "\(root)/merged", "overlay", 0, $0) == 0 || ![EINVAL, ENODEV].contains(errno)
+      }
       umount2("\(root)/merged", Int32(MNT_DETACH))
     }
     await remove(lease)
@@ -60,18 +68,23 @@ struct Unpacker: Sendable {
 
   /// Unpacks what is not unpacked yet, under `lease`.
   /// - Returns: the top of the chain.
-  func unpack(_ manifest: Manifest, _ config: ImageConfig, lease: String, progress: (_ layer: Int) -> Void) async throws -> Digest {
+  func unpack(_ manifest: Manifest, _ config: ImageConfig, lease: String, progress: (_ layer: Int) -> Void) async throws
+    -> Digest
+  {
     let chain = Digest.chainIDs(of: config.diffIDs)
     guard chain.count == manifest.layers.count, let top = chain.last else {
       throw WarrenError(
         .invalidArgument,
-        "the image has \(manifest.layers.count) layers but its configuration lists \(chain.count): it is damaged, or has none; build it again.")
+        "the image has \(manifest.layers.count) layers but its configuration lists \(chain.count): it is damaged, or has none; build it again."
+      )
     }
     if try await keepExisting(top, lease) { return top }
     for (number, layer) in manifest.layers.enumerated() {
       if try await keepExisting(chain[number], lease) { continue }
       progress(number)
-      try await apply(layer, diffID: config.diffIDs[number], name: chain[number], parent: number == 0 ? nil : chain[number - 1], lease: lease)
+      try await apply(
+        layer, diffID: config.diffIDs[number], name: chain[number], parent: number == 0 ? nil : chain[number - 1],
+        lease: lease)
     }
     return top
   }
@@ -107,7 +120,9 @@ struct Unpacker: Sendable {
       }.applied.digest
       guard applied == "\(diffID)" else {
         throw WarrenError(
-          .dataLoss, "layer \(layer.digest) unpacks to \(applied), not to \(diffID) as the image says: the image is damaged; build it again.")
+          .dataLoss,
+          "layer \(layer.digest) unpacks to \(applied), not to \(diffID) as the image says: the image is damaged; build it again."
+        )
       }
       try await sync(layer, on: mounts)
       try await commit(key: key, name: name, lease: lease)
@@ -118,7 +133,8 @@ struct Unpacker: Sendable {
     }
   }
 
-  /// containerd syncs its database and not the files: after a power cut it would have a snapshot whose files are empty, and keep it.
+  /// containerd syncs its database and not the files: after a power cut it would have a snapshot whose files are empty,
+  /// and keep it.
   private func sync(_ layer: Descriptor, on mounts: [Containerd_Types_Mount]) async throws {
     guard let folder = LayeredFiles(mounts).layers.first else { return }
     // Takes as long as the disk does, so it gets a thread of its own.
@@ -128,7 +144,9 @@ struct Unpacker: Sendable {
     // ENOENT: containerd has mounts that this process does not see.
     guard failure == 0 || failure == ENOENT else {
       throw WarrenError(
-        .failedPrecondition, "layer \(layer.digest) could not be written to \(folder): \(String(cString: strerror(failure))); check the disk.")
+        .failedPrecondition,
+        "layer \(layer.digest) could not be written to \(folder): \(String(cString: strerror(failure))); check the disk."
+      )
     }
   }
 

@@ -4,9 +4,10 @@ import Glibc
 
 /// The process that writes a container's output to its log files, and to the journal if it is given fields for that.
 ///
-/// containerd's shim starts it, one per container, as `warren warren-log-driver <limits and folder>`, with the container's stdout as
-/// descriptor 3, its stderr as 4, and 5 to be closed when it is ready. It belongs to the shim, so a restart or upgrade of Warren or
-/// containerd loses no output. It ends when the shim closes its ends, after everything was written.
+/// containerd's shim starts it, one per container, as `warren warren-log-driver <limits and folder>`, with the
+/// container's stdout as descriptor 3, its stderr as 4, and 5 to be closed when it is ready. It belongs to the shim, so
+/// a restart or upgrade of Warren or containerd loses no output. It ends when the shim closes its ends, after
+/// everything was written.
 /// https://github.com/containerd/containerd/blob/main/core/runtime/v2/README.md#logging
 package enum LogDriver {
   /// The first argument; `main` looks for it before anything else, to keep the process small.
@@ -49,7 +50,9 @@ package enum LogDriver {
 
   private static func parse(_ value: String) -> (LogLimits, String)? {
     let parts = value.fields(separator: ",", maxSplits: 2)
-    guard parts.count == 3, let bytes = Int(parts[0]), let files = Int(parts[1]), bytes > 0, files > 0, parts[2].hasPrefix("/") else { return nil }
+    guard parts.count == 3, let bytes = Int(parts[0]), let files = Int(parts[1]), bytes > 0, files > 0,
+      parts[2].hasPrefix("/")
+    else { return nil }
     var limits = LogLimits()
     limits.bytesPerFile = bytes
     limits.files = files

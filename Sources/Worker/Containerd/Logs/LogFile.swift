@@ -1,10 +1,12 @@
 import CLinux
 import Glibc
 
-/// The file a container's output is appended to. Rotates by renaming: `container.log` is the current one, `container.log.1` the one
-/// before. A failure to write loses lines and never blocks the container.
+/// The file a container's output is appended to. Rotates by renaming: `container.log` is the current one,
+/// `container.log.1` the one before. A failure to write loses lines and never blocks the container.
 struct LogFile {
-  static func path(_ directory: String, _ index: Int) -> String { directory + "/container.log" + (index == 0 ? "" : ".\(index)") }
+  static func path(_ directory: String, _ index: Int) -> String {
+    directory + "/container.log" + (index == 0 ? "" : ".\(index)")
+  }
 
   private let directory: String
   private let limits: LogLimits
@@ -38,7 +40,9 @@ struct LogFile {
   private mutating func rotate() {
     close()
     descriptor = -1
-    for index in stride(from: limits.files - 1, to: 0, by: -1) { rename(Self.path(directory, index - 1), Self.path(directory, index)) }
+    for index in stride(from: limits.files - 1, to: 0, by: -1) {
+      rename(Self.path(directory, index - 1), Self.path(directory, index))
+    }
     if limits.files == 1 { unlink(Self.path(directory, 0)) }
     open()
   }
@@ -70,7 +74,9 @@ struct LogFile {
   }
 
   private static func makeDirectory(_ path: String) {
-    guard mkdir(path, 0o750) != 0, errno == ENOENT, let slash = path.lastIndex(of: "/"), slash > path.startIndex else { return }
+    guard mkdir(path, 0o750) != 0, errno == ENOENT, let slash = path.lastIndex(of: "/"), slash > path.startIndex else {
+      return
+    }
     makeDirectory(String(path[..<slash]))
     mkdir(path, 0o750)
   }

@@ -1,7 +1,8 @@
 import ClusterModel
 
 /// One line of a log file, in the format Kubernetes' tools read too:
-/// `2026-01-31T23:59:59.123456789Z stdout F text`, where `P` instead of `F` means that the line goes on in the next record.
+/// `2026-01-31T23:59:59.123456789Z stdout F text`, where `P` instead of `F` means that the line goes on in the next
+/// record.
 struct LogRecord: Hashable {
   static let headerLength = 40
   /// Where `F` or `P` stands.
@@ -34,7 +35,9 @@ struct LogRecord: Hashable {
   }
 
   /// Appends the record and its line feed.
-  static func write(_ bytes: ArraySlice<UInt8>, time: [UInt8], stream: LogLine.Stream, isComplete: Bool, to output: inout [UInt8]) {
+  static func write(
+    _ bytes: ArraySlice<UInt8>, time: [UInt8], stream: LogLine.Stream, isComplete: Bool, to output: inout [UInt8]
+  ) {
     output += time
     output += stream == .stdout ? Self.stdoutMark : Self.stderrMark
     output.append(isComplete ? UInt8(ascii: "F") : UInt8(ascii: "P"))

@@ -76,7 +76,8 @@ enum LogTail {
     while end > 0 {
       let start = max(0, end - chunk)
       guard pread(descriptor, &buffer, end - start, off_t(start)) == end - start else { break }
-      for index in stride(from: end - start - 1, through: 0, by: -1) where start + index == 0 || buffer[index] == UInt8(ascii: "\n") {
+      for index in stride(from: end - start - 1, through: 0, by: -1)
+      where start + index == 0 || buffer[index] == UInt8(ascii: "\n") {
         let record = start + index == 0 && buffer[index] != UInt8(ascii: "\n") ? 0 : start + index + 1
         if completesLine(descriptor, record) {
           if missing == 0 { return (following, true) }

@@ -1,6 +1,7 @@
 import ClusterModel
 
-/// RFC 3339 in UTC with nine fractional digits, always 30 bytes. Written out here because the log driver must stay small.
+/// RFC 3339 in UTC with nine fractional digits, always 30 bytes. Written out here because the log driver must stay
+/// small.
 extension Timestamp {
   /// `2026-01-31T23:59:59.123456789Z`.
   var logText: [UInt8] {
@@ -32,7 +33,9 @@ extension Timestamp {
   init?(logText text: ArraySlice<UInt8>) {
     let text = Array(text)
     guard text.count == 30 else { return nil }
-    for (index, separator) in [(4, "-"), (7, "-"), (10, "T"), (13, ":"), (16, ":"), (19, "."), (29, "Z")] as [(Int, Character)] {
+    for (index, separator) in [(4, "-"), (7, "-"), (10, "T"), (13, ":"), (16, ":"), (19, "."), (29, "Z")]
+      as [(Int, Character)]
+    {
       guard text[index] == separator.asciiValue else { return nil }
     }
     func number(_ range: Range<Int>) -> Int64? {
@@ -47,7 +50,9 @@ extension Timestamp {
       let minute = number(14..<16), let second = number(17..<19), let nanoseconds = number(20..<29),
       (1...12).contains(month), (1...31).contains(day), hour < 24, minute < 60, second < 61
     else { return nil }
-    self.init(seconds: Self.days(year, month, day) * 86_400 + hour * 3600 + minute * 60 + second, nanoseconds: Int32(nanoseconds))
+    self.init(
+      seconds: Self.days(year, month, day) * 86_400 + hour * 3600 + minute * 60 + second,
+      nanoseconds: Int32(nanoseconds))
   }
 
   /// https://howardhinnant.github.io/date_algorithms.html#civil_from_days

@@ -1,4 +1,5 @@
-/// One `WWW-Authenticate` challenge: `Bearer realm="…",service="…",scope="…"`. https://www.rfc-editor.org/rfc/rfc9110#section-11.6.1
+/// One `WWW-Authenticate` challenge: `Bearer realm="…",service="…",scope="…"`.
+/// https://www.rfc-editor.org/rfc/rfc9110#section-11.6.1
 struct AuthChallenge: Hashable, Sendable {
   /// Lower case: `bearer`, `basic`.
   var scheme: String

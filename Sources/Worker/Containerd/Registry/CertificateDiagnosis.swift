@@ -18,15 +18,19 @@ enum CertificateDiagnosis {
     let now = Date.now.timeIntervalSince1970
     let (first, last) = (TimeInterval(certificate.notValidBefore), TimeInterval(certificate.notValidAfter))
     if now > last {
-      return "the certificate of the registry \(name) expired at \(text(last)): renew it there, or set this machine's clock (it is \(text(now)))."
+      return
+        "the certificate of the registry \(name) expired at \(text(last)): renew it there, or set this machine's clock (it is \(text(now)))."
     }
     if now < first {
-      return "the certificate of the registry \(name) is only valid from \(text(first)) on: set this machine's clock (it is \(text(now)))."
+      return
+        "the certificate of the registry \(name) is only valid from \(text(first)) on: set this machine's clock (it is \(text(now)))."
     }
     return nil
   }
 
-  private static func text(_ seconds: TimeInterval) -> String { Date(timeIntervalSince1970: seconds).formatted(.iso8601) }
+  private static func text(_ seconds: TimeInterval) -> String {
+    Date(timeIntervalSince1970: seconds).formatted(.iso8601)
+  }
 
   private static func certificate(of url: String) async throws -> NIOSSLCertificate? {
     let (host, port) = ProxySettings.split(Substring(RegistryTransport.authority(of: url)), defaultPort: 443)

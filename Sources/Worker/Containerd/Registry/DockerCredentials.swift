@@ -48,21 +48,24 @@ package struct DockerCredentials: Sendable {
     guard let path, let data = FileManager.default.contents(atPath: path) else { return nil }
     let file: File
     do { file = try JSONDecoder().decode(File.self, from: data) } catch {
-      throw WarrenError(.failedPrecondition, "\(path) is not a Docker configuration: correct or remove it.", cause: error)
+      throw WarrenError(
+        .failedPrecondition, "\(path) is not a Docker configuration: correct or remove it.", cause: error)
     }
     let registry = Self.hubNames.contains(registry) ? "docker.io" : registry
     let key = registry == "docker.io" ? "https://index.docker.io/v1/" : registry
     if let helper = file.credHelpers?[registry] ?? file.credHelpers?[key] { return try await ask(helper, for: key) }
     let entries = file.auths ?? [:]
-    if let entry = entries[key] ?? Self.entry(in: entries, for: registry), let credential = try credential(from: entry, registry: registry) {
+    if let entry = entries[key] ?? Self.entry(in: entries, for: registry),
+      let credential = try credential(from: entry, registry: registry)
+    {
       return credential
     }
     if let helper = file.credsStore, !helper.isEmpty { return try await ask(helper, for: key) }
     return nil
   }
 
-  /// Keys are hosts, or URLs such as `https://index.docker.io/v1/`. What goes on behind that is no login: one in a browser also leaves its tokens,
-  /// at `https://index.docker.io/v1/access-token` and `…/refresh-token`.
+  /// Keys are hosts, or URLs such as `https://index.docker.io/v1/`. What goes on behind that is no login: one in a
+  /// browser also leaves its tokens, at `https://index.docker.io/v1/access-token` and `…/refresh-token`.
   private static func entry(in entries: [String: File.Entry], for registry: String) -> File.Entry? {
     let names = registry == "docker.io" ? hubNames : [registry]
     // In order, so that every process takes the same one.
@@ -80,28 +83,37 @@ package struct DockerCredentials: Sendable {
     guard let auth = entry.auth, !auth.isEmpty else { return nil }
     let decoded = Data(base64Encoded: auth).map { String(decoding: $0, as: UTF8.self) } ?? ""
     guard let colon = decoded.firstIndex(of: ":") else {
-      throw WarrenError(.failedPrecondition, "the entry for \(registry) in \(path ?? "") is damaged: log in again with docker login \(registry).")
+      throw WarrenError(
+        .failedPrecondition,
+        "the entry for \(registry) in \(path ?? "") is damaged: log in again with docker login \(registry).")
     }
-    return .basic(user: String(decoded[..<colon]), password: String(decoded[decoded.index(after: colon)...].prefix { $0 != "\0" }))
+    return .basic(
+      user: String(decoded[..<colon]), password: String(decoded[decoded.index(after: colon)...].prefix { $0 != "\0" }))
   }
 
   /// https://github.com/docker/docker-credential-helpers#development
   private func ask(_ helper: String, for key: String) async throws -> RegistryCredential? {
     guard helper.utf8.allSatisfy({ $0 != UInt8(ascii: "/") && $0 > 0x20 && $0 < 0x7f }), !helper.isEmpty else {
-      throw WarrenError(.failedPrecondition, "\(path ?? "") names the credential helper \"\(helper)\", which is not a program's name: correct it.")
+      throw WarrenError(
+        .failedPrecondition,
+        "\(path ?? "") names the credential helper \"\(helper)\", which is not a program's name: correct it.")
     }
     let program = "docker-credential-\(helper)"
     let exit = try await answer(of: program, to: key)
     guard exit.succeeded else {
       if exit.output.contains("credentials not found") { return nil }
       let status = exit.status.map { "exit status \($0)" } ?? "killed"
-      throw WarrenError(.failedPrecondition, "the credential helper \(program) failed for \(key) (\(status)): run it by hand to see why.")
+      throw WarrenError(
+        .failedPrecondition,
+        "the credential helper \(program) failed for \(key) (\(status)): run it by hand to see why.")
     }
     guard let answer = try? JSONDecoder().decode(HelperAnswer.self, from: Data(exit.output.utf8)) else {
       throw WarrenError(
-        .failedPrecondition, "the credential helper \(program) gave an answer for \(key) that is not JSON: run it by hand to see why.")
+        .failedPrecondition,
+        "the credential helper \(program) gave an answer for \(key) that is not JSON: run it by hand to see why.")
     }
-    return answer.Username == "<token>" ? .identityToken(answer.Secret) : .basic(user: answer.Username, password: answer.Secret)
+    return answer.Username == "<token>"
+      ? .identityToken(answer.Secret) : .basic(user: answer.Username, password: answer.Secret)
   }
 
   private func answer(of program: String, to key: String) async throws -> ChildCommand.Exit<String> {
@@ -112,14 +124,19 @@ package struct DockerCredentials: Sendable {
     } catch let error as WarrenError where error.code == .deadlineExceeded {
       throw WarrenError(
         .deadlineExceeded,
-        "the credential helper \(program) did not answer for \(key) within \(helperLimit.components.seconds) s: run it by hand to see why.")
+        "the credential helper \(program) did not answer for \(key) within \(helperLimit.components.seconds) s: run it by hand to see why."
+      )
     } catch let error as WarrenError where error.code == .resourceExhausted {
       throw WarrenError(
-        .failedPrecondition, "the credential helper \(program) wrote more than \(Self.mostOutput >> 10) KiB for \(key): run it by hand to see why.")
+        .failedPrecondition,
+        "the credential helper \(program) wrote more than \(Self.mostOutput >> 10) KiB for \(key): run it by hand to see why."
+      )
     } catch {
       try Task.checkCancellation()
       throw WarrenError(
-        .failedPrecondition, "cannot run the credential helper \(program) for \(key): install it or remove it from \(path ?? "").", cause: error)
+        .failedPrecondition,
+        "cannot run the credential helper \(program) for \(key): install it or remove it from \(path ?? "").",
+        cause: error)
     }
   }
 }

@@ -15,7 +15,9 @@ enum HostsFile {
     }
     let directory = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
     func endpoint(_ url: String?, _ table: TOMLTable) throws -> RegistryEndpoint {
-      var endpoint = try url.map { url in try located(path) { try RegistryEndpoint(url: url) } } ?? RegistryEndpoint(registry: registry)
+      var endpoint =
+        try url.map { url in try located(path) { try RegistryEndpoint(url: url) } }
+        ?? RegistryEndpoint(registry: registry)
       try apply(table, to: &endpoint, url: url, directory: directory, path: path)
       return endpoint
     }
@@ -31,7 +33,9 @@ enum HostsFile {
       }
     }
     let server = try endpoint(try root["server"].map { try string($0, "server", path) }, root)
-    if !endpoints.contains(where: { $0.scheme == server.scheme && $0.authority == server.authority && $0.path == server.path }) {
+    if !endpoints.contains(where: {
+      $0.scheme == server.scheme && $0.authority == server.authority && $0.path == server.path
+    }) {
       endpoints.append(server)
     }
     return endpoints
@@ -51,7 +55,9 @@ enum HostsFile {
     return hosts.map { (place($0), $0) }.sorted(by: <).map(\.1)
   }
 
-  private static func apply(_ table: TOMLTable, to endpoint: inout RegistryEndpoint, url: String?, directory: String, path: String) throws {
+  private static func apply(
+    _ table: TOMLTable, to endpoint: inout RegistryEndpoint, url: String?, directory: String, path: String
+  ) throws {
     if let names = table["capabilities"] {
       guard let names = names.strings else { throw failure(path, "capabilities is not a list of strings") }
       endpoint.capabilities = Set(
@@ -78,14 +84,18 @@ enum HostsFile {
     if let client = table["client"] { endpoint.tls.clients = try clients(client, directory: directory, path: path) }
     if let header = table["header"]?.table {
       endpoint.headers = try header.keys.flatMap { name in
-        guard let values = header[name]?.strings else { throw failure(path, "header \"\(name)\" is neither a string nor a list of strings") }
+        guard let values = header[name]?.strings else {
+          throw failure(path, "header \"\(name)\" is neither a string nor a list of strings")
+        }
         return values.map { RegistryEndpoint.Header(name: name, value: $0) }
       }
     }
   }
 
   /// `"both.pem"`, `["both.pem"]`, or `[["certificate", "key"], …]`.
-  private static func clients(_ value: any TOMLValueConvertible, directory: String, path: String) throws -> [RegistryTLS.ClientCertificate] {
+  private static func clients(_ value: any TOMLValueConvertible, directory: String, path: String) throws -> [RegistryTLS
+    .ClientCertificate]
+  {
     let pairs = value.strings?.map { [$0] } ?? value.array?.compactMap { $0.strings } ?? []
     guard !pairs.isEmpty, pairs.allSatisfy({ (1...2).contains($0.count) }) else {
       throw failure(path, "client is neither a path nor a list of [certificate, key] pairs")
@@ -102,10 +112,14 @@ enum HostsFile {
   }
 
   private static func located<T>(_ path: String, _ body: () throws -> T) throws -> T {
-    do { return try body() } catch let error as WarrenError { throw WarrenError(error.code, "\(path): \(error.message)", cause: error.cause) }
+    do { return try body() } catch let error as WarrenError {
+      throw WarrenError(error.code, "\(path): \(error.message)", cause: error.cause)
+    }
   }
 
-  private static func absolute(_ file: String, in directory: String) -> String { file.hasPrefix("/") ? file : "\(directory)/\(file)" }
+  private static func absolute(_ file: String, in directory: String) -> String {
+    file.hasPrefix("/") ? file : "\(directory)/\(file)"
+  }
 
   private static func failure(_ path: String, _ reason: String) -> WarrenError {
     WarrenError(.invalidArgument, "\(path): \(reason). Correct the file and try again.")

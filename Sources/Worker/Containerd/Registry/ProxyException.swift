@@ -1,7 +1,7 @@
 import Glibc
 
-/// One entry of `NO_PROXY`: `*`, an address, a network (`10.0.0.0/8`), a name with all below it, or only what is below it (`.example.com`);
-/// with `:port` for that port only.
+/// One entry of `NO_PROXY`: `*`, an address, a network (`10.0.0.0/8`), a name with all below it, or only what is below
+/// it (`.example.com`); with `:port` for that port only.
 struct ProxyException: Sendable, Hashable {
   private enum Pattern: Hashable {
     case everything
@@ -21,7 +21,9 @@ struct ProxyException: Sendable, Hashable {
       return
     }
     if let slash = text.firstIndex(of: "/") {
-      guard let bytes = Self.bytes(of: String(text[..<slash])), let bits = Int(text[text.index(after: slash)...]), 0...bytes.count * 8 ~= bits else {
+      guard let bytes = Self.bytes(of: String(text[..<slash])), let bits = Int(text[text.index(after: slash)...]),
+        0...bytes.count * 8 ~= bits
+      else {
         return nil
       }
       pattern = .network(bytes, bits: bits)

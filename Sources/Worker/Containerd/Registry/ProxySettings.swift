@@ -1,8 +1,10 @@
 package import ClusterModel
 
-/// Which proxy a request goes through, as the environment says it to most programs: `HTTP_PROXY`, `HTTPS_PROXY`, `NO_PROXY`, in either case.
+/// Which proxy a request goes through, as the environment says it to most programs: `HTTP_PROXY`, `HTTPS_PROXY`,
+/// `NO_PROXY`, in either case.
 ///
-/// The rules are those of Go's programs, containerd and docker among them: https://pkg.go.dev/golang.org/x/net/http/httpproxy#Config
+/// The rules are those of Go's programs, containerd and docker among them:
+/// https://pkg.go.dev/golang.org/x/net/http/httpproxy#Config
 package struct ProxySettings: Sendable, Hashable {
   package struct Proxy: Sendable, Hashable {
     package var host: String
@@ -33,7 +35,9 @@ package struct ProxySettings: Sendable, Hashable {
     }
     http = setting("HTTP_PROXY")
     https = setting("HTTPS_PROXY")
-    exceptions = (setting("NO_PROXY")?.value ?? "").split { $0 == "," || $0 == " " }.compactMap { ProxyException(String($0)) }
+    exceptions = (setting("NO_PROXY")?.value ?? "").split { $0 == "," || $0 == " " }.compactMap {
+      ProxyException(String($0))
+    }
   }
 
   /// Nil when the server is to be asked directly: so it is for this machine itself, whatever is set.
@@ -43,10 +47,15 @@ package struct ProxySettings: Sendable, Hashable {
   package func proxy(for url: String) throws(WarrenError) -> Proxy? {
     let isTLS = url.hasPrefix("https://")
     guard let setting = isTLS ? https : http else { return nil }
-    let authority = url.firstRange(of: "://").map { url[$0.upperBound...].prefix { $0 != "/" && $0 != "?" && $0 != "#" } } ?? ""
+    let authority =
+      url.firstRange(of: "://").map { url[$0.upperBound...].prefix { $0 != "/" && $0 != "?" && $0 != "#" } } ?? ""
     let (host, port) = Self.split(authority, defaultPort: isTLS ? 443 : 80)
     let address = ProxyException.bytes(of: host)
-    if host == "localhost" || address?.first == 127 && address?.count == 4 || address == [UInt8](repeating: 0, count: 15) + [1] { return nil }
+    if host == "localhost" || address?.first == 127 && address?.count == 4
+      || address == [UInt8](repeating: 0, count: 15) + [1]
+    {
+      return nil
+    }
     if exceptions.contains(where: { $0.matches(host: host, address: address, port: port) }) { return nil }
     return try Self.proxy(setting)
   }
@@ -54,7 +63,8 @@ package struct ProxySettings: Sendable, Hashable {
   private static func proxy(_ setting: Setting) throws(WarrenError) -> Proxy {
     let failure = WarrenError(
       .failedPrecondition,
-      "\(setting.variable) is not a proxy's address of the form http://[user:password@]host:port: correct it, and start warren again.")
+      "\(setting.variable) is not a proxy's address of the form http://[user:password@]host:port: correct it, and start warren again."
+    )
     var rest = Substring(setting.value)
     if let separator = rest.firstRange(of: "://") {
       guard rest[..<separator.lowerBound].lowercased() == "http" else { throw failure }
@@ -69,7 +79,8 @@ package struct ProxySettings: Sendable, Hashable {
       rest = rest[rest.index(after: at)...]
     }
     (proxy.host, proxy.port) = split(rest, defaultPort: 80)
-    guard !proxy.host.isEmpty, (1...65535).contains(proxy.port), proxy.host.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f }) else { throw failure }
+    guard !proxy.host.isEmpty, (1...65535).contains(proxy.port), proxy.host.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f })
+    else { throw failure }
     return proxy
   }
 

@@ -27,7 +27,9 @@ actor RegistryAuthorizer {
   }
 
   /// The Authorization header that worked last time.
-  func authorization(for origin: String, repository: String) -> String? { answers[Key(origin: origin, repository: repository)] }
+  func authorization(for origin: String, repository: String) -> String? {
+    answers[Key(origin: origin, repository: repository)]
+  }
 
   /// Each server is answered with its own credentials. The registry's must not go to a realm that the target of a
   /// redirect names.
@@ -36,14 +38,16 @@ actor RegistryAuthorizer {
   ///   - rejected: the Authorization header the server has just refused, nil if none was sent.
   /// - Returns: whether `authorization` now has a header worth trying.
   func answer(
-    _ challenges: [AuthChallenge], from origin: String, via endpoint: RegistryEndpoint, registry: String, repository: String,
+    _ challenges: [AuthChallenge], from origin: String, via endpoint: RegistryEndpoint, registry: String,
+    repository: String,
     rejected: String?
   ) async throws -> Bool {
     let key = Key(origin: origin, repository: repository)
     if let known = answers[key], known != rejected { return true }
     // hosts.toml often lists the registry itself as a host, to give it a CA or plain HTTP.
     let isRegistry =
-      origin == endpoint.origin && (endpoint.mirrorOf == nil || endpoint.authority == RegistryEndpoint(registry: registry).authority)
+      origin == endpoint.origin
+      && (endpoint.mirrorOf == nil || endpoint.authority == RegistryEndpoint(registry: registry).authority)
     let host = origin == endpoint.origin ? endpoint.authority : RegistryTransport.authority(of: origin)
     var credential = isRegistry ? transport.configuration.login : nil
     if credential == nil { credential = try await credentials.credential(for: isRegistry ? registry : host) }
@@ -66,10 +70,12 @@ actor RegistryAuthorizer {
       throw refusal("the registry \(asker) asks for a token but names no place to get it: report it to its operator.")
     }
     guard credential == nil || realm.hasPrefix("https://") || key.origin.hasPrefix("http://") else {
-      throw refusal("the registry \(asker) wants credentials sent to \(realm) without TLS, which is refused: correct the registry.")
+      throw refusal(
+        "the registry \(asker) wants credentials sent to \(realm) without TLS, which is refused: correct the registry.")
     }
     let fields = [
-      ("service", challenge.parameters["service"]), ("scope", challenge.parameters["scope"] ?? "repository:\(repository):pull"),
+      ("service", challenge.parameters["service"]),
+      ("scope", challenge.parameters["scope"] ?? "repository:\(repository):pull"),
       ("client_id", "warren"),
     ].compactMap { name, value in value.map { (name, $0) } }
     var request = HTTPClientRequest(url: realm)
@@ -77,17 +83,22 @@ actor RegistryAuthorizer {
     if case .identityToken(let token)? = credential {
       request.method = .POST
       request.headers.add(name: "Content-Type", value: "application/x-www-form-urlencoded")
-      request.body = .bytes(ByteBuffer(string: Self.form(fields + [("grant_type", "refresh_token"), ("refresh_token", token)])))
+      request.body = .bytes(
+        ByteBuffer(string: Self.form(fields + [("grant_type", "refresh_token"), ("refresh_token", token)])))
     } else {
       request.url += (realm.contains("?") ? "&" : "?") + Self.form(fields)
-      if case .basic(let user, let password)? = credential { login.add(name: "Authorization", value: Self.basic(user, password)) }
+      if case .basic(let user, let password)? = credential {
+        login.add(name: "Authorization", value: Self.basic(user, password))
+      }
     }
     let host = RegistryTransport.authority(of: realm)
     let (response, _) = try await transport.send(request, endpoint: endpoint, name: host) { @Sendable [login] origin in
       origin == RegistryTransport.origin(of: realm) ? login : [:]
     }
     let body: ByteBuffer
-    do { body = try await response.body.collect(upTo: 1 << 20) } catch { throw RegistryTransport.failure(error, name: host) }
+    do { body = try await response.body.collect(upTo: 1 << 20) } catch {
+      throw RegistryTransport.failure(error, name: host)
+    }
     guard response.status == .ok else {
       throw RegistryFailure.answered(
         response.status, headers: response.headers, body: Array(body.readableBytesView), endpoint: asker,
@@ -95,7 +106,8 @@ actor RegistryAuthorizer {
     }
     let parsed = try? JSONDecoder().decode(TokenAnswer.self, from: Data(body.readableBytesView))
     guard let token = parsed?.token ?? parsed?.access_token, !token.isEmpty else {
-      throw refusal("the token server \(host) of the registry \(asker) gave an answer without a token: report it to its operator.")
+      throw refusal(
+        "the token server \(host) of the registry \(asker) gave an answer without a token: report it to its operator.")
     }
     return token
   }

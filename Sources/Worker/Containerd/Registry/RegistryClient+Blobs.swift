@@ -19,7 +19,8 @@ extension RegistryClient {
   /// - Parameter progress: called with the number of bytes there are so far.
   /// - Throws: `WarrenError` with the registry's words; `.dataLoss` if it sends more than `descriptor.size`.
   package func download(
-    _ descriptor: Descriptor, of reference: ImageReference, into sink: some BlobSink, progress: @escaping @Sendable (Int64) -> Void = { _ in }
+    _ descriptor: Descriptor, of reference: ImageReference, into sink: some BlobSink,
+    progress: @escaping @Sendable (Int64) -> Void = { _ in }
   ) async throws {
     let reached = NIOLockedValueBox<Int64>(0)
     try await retrying(progress: { reached.withLockedValue { $0 } }) {
@@ -38,10 +39,14 @@ extension RegistryClient {
     }
   }
 
-  private func fetch(_ descriptor: Descriptor, of reference: ImageReference, from offset: Int64, _ write: BlobSink.Write) async throws {
+  private func fetch(
+    _ descriptor: Descriptor, of reference: ImageReference, from offset: Int64, _ write: BlobSink.Write
+  ) async throws {
     let subject = "blob \(descriptor.digest) of \(reference)"
     let headers = offset == 0 ? HTTPHeaders() : HTTPHeaders([("Range", "bytes=\(offset)-")])
-    try await get("blobs/\(descriptor.digest)", of: reference.repository, subject: subject, capability: .pull, headers: headers) {
+    try await get(
+      "blobs/\(descriptor.digest)", of: reference.repository, subject: subject, capability: .pull, headers: headers
+    ) {
       response, endpoint in
       // A server that does not know Range sends everything: skip what is there already.
       var skip = response.status == .partialContent ? 0 : Int(offset)
@@ -65,7 +70,8 @@ extension RegistryClient {
   }
 
   private static func next(
-    _ chunks: inout HTTPClientResponse.Body.AsyncIterator, of subject: String, _ endpoint: RegistryEndpoint, isPartial: Bool
+    _ chunks: inout HTTPClientResponse.Body.AsyncIterator, of subject: String, _ endpoint: RegistryEndpoint,
+    isPartial: Bool
   ) async throws -> ByteBuffer? {
     do { return try await chunks.next() } catch {
       try Task.checkCancellation()
@@ -80,7 +86,9 @@ extension RegistryClient {
   ) -> RegistryFailure {
     RegistryFailure(
       error: WarrenError(
-        .dataLoss, "the registry \(endpoint.authority) sent \(word) than the size of \(subject): try again, or report it to its operator."),
+        .dataLoss,
+        "the registry \(endpoint.authority) sent \(word) than the size of \(subject): try again, or report it to its operator."
+      ),
       isTransient: isTransient, isPartial: isPartial)
   }
 }

@@ -37,19 +37,26 @@ extension RegistryClient {
 
   /// What a reference means now.
   package func resolve(_ reference: ImageReference) async throws -> FetchedManifest {
-    try await manifest(reference.identifier, of: reference.repository, expected: reference.digest, subject: "image \(reference)")
+    try await manifest(
+      reference.identifier, of: reference.repository, expected: reference.digest, subject: "image \(reference)")
   }
 
   /// The manifest an index points to.
   package func manifest(_ descriptor: Descriptor, of reference: ImageReference) async throws -> FetchedManifest {
     try await manifest(
-      descriptor.digest.description, of: reference.repository, expected: descriptor.digest, subject: "manifest \(descriptor.digest) of \(reference)")
+      descriptor.digest.description, of: reference.repository, expected: descriptor.digest,
+      subject: "manifest \(descriptor.digest) of \(reference)")
   }
 
-  private func manifest(_ identifier: String, of repository: String, expected: Digest?, subject: String) async throws -> FetchedManifest {
+  private func manifest(_ identifier: String, of repository: String, expected: Digest?, subject: String) async throws
+    -> FetchedManifest
+  {
     let headers = Self.manifestHeaders
     return try await retrying {
-      try await get("manifests/\(identifier)", of: repository, subject: subject, capability: expected == nil ? .resolve : .pull, headers: headers) {
+      try await get(
+        "manifests/\(identifier)", of: repository, subject: subject, capability: expected == nil ? .resolve : .pull,
+        headers: headers
+      ) {
         response, endpoint in
         let bytes = try await Self.collect(response, limit: Self.maximumManifest, endpoint: endpoint, subject: subject)
         let digest = Digest(of: bytes)
@@ -63,17 +70,24 @@ extension RegistryClient {
             isTransient: true)
         }
         let type = try Self.mediaType(of: bytes, header: response.headers.first(name: "Content-Type"), subject: subject)
-        return FetchedManifest(descriptor: Descriptor(mediaType: type, digest: digest, size: Int64(bytes.count)), bytes: bytes)
+        return FetchedManifest(
+          descriptor: Descriptor(mediaType: type, digest: digest, size: Int64(bytes.count)), bytes: bytes)
       }
     }
   }
 
-  static func collect(_ response: HTTPClientResponse, limit: Int, endpoint: RegistryEndpoint, subject: String) async throws -> [UInt8] {
+  static func collect(_ response: HTTPClientResponse, limit: Int, endpoint: RegistryEndpoint, subject: String)
+    async throws -> [UInt8]
+  {
     let tooLarge = RegistryFailure(
       .resourceExhausted,
       "\(subject) is larger than \(limit >> 20) MiB, which is refused: the registry \(endpoint.authority) is broken.")
-    if let length = response.headers.first(name: "Content-Length").flatMap({ Int($0) }), length > limit { throw tooLarge }
-    do { return Array(try await response.body.collect(upTo: limit).readableBytesView) } catch is NIOTooManyBytesError { throw tooLarge } catch {
+    if let length = response.headers.first(name: "Content-Length").flatMap({ Int($0) }), length > limit {
+      throw tooLarge
+    }
+    do { return Array(try await response.body.collect(upTo: limit).readableBytesView) } catch is NIOTooManyBytesError {
+      throw tooLarge
+    } catch {
       try Task.checkCancellation()
       throw RegistryFailure.truncated(subject, endpoint: endpoint.authority, error)
     }
@@ -97,6 +111,7 @@ extension RegistryClient {
     }
     throw WarrenError(
       .failedPrecondition,
-      "\(subject) is not an image that can be run here (it is \"\(named ?? "of unknown type")\"): push it again with a current tool.")
+      "\(subject) is not an image that can be run here (it is \"\(named ?? "of unknown type")\"): push it again with a current tool."
+    )
   }
 }

@@ -19,7 +19,9 @@ package struct RegistryClient: Sendable {
   private let pause: Pause
   private let onRetry: @Sendable (WarrenError) -> Void
 
-  private init(registry: String, configuration: RegistryConfiguration, connections: RegistryConnections, pause: @escaping Pause) throws {
+  private init(
+    registry: String, configuration: RegistryConfiguration, connections: RegistryConnections, pause: @escaping Pause
+  ) throws {
     self.registry = registry
     endpoints = try configuration.endpoints(for: registry)
     retry = configuration.retry
@@ -32,12 +34,14 @@ package struct RegistryClient: Sendable {
 
   /// Opens connections as needed and closes them all when `body` is done: between pulls nothing is kept.
   package static func withClient<R: Sendable>(
-    for registry: String, _ configuration: RegistryConfiguration, pause: @escaping Pause = { try await Task.sleep(for: $0) },
+    for registry: String, _ configuration: RegistryConfiguration,
+    pause: @escaping Pause = { try await Task.sleep(for: $0) },
     _ body: (RegistryClient) async throws -> R
   ) async throws -> R {
     let connections = RegistryConnections()
     do {
-      let result = try await body(RegistryClient(registry: registry, configuration: configuration, connections: connections, pause: pause))
+      let result = try await body(
+        RegistryClient(registry: registry, configuration: configuration, connections: connections, pause: pause))
       await connections.shutdown()
       return result
     } catch {
@@ -48,7 +52,8 @@ package struct RegistryClient: Sendable {
 
   /// Runs `attempt` until it works, fails for good, or has failed too often without progress.
   /// - Parameter progress: a number that grows while attempts get anywhere; growth starts the count of failures anew.
-  func retrying<R: Sendable>(progress: @Sendable () -> Int64 = { 0 }, _ attempt: () async throws -> R) async throws -> R {
+  func retrying<R: Sendable>(progress: @Sendable () -> Int64 = { 0 }, _ attempt: () async throws -> R) async throws -> R
+  {
     var failures = 0
     var reached = progress()
     while true {
@@ -67,7 +72,8 @@ package struct RegistryClient: Sendable {
 
   /// Asks each server that has `capability`, in order, until `body` succeeds with one's answer.
   func get<R: Sendable>(
-    _ resource: String, of repository: String, subject: String, capability: RegistryEndpoint.Capability, headers: HTTPHeaders,
+    _ resource: String, of repository: String, subject: String, capability: RegistryEndpoint.Capability,
+    headers: HTTPHeaders,
     method: HTTPMethod = .GET, _ body: (HTTPClientResponse, RegistryEndpoint) async throws -> R
   ) async throws -> R {
     let able = endpoints.filter { $0.capabilities.contains(capability) }
@@ -78,7 +84,8 @@ package struct RegistryClient: Sendable {
         guard (200...299).contains(response.status.code) else {
           let text = try? await response.body.collect(upTo: 1 << 16)
           throw RegistryFailure.answered(
-            response.status, headers: response.headers, body: text.map { Array($0.readableBytesView) } ?? [], endpoint: endpoint.authority,
+            response.status, headers: response.headers, body: text.map { Array($0.readableBytesView) } ?? [],
+            endpoint: endpoint.authority,
             subject: subject)
         }
         return try await body(response, endpoint)
@@ -119,7 +126,8 @@ package struct RegistryClient: Sendable {
       let origin = RegistryTransport.origin(of: url)
       guard response.status == .unauthorized, attempt <= (origin == endpoint.origin ? 2 : 4),
         try await authorizer.answer(
-          response.headers["WWW-Authenticate"].flatMap(AuthChallenge.parse), from: origin, via: endpoint, registry: registry,
+          response.headers["WWW-Authenticate"].flatMap(AuthChallenge.parse), from: origin, via: endpoint,
+          registry: registry,
           repository: repository, rejected: sent)
       else { return response }
     }

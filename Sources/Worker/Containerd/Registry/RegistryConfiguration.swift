@@ -2,7 +2,8 @@ import ClusterModel
 
 /// Where the machine keeps what it knows about registries. Read anew for each pull, so that a change needs no restart.
 package struct RegistryConfiguration: Sendable {
-  /// Directories with one folder a registry, holding `hosts.toml` (containerd's form) or `*.crt`, `*.cert`, `*.key` (Docker's); the first that has one wins.
+  /// Directories with one folder a registry, holding `hosts.toml` (containerd's form) or `*.crt`, `*.cert`, `*.key`
+  /// (Docker's); the first that has one wins.
   package var hostDirectories: [String]
   /// Docker's `config.json` with credentials; nil for none.
   package var dockerConfigPath: String?
@@ -14,7 +15,9 @@ package struct RegistryConfiguration: Sendable {
   var onRetry: @Sendable (WarrenError) -> Void = { _ in }
   package var downloadsAtOnce = 3
 
-  package init(hostDirectories: [String] = ["/etc/containerd/certs.d", "/etc/docker/certs.d"], dockerConfigPath: String? = nil) {
+  package init(
+    hostDirectories: [String] = ["/etc/containerd/certs.d", "/etc/docker/certs.d"], dockerConfigPath: String? = nil
+  ) {
     self.hostDirectories = hostDirectories
     self.dockerConfigPath = dockerConfigPath
   }

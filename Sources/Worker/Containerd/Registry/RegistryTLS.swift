@@ -25,17 +25,22 @@ package struct RegistryTLS: Hashable, Sendable {
       .certificates(try reading(path) { try NIOSSLCertificate.fromPEMFile(path) })
     }
     if let client = clients.first {
-      configuration.certificateChain = try reading(client.certificate) { try NIOSSLCertificate.fromPEMFile(client.certificate) }.map {
+      configuration.certificateChain = try reading(client.certificate) {
+        try NIOSSLCertificate.fromPEMFile(client.certificate)
+      }.map {
         .certificate($0)
       }
-      configuration.privateKey = .privateKey(try reading(client.key) { try NIOSSLPrivateKey(file: client.key, format: .pem) })
+      configuration.privateKey = .privateKey(
+        try reading(client.key) { try NIOSSLPrivateKey(file: client.key, format: .pem) })
     }
     return configuration
   }
 
   private func reading<T>(_ path: String, _ body: () throws -> T) throws -> T {
     do { return try body() } catch {
-      throw WarrenError(.failedPrecondition, "cannot read the registry certificate or key \(path): make it a readable PEM file.", cause: error)
+      throw WarrenError(
+        .failedPrecondition, "cannot read the registry certificate or key \(path): make it a readable PEM file.",
+        cause: error)
     }
   }
 }

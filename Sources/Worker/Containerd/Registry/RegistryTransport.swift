@@ -16,7 +16,8 @@ struct RegistryTransport: Sendable {
   ///   - sensitive: the headers that only one origin may see (Authorization, and what hosts.toml adds).
   /// - Returns: the last response, and the URL that gave it.
   func send(
-    _ first: HTTPClientRequest, endpoint: RegistryEndpoint, name: String, sensitive: (_ origin: String) async -> HTTPHeaders
+    _ first: HTTPClientRequest, endpoint: RegistryEndpoint, name: String,
+    sensitive: (_ origin: String) async -> HTTPHeaders
   ) async throws -> (response: HTTPClientResponse, url: String) {
     var url = first.url
     var keepsBody = true
@@ -30,7 +31,8 @@ struct RegistryTransport: Sendable {
       request.tlsConfiguration = try tls(of: url, for: endpoint).configuration()
       let response = try await execute(request, name: name)
       guard [301, 302, 303, 307, 308].contains(response.status.code) else { return (response, url) }
-      guard let location = response.headers.first(name: "Location"), let next = Self.resolve(location, against: url) else {
+      guard let location = response.headers.first(name: "Location"), let next = Self.resolve(location, against: url)
+      else {
         throw RegistryFailure(
           .unavailable, "the registry \(name) sent a redirect that leads nowhere: report it to its operator.")
       }
@@ -46,8 +48,9 @@ struct RegistryTransport: Sendable {
       .unavailable, "the registry \(name) redirects more than 5 times: report it to its operator.")
   }
 
-  /// What is known of the TLS of the server at `url`. Another one than `endpoint`, where a registry redirects to or where its tokens come
-  /// from, gets what certs.d says of it and may be vouched for by the registry's authorities; the registry's client certificates are not for it.
+  /// What is known of the TLS of the server at `url`. Another one than `endpoint`, where a registry redirects to or
+  /// where its tokens come from, gets what certs.d says of it and may be vouched for by the registry's authorities; the
+  /// registry's client certificates are not for it.
   func tls(of url: String, for endpoint: RegistryEndpoint) throws -> RegistryTLS {
     let origin = Self.origin(of: url)
     if origin == endpoint.origin { return endpoint.tls }
@@ -58,8 +61,8 @@ struct RegistryTransport: Sendable {
 
   /// One request without redirects. Failures to connect and broken connections become `RegistryFailure`.
   func execute(_ request: HTTPClientRequest, name: String) async throws -> HTTPClientResponse {
-    // A registry names where it redirects to and where its tokens come from, and NIO ends the process over a port that cannot be. The client
-    // reads the URL in this way, too: to it, a slash with an accent is still a slash.
+    // A registry names where it redirects to and where its tokens come from, and NIO ends the process over a port that
+    // cannot be. The client reads the URL in this way, too: to it, a slash with an accent is still a slash.
     guard URL(string: request.url)?.port ?? 0 <= UInt16.max else {
       let authority = Self.authority(of: request.url)
       throw RegistryFailure(
@@ -70,7 +73,9 @@ struct RegistryTransport: Sendable {
     do { return try await connections.client(through: proxy).execute(request, deadline: .distantFuture) } catch {
       try Task.checkCancellation()
       var failure = Self.failure(error, name: name, proxy: proxy)
-      if failure.isDistrust, proxy == nil, let why = await CertificateDiagnosis.words(for: request.url, name: name) { failure.error.message = why }
+      if failure.isDistrust, proxy == nil, let why = await CertificateDiagnosis.words(for: request.url, name: name) {
+        failure.error.message = why
+      }
       throw failure
     }
   }
@@ -79,10 +84,12 @@ struct RegistryTransport: Sendable {
     var failure = RegistryFailure.unreachable(name, error)
     if let proxy {
       let address = "\(proxy.host):\(proxy.port)"
-      failure.error.message = "cannot reach the registry \(name) through the proxy \(address): check both, or name the registry in NO_PROXY."
+      failure.error.message =
+        "cannot reach the registry \(name) through the proxy \(address): check both, or name the registry in NO_PROXY."
       if error as? HTTPClientError == .proxyAuthenticationRequired {
         failure.isTransient = false
-        failure.error.message = "the proxy \(address) wants a login: give it as http://user:password@\(address), and start warren again."
+        failure.error.message =
+          "the proxy \(address) wants a login: give it as http://user:password@\(address), and start warren again."
       } else if error as? HTTPClientError == .invalidProxyResponse {
         failure.isTransient = false
         failure.error.message =
@@ -118,7 +125,8 @@ struct RegistryTransport: Sendable {
   /// Absolute URLs, `//host/path`, `/path`, and relative ones; nil for schemes other than http(s).
   static func resolve(_ location: String, against url: String) -> String? {
     if location.hasPrefix("http://") || location.hasPrefix("https://") { return location }
-    guard let separator = url.firstRange(of: "://"), location.firstRange(of: "://") == nil || location.hasPrefix("/") else { return nil }
+    guard let separator = url.firstRange(of: "://"), location.firstRange(of: "://") == nil || location.hasPrefix("/")
+    else { return nil }
     if location.hasPrefix("//") { return url[..<separator.lowerBound] + ":" + location }
     let authorityEnd = url[separator.upperBound...].firstIndex { $0 == "/" || $0 == "?" } ?? url.endIndex
     if location.hasPrefix("/") { return url[..<authorityEnd] + location }

@@ -6,8 +6,8 @@ import SwiftProtobuf
 
 /// The process that holds one container, asked directly.
 ///
-/// It lives on when containerd dies. From 1.7 on, a containerd that starts ends the shims whose containers have exited meanwhile, without
-/// telling how: so whoever needs to know asks the shim as long as containerd is away.
+/// It lives on when containerd dies. From 1.7 on, a containerd that starts ends the shims whose containers have exited
+/// meanwhile, without telling how: so whoever needs to know asks the shim as long as containerd is away.
 struct Shim: Sendable, Equatable {
   let socketPath: String
   /// Of the shim's API: 2 up to containerd 1.7, 3 from 2.0 on.
@@ -46,7 +46,9 @@ struct Shim: Sendable, Equatable {
   init?(directory: String) {
     let address: String
     if let data = FileManager.default.contents(atPath: directory + "/bootstrap.json") {
-      guard let bootstrap = try? JSONDecoder().decode(Bootstrap.self, from: data), bootstrap.protocol == "ttrpc" else { return nil }
+      guard let bootstrap = try? JSONDecoder().decode(Bootstrap.self, from: data), bootstrap.protocol == "ttrpc" else {
+        return nil
+      }
       (version, address) = (bootstrap.version, bootstrap.address)
     } else if let text = fileText(directory + "/address") {
       version = 2
@@ -63,8 +65,12 @@ struct Shim: Sendable, Equatable {
     // The shim's own messages have the same fields with the same numbers.
     let request = try Containerd_Services_Tasks_V1_WaitRequest.with { $0.containerID = id }.serializedBytes() as [UInt8]
     let call = TTRPCCall(service: "containerd.task.v\(version).Task", method: "Wait", payload: request)
-    let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connect(unixDomainSocketPath: socketPath) { channel in
-      channel.eventLoop.makeCompletedFuture { try NIOAsyncChannel<ByteBuffer, ByteBuffer>(wrappingChannelSynchronously: channel) }
+    let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connect(
+      unixDomainSocketPath: socketPath
+    ) { channel in
+      channel.eventLoop.makeCompletedFuture {
+        try NIOAsyncChannel<ByteBuffer, ByteBuffer>(wrappingChannelSynchronously: channel)
+      }
     }
     let payload = try await channel.executeThenClose { inbound, outbound in
       try await outbound.write(ByteBuffer(bytes: call.frame()))

@@ -62,7 +62,8 @@ actor AppArmor {
       if exit.succeeded { return true }
       reason = exit.errors
     } catch { reason = "\(error)" }
-    logger.warning("apparmor.not-loaded", metadata: ["reason": "\(reason)", "effect": "containers run without a profile"])
+    logger.warning(
+      "apparmor.not-loaded", metadata: ["reason": "\(reason)", "effect": "containers run without a profile"])
     return false
   }
 }

@@ -24,6 +24,7 @@ struct DeviceMapping: Hashable {
   }
 
   private static func malformed(_ text: String) -> WarrenError {
-    WarrenError(.invalidArgument, "bad device \(text); write HOST[:CONTAINER[:rwm]] with absolute paths, such as /dev/ttyUSB0")
+    WarrenError(
+      .invalidArgument, "bad device \(text); write HOST[:CONTAINER[:rwm]] with absolute paths, such as /dev/ttyUSB0")
   }
 }

@@ -1,5 +1,6 @@
 extension [String] {
-  /// `NAME=value` entries with later ones added: one of a name already there replaces the value where the first one stood.
+  /// `NAME=value` entries with later ones added: one of a name already there replaces the value where the first one
+  /// stood.
   func merged(with later: [String]) -> [String] {
     var result: [String] = []
     var position: [Substring: Int] = [:]

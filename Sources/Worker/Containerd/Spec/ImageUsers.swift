@@ -48,10 +48,13 @@ struct ImageUsers {
       additional = groups.filter { $0.members.contains(Substring(known.name)) && $0.id != user.gid }.map(\.id)
     }
     for name in further {
-      guard let gid = groups.first(where: { $0.name == name })?.id ?? UInt32(name) else { throw Self.missing("group", name, in: "/etc/group") }
+      guard let gid = groups.first(where: { $0.name == name })?.id ?? UInt32(name) else {
+        throw Self.missing("group", name, in: "/etc/group")
+      }
       additional.append(gid)
     }
-    // With its own group among them, a process cannot shed a file's group restrictions by changing its group (CVE-2022-2990).
+    // With its own group among them, a process cannot shed a file's group restrictions by changing its group
+    // (CVE-2022-2990).
     user.additionalGids = [user.gid] + additional
     return Resolved(user: user, home: known.flatMap { $0.home.isEmpty ? nil : $0.home })
   }
@@ -61,7 +64,9 @@ struct ImageUsers {
   }
 
   private static func missing(_ kind: String, _ name: String, in file: String) -> WarrenError {
-    WarrenError(.failedPrecondition, "the image has no \(kind) \(name) in \(file); give a number or a \(kind) that is in the image")
+    WarrenError(
+      .failedPrecondition,
+      "the image has no \(kind) \(name) in \(file); give a number or a \(kind) that is in the image")
   }
 
   private static func entries(_ text: String?, isGroup: Bool) -> [Entry] {

@@ -4,8 +4,8 @@ import Glibc
 
 /// Reads files of an image where its layers lie, without mounting them: the topmost layer that has the path decides.
 ///
-/// https://docs.kernel.org/filesystems/overlayfs.html: a character device 0/0 marks a deleted file, an attribute a folder that hides
-/// the layers below.
+/// https://docs.kernel.org/filesystems/overlayfs.html: a character device 0/0 marks a deleted file, an attribute a
+/// folder that hides the layers below.
 struct LayeredFiles {
   /// Folders, topmost first.
   let layers: [String]
@@ -19,9 +19,13 @@ struct LayeredFiles {
       layers = []
       return
     }
-    let option = { (name: String) in mount.options.first { $0.hasPrefix(name + "=") }.map { $0.dropFirst(name.count + 1) } }
+    let option = { (name: String) in
+      mount.options.first { $0.hasPrefix(name + "=") }.map { $0.dropFirst(name.count + 1) }
+    }
     if mount.type == "overlay" {
-      layers = (option("upperdir").map { [String($0)] } ?? []) + (option("lowerdir") ?? "").split(separator: ":").map(String.init)
+      layers =
+        (option("upperdir").map { [String($0)] } ?? [])
+        + (option("lowerdir") ?? "").split(separator: ":").map(String.init)
     } else {
       layers = [mount.source]
     }

@@ -10,8 +10,10 @@ extension NodeFacts {
   static func probe(socketPath: String) -> NodeFacts {
     let daemon = peerPID(socketPath).map { "/proc/\($0)" } ?? "/proc/self"
     let status = fileText(daemon + "/status") ?? ""
-    let mask = status.split(separator: "\n").first { $0.hasPrefix("CapEff:") }?.split(whereSeparator: \.isWhitespace).last
-    let capabilities = mask.flatMap { UInt64($0, radix: 16) }.map(CapabilitySet.names(inMask:)) ?? Set(CapabilitySet.all)
+    let mask = status.split(separator: "\n").first { $0.hasPrefix("CapEff:") }?.split(whereSeparator: \.isWhitespace)
+      .last
+    let capabilities =
+      mask.flatMap { UInt64($0, radix: 16) }.map(CapabilitySet.names(inMask:)) ?? Set(CapabilitySet.all)
     let groups = IDMap(fileText(daemon + "/gid_map") ?? "")
     // The kernel asks for this capability in the machine's own user namespace.
     let mayRaise = capabilities.contains("CAP_SYS_RESOURCE") && groups.isComplete
@@ -51,7 +53,8 @@ extension NodeFacts {
   /// The node's, without links and without those that a container has its own of.
   static func allDevices(in folder: String = "/dev") -> [RuntimeSpec.Device] {
     let names = fileNames(in: folder).sorted()
-    return names.filter { !["pts", "ptmx", "console", "shm", "mqueue"].contains($0) }.flatMap { name -> [RuntimeSpec.Device] in
+    return names.filter { !["pts", "ptmx", "console", "shm", "mqueue"].contains($0) }.flatMap {
+      name -> [RuntimeSpec.Device] in
       var file = clinux_file()
       guard clinux_lstat("\(folder)/\(name)", &file), file.mode & S_IFMT != S_IFLNK else { return [] }
       return file.mode & S_IFMT == S_IFDIR ? allDevices(in: "\(folder)/\(name)") : devices(at: "\(folder)/\(name)")
@@ -86,10 +89,13 @@ extension NodeFacts {
   }
 
   private static let limitNames = [
-    "Max cpu time": "RLIMIT_CPU", "Max file size": "RLIMIT_FSIZE", "Max data size": "RLIMIT_DATA", "Max stack size": "RLIMIT_STACK",
-    "Max core file size": "RLIMIT_CORE", "Max resident set": "RLIMIT_RSS", "Max processes": "RLIMIT_NPROC", "Max open files": "RLIMIT_NOFILE",
+    "Max cpu time": "RLIMIT_CPU", "Max file size": "RLIMIT_FSIZE", "Max data size": "RLIMIT_DATA",
+    "Max stack size": "RLIMIT_STACK",
+    "Max core file size": "RLIMIT_CORE", "Max resident set": "RLIMIT_RSS", "Max processes": "RLIMIT_NPROC",
+    "Max open files": "RLIMIT_NOFILE",
     "Max locked memory": "RLIMIT_MEMLOCK", "Max address space": "RLIMIT_AS", "Max file locks": "RLIMIT_LOCKS",
-    "Max pending signals": "RLIMIT_SIGPENDING", "Max msgqueue size": "RLIMIT_MSGQUEUE", "Max nice priority": "RLIMIT_NICE",
+    "Max pending signals": "RLIMIT_SIGPENDING", "Max msgqueue size": "RLIMIT_MSGQUEUE",
+    "Max nice priority": "RLIMIT_NICE",
     "Max realtime priority": "RLIMIT_RTPRIO", "Max realtime timeout": "RLIMIT_RTTIME",
   ]
 
@@ -102,14 +108,18 @@ extension NodeFacts {
 
   /// A container's image need not have the libraries of this node, so only a static program will do.
   private static func initProgram() -> String? {
-    let folders = ["/usr/local/bin", "/usr/bin", "/usr/local/libexec", "/usr/libexec", "/usr/libexec/docker", "/usr/libexec/podman", "/sbin", "/bin"]
+    let folders = [
+      "/usr/local/bin", "/usr/bin", "/usr/local/libexec", "/usr/libexec", "/usr/libexec/docker", "/usr/libexec/podman",
+      "/sbin", "/bin",
+    ]
     let names = ["docker-init", "tini-static", "catatonit", "tini"]
     return names.flatMap { name in folders.map { "\($0)/\(name)" } }.first { access($0, X_OK) == 0 && isStatic($0) }
   }
 
   /// Whether an ELF file names no interpreter.
   private static func isStatic(_ path: String) -> Bool {
-    guard let data = FileManager.default.contents(atPath: path), data.prefix(5) == Data([0x7f, 0x45, 0x4c, 0x46, 2]) else { return false }
+    guard let data = FileManager.default.contents(atPath: path), data.prefix(5) == Data([0x7f, 0x45, 0x4c, 0x46, 2])
+    else { return false }
     let bytes = [UInt8](data)
     func number(_ offset: Int, _ size: Int) -> Int {
       guard offset + size <= bytes.count else { return 0 }

@@ -2,8 +2,8 @@ import OCI
 
 /// The system calls a container may make. Everything else fails with EPERM.
 ///
-/// Docker's default profile, https://docs.docker.com/engine/security/seccomp: calls that only matter with a capability are allowed when
-/// the container has it.
+/// Docker's default profile, https://docs.docker.com/engine/security/seccomp: calls that only matter with a capability
+/// are allowed when the container has it.
 enum SeccompProfile {
   private typealias Rule = RuntimeSpec.Seccomp.Rule
   private typealias Argument = RuntimeSpec.Seccomp.Argument
@@ -30,11 +30,12 @@ enum SeccompProfile {
       // Its flags are behind a pointer; ENOSYS makes libc fall back to clone.
       rules.append(Rule(.errno, ["clone3"], errnoRet: noSuchSystemCall))
     }
-    return RuntimeSpec.Seccomp(defaultAction: .errno, architectures: filterArchitectures[architecture] ?? [], syscalls: rules)
+    return RuntimeSpec.Seccomp(
+      defaultAction: .errno, architectures: filterArchitectures[architecture] ?? [], syscalls: rules)
   }
 
-  /// Every family but AF_ALG (the kernel's crypto, often attacked) and AF_VSOCK (reaches the hypervisor). One rule cannot compare
-  /// the same argument twice, so the ranges around them are listed.
+  /// Every family but AF_ALG (the kernel's crypto, often attacked) and AF_VSOCK (reaches the hypervisor). One rule
+  /// cannot compare the same argument twice, so the ranges around them are listed.
   private static let socketRules = [
     Rule(.allow, ["socket"], args: [Argument(0, .less, addressFamilyALG)]),
     Rule(.allow, ["socket"], args: [Argument(0, .equal, addressFamilyALG + 1)]),
@@ -42,14 +43,17 @@ enum SeccompProfile {
   ]
 
   private static let filterArchitectures = [
-    // Not x32, which hardly a kernel still lets anybody use: each architecture makes the filter longer, and a container starts later.
+    // Not x32, which hardly a kernel still lets anybody use: each architecture makes the filter longer, and a container
+    // starts later.
     "amd64": ["SCMP_ARCH_X86_64", "SCMP_ARCH_X86"],
     "arm64": ["SCMP_ARCH_AARCH64", "SCMP_ARCH_ARM"],
     "arm": ["SCMP_ARCH_ARM"],
     "riscv64": ["SCMP_ARCH_RISCV64"],
   ]
 
-  private static let armCalls = ["arm_fadvise64_64", "arm_sync_file_range", "breakpoint", "cacheflush", "set_tls", "sync_file_range2"]
+  private static let armCalls = [
+    "arm_fadvise64_64", "arm_sync_file_range", "breakpoint", "cacheflush", "set_tls", "sync_file_range2",
+  ]
 
   private static let byArchitecture = [
     "amd64": ["arch_prctl", "modify_ldt"],

@@ -8,7 +8,8 @@ package struct Signal: Hashable, Sendable, CustomStringConvertible {
   package static let kill = Signal(number: 9)
 
   private static let names = [
-    "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV", "USR2", "PIPE", "ALRM", "TERM", "STKFLT", "CHLD", "CONT",
+    "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV", "USR2", "PIPE", "ALRM", "TERM",
+    "STKFLT", "CHLD", "CONT",
     "STOP", "TSTP", "TTIN", "TTOU", "URG", "XCPU", "XFSZ", "VTALRM", "PROF", "WINCH", "IO", "PWR", "SYS",
   ]
   private static let aliases = ["CLD": "CHLD", "IOT": "ABRT", "POLL": "IO"]
@@ -29,7 +30,9 @@ package struct Signal: Hashable, Sendable, CustomStringConvertible {
     } else if let number = Self.realTime(name) {
       self.number = number
     } else {
-      throw WarrenError(.invalidArgument, "unknown signal \(text); use a name such as SIGTERM or a number from 1 to \(Self.lastRealTime)")
+      throw WarrenError(
+        .invalidArgument,
+        "unknown signal \(text); use a name such as SIGTERM or a number from 1 to \(Self.lastRealTime)")
     }
   }
 
@@ -43,7 +46,8 @@ package struct Signal: Hashable, Sendable, CustomStringConvertible {
       return nil
     }
     // An image can name any number, and a sum that is too large for its type ends the process.
-    guard let offset = rest.isEmpty ? 0 : Int32(rest), (-30...30).contains(offset), (firstRealTime...lastRealTime).contains(base + offset)
+    guard let offset = rest.isEmpty ? 0 : Int32(rest), (-30...30).contains(offset),
+      (firstRealTime...lastRealTime).contains(base + offset)
     else { return nil }
     return base + offset
   }

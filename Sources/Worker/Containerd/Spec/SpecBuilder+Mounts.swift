@@ -2,26 +2,39 @@ import ClusterModel
 import OCI
 
 extension SpecBuilder {
-  /// On the container's own `/dev`, so that nothing of it stays in the image's files; in the root of the container when `/dev` is the
-  /// node's, or a folder of it.
-  var initPath: String { recipe.spec.mounts.contains { $0.kind == .bind && Self.isInside("/dev/init", $0.target) } ? "/.warren-init" : "/dev/init" }
+  /// On the container's own `/dev`, so that nothing of it stays in the image's files; in the root of the container when
+  /// `/dev` is the node's, or a folder of it.
+  var initPath: String {
+    recipe.spec.mounts.contains { $0.kind == .bind && Self.isInside("/dev/init", $0.target) }
+      ? "/.warren-init" : "/dev/init"
+  }
 
-  /// Parents before children, so that a mount never hides an earlier one. A user's mount wins over one of ours at the same place, and a
-  /// folder of the node's over all of ours inside, which would otherwise make files in it.
+  /// Parents before children, so that a mount never hides an earlier one. A user's mount wins over one of ours at the
+  /// same place, and a folder of the node's over all of ours inside, which would otherwise make files in it.
   func mounts() throws(WarrenError) -> [RuntimeSpec.Mount] {
     let given = recipe.spec.mounts
     var ours = Self.kernelMounts.map(adjusted)
-    let files = [("/etc/hosts", recipe.hostsFile), ("/etc/hostname", recipe.hostnameFile), ("/etc/resolv.conf", recipe.resolvConfFile)]
-    for case (let target, let source?) in files { ours.append(Self.bind(source, target, readOnly: recipe.spec.readOnly)) }
+    let files = [
+      ("/etc/hosts", recipe.hostsFile), ("/etc/hostname", recipe.hostnameFile),
+      ("/etc/resolv.conf", recipe.resolvConfFile),
+    ]
+    for case (let target, let source?) in files {
+      ours.append(Self.bind(source, target, readOnly: recipe.spec.readOnly))
+    }
     if let marker = recipe.markerFile { ours.append(Self.bind(marker, "/.dockerenv", readOnly: true)) }
     if recipe.spec.initProcess { ours.append(try initMount()) }
     ours.removeAll { mount in
-      given.contains { Self.parts($0.target) == Self.parts(mount.destination) || $0.kind == .bind && Self.isInside(mount.destination, $0.target) }
+      given.contains {
+        Self.parts($0.target) == Self.parts(mount.destination)
+          || $0.kind == .bind && Self.isInside(mount.destination, $0.target)
+      }
     }
     let all = ours + (try given.map(userMount))
     // Stable: ours first where depths are equal.
-    return all.enumerated().sorted { (Self.parts($0.element.destination).count, $0.offset) < (Self.parts($1.element.destination).count, $1.offset) }
-      .map(\.element)
+    return all.enumerated().sorted {
+      (Self.parts($0.element.destination).count, $0.offset) < (Self.parts($1.element.destination).count, $1.offset)
+    }
+    .map(\.element)
   }
 
   private func adjusted(_ mount: RuntimeSpec.Mount) -> RuntimeSpec.Mount {
@@ -29,8 +42,10 @@ extension SpecBuilder {
     switch mount.destination {
     case "/dev/shm" where options.sharesHostIPC, "/dev/mqueue" where options.sharesHostIPC:
       return Self.bind(mount.destination, mount.destination, readOnly: false)
-    case "/dev/shm" where options.shmBytes > 0: mount.options = mount.options.map { $0.hasPrefix("size=") ? "size=\(options.shmBytes)" : $0 }
-    case "/sys" where options.isPrivileged, "/sys/fs/cgroup" where options.isPrivileged: mount.options.removeAll { $0 == "ro" }
+    case "/dev/shm" where options.shmBytes > 0:
+      mount.options = mount.options.map { $0.hasPrefix("size=") ? "size=\(options.shmBytes)" : $0 }
+    case "/sys" where options.isPrivileged, "/sys/fs/cgroup" where options.isPrivileged:
+      mount.options.removeAll { $0 == "ro" }
     default: break
     }
     return mount
@@ -39,20 +54,23 @@ extension SpecBuilder {
   /// Mounts propagate only as far as the container's root lets them.
   var rootPropagation: String? {
     let asked = recipe.spec.mounts.map(\.propagation)
-    return asked.contains { $0.hasSuffix("shared") } ? "shared" : asked.contains { $0.hasSuffix("slave") } ? "rslave" : nil
+    return asked.contains { $0.hasSuffix("shared") }
+      ? "shared" : asked.contains { $0.hasSuffix("slave") } ? "rslave" : nil
   }
 
   private func initMount() throws(WarrenError) -> RuntimeSpec.Mount {
     guard let program = facts.initProgram else {
       throw WarrenError(
-        .failedPrecondition, "--init needs a static init program and this node has none; install one, on Debian: apt-get install tini")
+        .failedPrecondition,
+        "--init needs a static init program and this node has none; install one, on Debian: apt-get install tini")
     }
     return .init(initPath, type: "bind", source: program, options: ["bind", "rprivate", "ro", "nosuid", "nodev"])
   }
 
   private func userMount(_ mount: ClusterModel.Mount) throws(WarrenError) -> RuntimeSpec.Mount {
     guard mount.target.hasPrefix("/"), mount.target != "/" else {
-      throw WarrenError(.invalidArgument, "cannot mount over \(mount.target): the target must be an absolute path below /")
+      throw WarrenError(
+        .invalidArgument, "cannot mount over \(mount.target): the target must be an absolute path below /")
     }
     switch mount.kind {
     case .bind:
@@ -60,7 +78,9 @@ extension SpecBuilder {
       // `ro` stays beside it, for a runtime that ignores `rro`: runc before 1.1.
       if try isRecursivelyReadOnly(mount) { bind.options.append("rro") }
       return bind
-    case .volume: throw WarrenError(.internalError, "the volume at \(mount.target) was not prepared; this is a bug in warren; report it")
+    case .volume:
+      throw WarrenError(
+        .internalError, "the volume at \(mount.target) was not prepared; this is a bug in warren; report it")
     case .tmpfs:
       var options = ["noexec", "nosuid", "nodev", "mode=1777", mount.readOnly ? "ro" : "rw"] + mount.tmpfsOptions
       if mount.tmpfsSizeBytes > 0 { options.append("size=\(mount.tmpfsSizeBytes)") }
@@ -80,8 +100,12 @@ extension SpecBuilder {
     return facts.hasRecursiveReadOnly
   }
 
-  private static func bind(_ source: String, _ target: String, readOnly: Bool, propagation: String = "") -> RuntimeSpec.Mount {
-    .init(target, type: "bind", source: source, options: ["rbind", propagation.isEmpty ? "rprivate" : propagation, readOnly ? "ro" : "rw"])
+  private static func bind(_ source: String, _ target: String, readOnly: Bool, propagation: String = "")
+    -> RuntimeSpec.Mount
+  {
+    .init(
+      target, type: "bind", source: source,
+      options: ["rbind", propagation.isEmpty ? "rprivate" : propagation, readOnly ? "ro" : "rw"])
   }
 
   /// Whether a path is the folder, or below it.
@@ -94,8 +118,10 @@ extension SpecBuilder {
     .init("/proc", type: "proc", source: "proc", options: ["nosuid", "noexec", "nodev"]),
     .init("/dev", type: "tmpfs", source: "tmpfs", options: ["nosuid", "strictatime", "mode=755", "size=65536k"]),
     .init(
-      "/dev/pts", type: "devpts", source: "devpts", options: ["nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"]),
-    .init("/dev/shm", type: "tmpfs", source: "shm", options: ["nosuid", "noexec", "nodev", "mode=1777", "size=65536k"]),
+      "/dev/pts", type: "devpts", source: "devpts",
+      options: ["nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"]),
+    .init(
+      "/dev/shm", type: "tmpfs", source: "shm", options: ["nosuid", "noexec", "nodev", "mode=1777", "size=65536k"]),
     .init("/dev/mqueue", type: "mqueue", source: "mqueue", options: ["nosuid", "noexec", "nodev"]),
     .init("/sys", type: "sysfs", source: "sysfs", options: ["nosuid", "noexec", "nodev", "ro"]),
     // Programs read their own limits there (JVM, Go, Node).

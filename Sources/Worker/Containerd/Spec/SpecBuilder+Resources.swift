@@ -32,7 +32,8 @@ extension SpecBuilder {
     let limit = recipe.limits.memoryBytes > 0 ? recipe.limits.memoryBytes : nil
     let reservation = recipe.reservations.memoryBytes > 0 ? recipe.reservations.memoryBytes : nil
     if limit != nil || reservation != nil {
-      // Without swap the limit ends in an out-of-memory kill that is reported, not in a machine that swaps itself to death.
+      // Without swap the limit ends in an out-of-memory kill that is reported, not in a machine that swaps itself to
+      // death.
       let swap = limit.map { options.memorySwapBytes < 0 ? -1 : max($0, options.memorySwapBytes) }
       result.memory = .init(limit: limit, reservation: reservation, swap: facts.swapAccounting ? swap : nil)
     }
@@ -69,10 +70,13 @@ extension SpecBuilder {
     for limit in recipe.spec.ulimits {
       let type = "RLIMIT_" + limit.name.uppercased()
       guard facts.hardLimits[type] != nil else {
-        throw WarrenError(.invalidArgument, "unknown ulimit \(limit.name); setrlimit(2) lists them, such as nofile or nproc")
+        throw WarrenError(
+          .invalidArgument, "unknown ulimit \(limit.name); setrlimit(2) lists them, such as nofile or nproc")
       }
       guard limit.soft <= limit.hard else {
-        throw WarrenError(.invalidArgument, "ulimit \(limit.name): the soft limit \(limit.soft) is above the hard limit \(limit.hard); lower it")
+        throw WarrenError(
+          .invalidArgument,
+          "ulimit \(limit.name): the soft limit \(limit.soft) is above the hard limit \(limit.hard); lower it")
       }
       wanted[type] = (limit.soft, limit.hard)
     }
@@ -82,13 +86,16 @@ extension SpecBuilder {
     }
   }
 
-  /// - Throws: `WarrenError(.invalidArgument)` for text that is not `HOST[:CONTAINER[:rwm]]`, or no device on this node.
+  /// - Throws: `WarrenError(.invalidArgument)` for text that is not `HOST[:CONTAINER[:rwm]]`, or no device on this
+  ///   node.
   func devices() throws(WarrenError) -> [GrantedDevice] {
     var result: [GrantedDevice] = []
     for text in recipe.spec.devices {
       let mapping = try DeviceMapping(text)
       guard let found = facts.devices[mapping.host], !found.isEmpty else {
-        throw WarrenError(.failedPrecondition, "there is no device \(mapping.host) on this node; check the path, or place the service elsewhere")
+        throw WarrenError(
+          .failedPrecondition,
+          "there is no device \(mapping.host) on this node; check the path, or place the service elsewhere")
       }
       for var device in found {
         device.path = mapping.container + device.path.dropFirst(mapping.host.count)
@@ -96,11 +103,18 @@ extension SpecBuilder {
       }
     }
     return result
-      + facts.allDevices.filter { device in !result.contains { $0.node.path == device.path } }.map { GrantedDevice(node: $0, access: "rwm") }
+      + facts.allDevices.filter { device in !result.contains { $0.node.path == device.path } }.map {
+        GrantedDevice(node: $0, access: "rwm")
+      }
   }
 
   private static let deviceRules: [RuntimeSpec.DeviceRule] =
     [.init(allow: false)]
-    + [(1, 3), (1, 5), (1, 7), (1, 8), (1, 9), (5, 0), (5, 1), (5, 2)].map { .init(allow: true, type: "c", major: $0, minor: $1) }
-    + [.init(allow: true, type: "c", major: 136), .init(allow: true, type: "c", access: "m"), .init(allow: true, type: "b", access: "m")]
+    + [(1, 3), (1, 5), (1, 7), (1, 8), (1, 9), (5, 0), (5, 1), (5, 2)].map {
+      .init(allow: true, type: "c", major: $0, minor: $1)
+    }
+    + [
+      .init(allow: true, type: "c", major: 136), .init(allow: true, type: "c", access: "m"),
+      .init(allow: true, type: "b", access: "m"),
+    ]
 }

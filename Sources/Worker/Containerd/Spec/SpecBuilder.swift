@@ -1,7 +1,8 @@
 import ClusterModel
 import OCI
 
-/// Makes the OCI runtime spec of a container: a pure function of the recipe, the image's user files and the node's facts.
+/// Makes the OCI runtime spec of a container: a pure function of the recipe, the image's user files and the node's
+/// facts.
 ///
 /// Defaults follow Docker, except that gaining privileges through set-uid programs is off unless asked for.
 struct SpecBuilder {
@@ -17,7 +18,8 @@ struct SpecBuilder {
   func build() throws(WarrenError) -> RuntimeSpec {
     let (add, drop) = options.isPrivileged ? (["ALL"], []) : (recipe.spec.capAdd, recipe.spec.capDrop)
     let capabilities = try CapabilitySet.resolve(add: add, drop: drop, available: facts.capabilities)
-    var spec = RuntimeSpec(process: try process(capabilities: capabilities), root: .init(readonly: recipe.spec.readOnly))
+    var spec = RuntimeSpec(
+      process: try process(capabilities: capabilities), root: .init(readonly: recipe.spec.readOnly))
     spec.hostname = recipe.hostname
     spec.mounts = try mounts()
     spec.linux.rootfsPropagation = rootPropagation
@@ -26,7 +28,9 @@ struct SpecBuilder {
     if !options.isUnconfined(by: "seccomp") {
       spec.linux.seccomp = SeccompProfile.profile(architecture: facts.architecture, capabilities: capabilities)
     }
-    if !options.isUnconfined(by: "systempaths") { (spec.linux.maskedPaths, spec.linux.readonlyPaths) = (Self.maskedPaths, Self.readonlyPaths) }
+    if !options.isUnconfined(by: "systempaths") {
+      (spec.linux.maskedPaths, spec.linux.readonlyPaths) = (Self.maskedPaths, Self.readonlyPaths)
+    }
     spec.linux.sysctl = kernelSettings
     let devices = try devices()
     spec.linux.devices = devices.isEmpty ? nil : devices.map(\.node)
@@ -35,7 +39,8 @@ struct SpecBuilder {
   }
 
   private func process(capabilities: [String]) throws(WarrenError) -> RuntimeSpec.Process {
-    let resolved = try users.resolve(recipe.spec.user.isEmpty ? recipe.image.config.user : recipe.spec.user, groups: options.groups)
+    let resolved = try users.resolve(
+      recipe.spec.user.isEmpty ? recipe.image.config.user : recipe.spec.user, groups: options.groups)
     var process = RuntimeSpec.Process(
       user: resolved.user, args: try arguments(), env: environment(home: resolved.home), cwd: workingDirectory,
       noNewPrivileges: !recipe.spec.allowNewPrivileges && !options.isPrivileged)
@@ -44,14 +49,16 @@ struct SpecBuilder {
     // Otherwise the container would inherit containerd's own, which systemd's unit sets to -999.
     process.oomScoreAdj = max(options.oomScoreAdjust, facts.minimumOOMScoreAdjust)
     if facts.appArmorProfile != nil, !options.isUnconfined(by: "apparmor") {
-      process.apparmorProfile = options.securityOptions.last { $0.hasPrefix("apparmor=") }?.keyAndValue.value ?? facts.appArmorProfile
+      process.apparmorProfile =
+        options.securityOptions.last { $0.hasPrefix("apparmor=") }?.keyAndValue.value ?? facts.appArmorProfile
     }
     process.rlimits = try resourceLimits()
     return process
   }
 
   private var workingDirectory: String {
-    let chosen = recipe.spec.workingDirectory.isEmpty ? recipe.image.config.workingDirectory : recipe.spec.workingDirectory
+    let chosen =
+      recipe.spec.workingDirectory.isEmpty ? recipe.image.config.workingDirectory : recipe.spec.workingDirectory
     return chosen.isEmpty ? "/" : chosen
   }
 
@@ -64,13 +71,16 @@ struct SpecBuilder {
     let arguments = (entrypoint == [""] ? [] : entrypoint) + command
     guard !arguments.isEmpty else {
       throw WarrenError(
-        .invalidArgument, "the image \(recipe.image.reference) names no program to run; give one after the image's name or with --entrypoint")
+        .invalidArgument,
+        "the image \(recipe.image.reference) names no program to run; give one after the image's name or with --entrypoint"
+      )
     }
     guard recipe.spec.initProcess else { return arguments }
     return [initPath, "--"] + arguments
   }
 
-  /// The image's variables, then the service's: a later one of the same name replaces the value where the first one stood.
+  /// The image's variables, then the service's: a later one of the same name replaces the value where the first one
+  /// stood.
   private func environment(home: String?) -> [String] {
     let inherited = recipe.image.config.env.filter { !options.unsetEnv.contains($0.keyAndValue.key) }
     var result = ["PATH=" + Self.defaultPath, "HOSTNAME=" + recipe.hostname].merged(
@@ -87,8 +97,8 @@ struct SpecBuilder {
     return result
   }
 
-  /// The container's ports are its own, so that no user of it needs a privilege to serve on 80 or to ping: as Docker does. With the node's
-  /// network, they are the node's.
+  /// The container's ports are its own, so that no user of it needs a privilege to serve on 80 or to ping: as Docker
+  /// does. With the node's network, they are the node's.
   private var kernelSettings: [String: String]? {
     let own = ["net.ipv4.ip_unprivileged_port_start": "0", "net.ipv4.ping_group_range": "0 \(facts.highestGroupID)"]
     let usual = recipe.network == .host ? [:] : own
@@ -99,7 +109,8 @@ struct SpecBuilder {
   private static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
   private static let maskedPaths = [
-    "/proc/acpi", "/proc/asound", "/proc/interrupts", "/proc/kcore", "/proc/keys", "/proc/latency_stats", "/proc/sched_debug", "/proc/scsi",
+    "/proc/acpi", "/proc/asound", "/proc/interrupts", "/proc/kcore", "/proc/keys", "/proc/latency_stats",
+    "/proc/sched_debug", "/proc/scsi",
     "/proc/timer_list", "/proc/timer_stats", "/sys/devices/virtual/powercap", "/sys/firmware",
   ]
 

@@ -45,7 +45,9 @@ package struct HostFiles: Sendable, Equatable {
   }
 
   /// The node's name servers as they are, which is right with the node's own network.
-  package static func nodeResolver() -> String { (try? String(contentsOfFile: "/etc/resolv.conf", encoding: .utf8)) ?? "" }
+  package static func nodeResolver() -> String {
+    (try? String(contentsOfFile: "/etc/resolv.conf", encoding: .utf8)) ?? ""
+  }
 
   /// The node's `/etc/hosts`, which is right with the node's own network; nil if there is none.
   package static func nodeHosts() -> String? {
@@ -54,10 +56,13 @@ package struct HostFiles: Sendable, Equatable {
 
   /// Writes the three files into a folder, which is made if it is not there.
   package func write(to folder: String) throws {
-    try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o755])
+    try FileManager.default.createDirectory(
+      atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o755])
     try writeHosts(to: folder)
     try Self.write("", to: "\(folder)/\(Self.marker)")
-    for (name, text) in [("hostname", hostname), ("resolv.conf", resolver), (Self.memory, resolver)].dropLast(isResolverFixed ? 1 : 0) {
+    for (name, text) in [("hostname", hostname), ("resolv.conf", resolver), (Self.memory, resolver)].dropLast(
+      isResolverFixed ? 1 : 0)
+    {
       try Self.write(text, to: "\(folder)/\(name)")
     }
   }
@@ -68,10 +73,12 @@ package struct HostFiles: Sendable, Equatable {
   /// A copy of the `resolv.conf` that was written last: one that differs from it was changed by the container.
   private static let memory = "resolv.conf.written"
 
-  /// Replaces the `resolv.conf` in a folder, in place, unless the container has changed it. Returns whether there was anything to do.
+  /// Replaces the `resolv.conf` in a folder, in place, unless the container has changed it. Returns whether there was
+  /// anything to do.
   package static func renew(resolver text: String, in folder: String) throws -> Bool {
     let (path, copy, new) = ("\(folder)/resolv.conf", "\(folder)/\(Self.memory)", Data(text.utf8))
-    guard let written = FileManager.default.contents(atPath: copy), written != new, let current = FileManager.default.contents(atPath: path),
+    guard let written = FileManager.default.contents(atPath: copy), written != new,
+      let current = FileManager.default.contents(atPath: path),
       // The second is what a crash between the two leaves.
       current == written || current == new
     else { return false }
@@ -79,7 +86,8 @@ package struct HostFiles: Sendable, Equatable {
     return true
   }
 
-  /// Never empties the file first, which a full disk might leave so, and makes none where the container has just been removed.
+  /// Never empties the file first, which a full disk might leave so, and makes none where the container has just been
+  /// removed.
   private static func overwrite(_ path: String, with data: Data) throws {
     guard let file = FileHandle(forWritingAtPath: path) else { return }
     defer { try? file.close() }
@@ -90,5 +98,7 @@ package struct HostFiles: Sendable, Equatable {
   /// Writes the one file that has the address in it, in place: a container has the file itself mounted, not its name.
   package func writeHosts(to folder: String) throws { try Self.write(hosts, to: "\(folder)/hosts") }
 
-  private static func write(_ text: String, to path: String) throws { try Data(text.utf8).write(to: URL(fileURLWithPath: path)) }
+  private static func write(_ text: String, to path: String) throws {
+    try Data(text.utf8).write(to: URL(fileURLWithPath: path))
+  }
 }

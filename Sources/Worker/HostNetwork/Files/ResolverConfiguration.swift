@@ -3,9 +3,10 @@ import ClusterModel
 
 /// A task's `/etc/resolv.conf`, made from the node's.
 package enum ResolverConfiguration {
-  /// Name servers on the node's loopback do not answer inside a task's network namespace, nor do those with an IPv6 address, since
-  /// tasks have IPv4 addresses only; both are left out. When none is left, `upstream` (what systemd-resolved itself asks) is used. After
-  /// that there is none: names that an administrator keeps on the machine are not sent to strangers.
+  /// Name servers on the node's loopback do not answer inside a task's network namespace, nor do those with an IPv6
+  /// address, since tasks have IPv4 addresses only; both are left out. When none is left, `upstream` (what
+  /// systemd-resolved itself asks) is used. After that there is none: names that an administrator keeps on the machine
+  /// are not sent to strangers.
   ///
   /// - Parameter chosen: for this node's tasks, by its administrator; when there are some, they are all that is asked.
   package static func text(host: String, upstream: String?, chosen: [String] = []) -> String {
@@ -60,5 +61,7 @@ package enum ResolverConfiguration {
     }.map { $0 + "\n" }.joined()
   }
 
-  package static func hasNameServer(_ text: String) -> Bool { text.split(separator: "\n").contains { $0.hasPrefix("nameserver") } }
+  package static func hasNameServer(_ text: String) -> Bool {
+    text.split(separator: "\n").contains { $0.hasPrefix("nameserver") }
+  }
 }

@@ -11,7 +11,8 @@ struct AddressReservations: Sendable {
   /// the disk: the file is empty or has NUL bytes then.
   var all: [(address: IPv4Address, id: String)] {
     directoryNames(in: directory).compactMap { name in
-      guard let address = IPv4Address(name), let data = FileManager.default.contents(atPath: "\(directory)/\(name)") else { return nil }
+      guard let address = IPv4Address(name), let data = FileManager.default.contents(atPath: "\(directory)/\(name)")
+      else { return nil }
       return (address, String(decoding: data.prefix { $0 != 0 && $0 != 0x0d && $0 != 0x0a }, as: UTF8.self))
     }
   }

@@ -12,7 +12,8 @@ package struct LinkNames: Sendable, Equatable {
 
   package init(bridge: String) {
     self.bridge = bridge
-    (taskPrefix, mesh) = bridge == "warren0" ? ("wrn", "warren-mesh") : ("wt\(Self.tag(bridge))", "wmesh\(Self.tag(bridge))")
+    (taskPrefix, mesh) =
+      bridge == "warren0" ? ("wrn", "warren-mesh") : ("wt\(Self.tag(bridge))", "wmesh\(Self.tag(bridge))")
   }
 
   /// The WireGuard device of a manager that runs no containers.

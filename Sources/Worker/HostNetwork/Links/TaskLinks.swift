@@ -4,9 +4,9 @@ import Sockets
 
 /// Makes and removes the veth pairs of containers.
 ///
-/// In the cluster network a link is routed: the container has a /32 and a default route, and the node a route to it. All
-/// traffic then passes the same firewall hook, whether it is local or not. Outside that network a link is a port of the
-/// node's bridge. The system calls block.
+/// In the cluster network a link is routed: the container has a /32 and a default route, and the node a route to it.
+/// All traffic then passes the same firewall hook, whether it is local or not. Outside that network a link is a port of
+/// the node's bridge. The system calls block.
 struct TaskLinks: Sendable {
   /// Of the node's end of every routed link; locally administered.
   private static let gatewayHardwareAddress: [UInt8] = [0x02, 0x77, 0, 0, 0, 1]
@@ -120,26 +120,34 @@ struct TaskLinks: Sendable {
     return try node.setRoutes(Set(wanted), of: link)
   }
 
-  private var bridgeAddress: LinkAddress { LinkAddress(address: configuration.subnet.gateway, prefixLength: configuration.subnet.prefixLength) }
+  private var bridgeAddress: LinkAddress {
+    LinkAddress(address: configuration.subnet.gateway, prefixLength: configuration.subnet.prefixLength)
+  }
 
   /// Makes the bridge if it is not there. It holds the node's addresses, also when no container is on it.
   private func bridge(_ node: RoutingSocket) throws -> Int32 {
     // Without an address of its own, a bridge changes it whenever its ports change.
     let hardwareAddress = [0x06, 0x77] + configuration.subnet.gateway.bytes
-    do { try node.addLink(names.bridge, kind: "bridge", hardwareAddress: hardwareAddress) } catch  where error.code == EEXIST {}
+    do { try node.addLink(names.bridge, kind: "bridge", hardwareAddress: hardwareAddress) } catch
+      where error.code == EEXIST
+    {}
     let link = try node.bringUp(names.bridge)
     try node.addIfMissing(bridgeAddress, to: link)
     return link
   }
 
-  private func addVeth(_ name: String, to namespace: String, hardwareAddress: [UInt8], bridge: Int32?, _ node: RoutingSocket) throws {
+  private func addVeth(
+    _ name: String, to namespace: String, hardwareAddress: [UInt8], bridge: Int32?, _ node: RoutingSocket
+  ) throws {
     let descriptor = open(namespace, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { throw SystemError() }
     defer { close(descriptor) }
     // The kernel removes the link of a namespace that is gone some time later.
     try node.deleteLink(name)
     // Packets larger than the node's link takes are lost where ICMP is filtered.
-    try node.addVeth(name, hardwareAddress: hardwareAddress, mtu: HostRoutes.defaultMTU() ?? 1500, namespace: descriptor, bridge: bridge)
+    try node.addVeth(
+      name, hardwareAddress: hardwareAddress, mtu: HostRoutes.defaultMTU() ?? 1500, namespace: descriptor,
+      bridge: bridge)
   }
 
   private static func defaultRoute(_ link: Int32, via gateway: IPv4Address) -> RoutingSocket.Route {

@@ -4,8 +4,8 @@ package import Logging
 import Metrics
 import Sockets
 
-/// A node's end of the WireGuard mesh: it keeps the device as planned, and performs what `MeshPaths` decides. The device
-/// outlives the daemon.
+/// A node's end of the WireGuard mesh: it keeps the device as planned, and performs what `MeshPaths` decides. The
+/// device outlives the daemon.
 package actor Mesh {
   package struct Settings: Sendable {
     package var device: String
@@ -140,16 +140,20 @@ package actor Mesh {
       let now = now
       guard now < end, link != nil, let users = paths?.users(of: address, now: now), !users.isEmpty else { return }
       // A probe may be lost.
-      if round.isMultiple(of: 10) { for user in users { perform(paths?.probe(user, wantsStatus: true, now: now) ?? []) } }
+      if round.isMultiple(of: 10) {
+        for user in users { perform(paths?.probe(user, wantsStatus: true, now: now) ?? []) }
+      }
       try await Task.sleep(for: .milliseconds(25))
     }
   }
 
-  /// Waits a moment for the peers to say what serves there, when the device has outlived an earlier daemon: its rules may
-  /// be newer than its journal.
+  /// Waits a moment for the peers to say what serves there, when the device has outlived an earlier daemon: its rules
+  /// may be newer than its journal.
   package func settle() async throws {
     let end = now + .seconds(1)
-    while now < end, report.problem == nil, link?.wasAdopted != false, paths?.isSettled == false { try await Task.sleep(for: .milliseconds(10)) }
+    while now < end, report.problem == nil, link?.wasAdopted != false, paths?.isSettled == false {
+      try await Task.sleep(for: .milliseconds(10))
+    }
   }
 
   /// - Throws: why there is no mesh.
@@ -220,8 +224,12 @@ package actor Mesh {
       try step()
       report.problem = nil
     } catch {
-      let problem = (error as? WarrenError)?.message ?? "the WireGuard device \(settings.device) failed; \(error); see: warren doctor"
-      if exchange(&report.problem, with: problem) != problem { logger.error("mesh.failed", metadata: ["error": "\(problem)"]) }
+      let problem =
+        (error as? WarrenError)?.message
+        ?? "the WireGuard device \(settings.device) failed; \(error); see: warren doctor"
+      if exchange(&report.problem, with: problem) != problem {
+        logger.error("mesh.failed", metadata: ["error": "\(problem)"])
+      }
       // A device that has just been lost is made again at once.
       nextOpening = now + (link == nil ? .seconds(2) : .zero)
       (link, socket) = (nil, nil)
@@ -242,7 +250,9 @@ package actor Mesh {
     (link, isConfigured) = (opened, false)
     paths?.deviceMTU = opened.mtu
     paths?.reset()
-    logger.info(opened.wasAdopted ? "mesh.adopted" : "mesh.started", metadata: ["implementation": "\(opened.device.implementation)"])
+    logger.info(
+      opened.wasAdopted ? "mesh.adopted" : "mesh.started",
+      metadata: ["implementation": "\(opened.device.implementation)"])
   }
 
   private func step() throws {
@@ -251,7 +261,8 @@ package actor Mesh {
     if !isConfigured, let surroundings = paths?.surroundings { try link?.configure(plan, surroundings) }
     isConfigured = true
     if socket == nil {
-      socket = try ProbeSocket(device: settings.device, address: plan.own.address) { [sink = events.continuation] in sink.yield(.packet($0, from: $1))
+      socket = try ProbeSocket(device: settings.device, address: plan.own.address) { [sink = events.continuation] in
+        sink.yield(.packet($0, from: $1))
       }
     }
     let state = try device.read()
@@ -271,7 +282,9 @@ package actor Mesh {
     try link?.setMTUs(Dictionary(mtus) { $1 }, plan)
     // Only what the view does not say, so that an idle node writes nothing.
     let learned = paths.surroundings.remembered.filter { plan.peers[$0.key]?.hosts.contains($0.value.host) == false }
-    if exchange(&savedEndpoints, with: learned) != learned { try? MeshSurroundings.save(learned, to: settings.endpointsFile) }
+    if exchange(&savedEndpoints, with: learned) != learned {
+      try? MeshSurroundings.save(learned, to: settings.endpointsFile)
+    }
   }
 
   /// Reads this machine's addresses, and resolves the managers' names while they are unknown or lead nowhere.
@@ -326,12 +339,15 @@ package actor Mesh {
     new.droppingProbes = paths?.peersDroppingProbes(now: now) ?? []
     if let paths {
       // Not while a direct path is being tried.
-      new.paths = paths.wakeUp != nil ? report.paths : paths.plan.peers.mapValues { paths.status(of: $0.id, now: now).path }
+      new.paths =
+        paths.wakeUp != nil ? report.paths : paths.plan.peers.mapValues { paths.status(of: $0.id, now: now).path }
       if report.problem != nil, link == nil { new.health = new.health.mapValues { _ in PeerHealth(isSilent: true) } }
     }
     guard new != report else { return }
-    for (id, path) in new.paths where path != report.paths[id] && (report.paths[id] ?? .idle != .idle || path != .unreachable) {
-      logger.log(level: path == .unreachable ? .warning : .info, "mesh.path", metadata: ["peer": "\(id)", "path": "\(path)"])
+    for (id, path) in new.paths
+    where path != report.paths[id] && (report.paths[id] ?? .idle != .idle || path != .unreachable) {
+      logger.log(
+        level: path == .unreachable ? .warning : .info, "mesh.path", metadata: ["peer": "\(id)", "path": "\(path)"])
       Counter(label: "warren_mesh_path_changes_total").increment()
     }
     for path in MeshPeerStatus.Path.allCases {

@@ -20,9 +20,12 @@ struct MeshLink {
 
   /// Adopts the device, or makes it.
   /// - Parameter reserved: UDP ports that tasks publish.
-  static func open(_ settings: Mesh.Settings, reserved: Set<UInt16>, isolation: isolated (any Actor)? = #isolation) async throws -> MeshLink {
+  static func open(_ settings: Mesh.Settings, reserved: Set<UInt16>, isolation: isolated (any Actor)? = #isolation)
+    async throws -> MeshLink
+  {
     let (routing, userspace) = (try RoutingSocket(), UserspaceWireGuard(name: settings.device))
-    let present: [(any WireGuardDevice)?] = routing.index(of: settings.device) == nil ? [] : [userspace, try? KernelWireGuard(name: settings.device)]
+    let present: [(any WireGuardDevice)?] =
+      routing.index(of: settings.device) == nil ? [] : [userspace, try? KernelWireGuard(name: settings.device)]
     for case let device? in present {
       guard let port = try? device.read().port else { continue }
       // A daemon may have stopped before it moved the device back from a second port.
@@ -38,7 +41,9 @@ struct MeshLink {
     } catch let error as SystemError where error.code == EOPNOTSUPP {
       try await userspace.start()
     }
-    do { return try MeshLink(device, settings, port: settings.port ?? freePort(avoiding: reserved), wasAdopted: false) } catch {
+    do {
+      return try MeshLink(device, settings, port: settings.port ?? freePort(avoiding: reserved), wasAdopted: false)
+    } catch {
       try? routing.deleteLink(settings.device)
       throw error
     }
@@ -51,8 +56,10 @@ struct MeshLink {
     index = try RoutingSocket().bringUp(settings.device, mtu: mtu)
     // After the link is up: only then does a port that is taken fail.
     try device.setIdentity(privateKey: settings.privateKey, port: port)
-    // A worker needs it for mesh ports on 127.0.0.1. A relay forwards from this device without making the machine a router.
-    try KernelFile.set("net/ipv4/conf/\(settings.device)/\(settings.isRelayOnly ? "forwarding" : "route_localnet")", to: "1")
+    // A worker needs it for mesh ports on 127.0.0.1. A relay forwards from this device without making the machine a
+    // router.
+    try KernelFile.set(
+      "net/ipv4/conf/\(settings.device)/\(settings.isRelayOnly ? "forwarding" : "route_localnet")", to: "1")
   }
 
   /// Changes what differs from the plan.
@@ -119,7 +126,8 @@ struct MeshLink {
 
   static func freePort(avoiding reserved: Set<UInt16>) -> UInt16 {
     (Underlay.defaultPort..<Underlay.defaultPort + 100).first { port in
-      !reserved.contains(port) && (try? Socket(AF_INET, .datagram).bind(to: RawAddress(IPv4Address(rawValue: 0), port: port))) != nil
+      !reserved.contains(port)
+        && (try? Socket(AF_INET, .datagram).bind(to: RawAddress(IPv4Address(rawValue: 0), port: port))) != nil
     } ?? Underlay.defaultPort
   }
 }

@@ -53,7 +53,9 @@ struct MeshPaths {
   @discardableResult
   mutating func replan(_ new: MeshPlan) -> [Action] {
     let old = exchange(&plan, with: new)
-    peers = new.peers.mapValues { peer in old.peers[peer.id]?.publicKey == peer.publicKey ? peers[peer.id] ?? Peer() : Peer() }
+    peers = new.peers.mapValues { peer in
+      old.peers[peer.id]?.publicKey == peer.publicKey ? peers[peer.id] ?? Peer() : Peer()
+    }
     var actions: [Action] = []
     for (id, peer) in new.peers.sorted(on: \.key) {
       guard let before = old.peers[id]?.port, before != peer.port else { continue }
@@ -105,12 +107,16 @@ struct MeshPaths {
       // What it said while it was not wanted has not been kept up to date.
       if isNew, peer.status?.probe.isInterested != true { peer.status = nil }
       peer.wantedSince = isWanted ? peer.wantedSince ?? now : nil
-      let idle: Duration? = isWanted ? max(.seconds(4), spread) : plan.isAlwaysOpen(to: description) ? .seconds(20) : nil
+      let idle: Duration? =
+        isWanted ? max(.seconds(4), spread) : plan.isAlwaysOpen(to: description) ? .seconds(20) : nil
       let candidates = idle == nil ? PeerPath.Candidates() : candidates(id, at: reading.endpoint)
-      var steps = peer.path.tick(reading, candidates, interval: idle.map { ($0, spread) }, leads: plan.own.id < id, now: now)
+      var steps = peer.path.tick(
+        reading, candidates, interval: idle.map { ($0, spread) }, leads: plan.own.id < id, now: now)
       if steps.isEmpty, isNew { steps = [peer.path.probe(now: now)] }
       peers[id] = peer
-      if peer.path.isConnected, peer.path.wakeUp == nil, !candidates.isRelayed, idle != nil { surroundings.remembered[id] = reading.endpoint }
+      if peer.path.isConnected, peer.path.wakeUp == nil, !candidates.isRelayed, idle != nil {
+        surroundings.remembered[id] = reading.endpoint
+      }
       actions += perform(steps, id, now: now)
     }
     return actions
@@ -166,7 +172,9 @@ struct MeshPaths {
     return status
   }
 
-  private func fullMTU(to id: NodeID) -> Int { deviceMTU - (plan.isRelayed(peers[id]?.path.endpoint) ? Self.overhead : 0) }
+  private func fullMTU(to id: NodeID) -> Int {
+    deviceMTU - (plan.isRelayed(peers[id]?.path.endpoint) ? Self.overhead : 0)
+  }
 
   /// A peer that reaches this node's tasks only through a mesh port is known by its probes.
   private func isWanted(_ id: NodeID, now: Duration) -> Bool {
@@ -179,7 +187,8 @@ struct MeshPaths {
       peers[relay].map { $0.path.isConnected && !plan.isRelayed($0.path.endpoint) } ?? false
     }
     return PeerPath.Candidates(
-      direct: surroundings.endpoints(of: peer), observed: peers[id]?.status?.probe.myEndpoint.flatMap { plan.isRelayed($0) ? nil : $0 },
+      direct: surroundings.endpoints(of: peer),
+      observed: peers[id]?.status?.probe.myEndpoint.flatMap { plan.isRelayed($0) ? nil : $0 },
       relayed: relayed.map(\.endpoint), isRelayed: plan.isRelayed(endpoint))
   }
 
@@ -193,7 +202,8 @@ struct MeshPaths {
         let isRelayed = plan.isRelayed(endpoint)
         let probe = MeshProbe(
           isInterested: isWanted, wantsStatus: wantsStatus || isWanted && peers[id]?.status == nil, trial: trial,
-          yourEndpoint: plan.own.relayLane != nil && !isRelayed ? endpoint : nil, myEndpoint: isRelayed ? observed : nil, serving: serving,
+          yourEndpoint: plan.own.relayLane != nil && !isRelayed ? endpoint : nil,
+          myEndpoint: isRelayed ? observed : nil, serving: serving,
           inUse: inUse[id] ?? [], tasks: tasks)
         return .send(id, ProbePacket(sequence: sequence, probe: probe, size: isFullSize ? fullMTU(to: id) : 0))
       }

@@ -54,7 +54,9 @@ package struct MeshPlan: Equatable, Sendable {
     }
   }
 
-  func isRelayed(_ endpoint: HostPort?) -> Bool { endpoint.flatMap { IPv4Address($0.host) }.map(range.lanes.contains) ?? false }
+  func isRelayed(_ endpoint: HostPort?) -> Bool {
+    endpoint.flatMap { IPv4Address($0.host) }.map(range.lanes.contains) ?? false
+  }
 
   /// Tunnels to relays are always open: a node behind NAT can be reached only after it has sent.
   func isAlwaysOpen(to peer: MeshPeer) -> Bool { peer.relayLane != nil || own.relayLane != nil }
@@ -73,9 +75,13 @@ struct MeshSurroundings: Equatable {
 
   /// The peer's direct endpoints: those in a subnet of this node, the one that worked last, then the others.
   func endpoints(of peer: MeshPeer) -> [HostPort] {
-    let hosts = (peer.hosts + (peer.relayLane == nil ? [] : managerHosts)).flatMap { IPAddressText.isValid($0) ? [$0] : resolved[$0] ?? [] }
+    let hosts = (peer.hosts + (peer.relayLane == nil ? [] : managerHosts)).flatMap {
+      IPAddressText.isValid($0) ? [$0] : resolved[$0] ?? []
+    }
     let usable = hosts.filter { !addresses.contains($0) && !$0.hasPrefix("127.") && $0 != "::1" }
-    let near = usable.filter { host in IPv4Address(host).map { address in subnets.contains { $0.contains(address) } } ?? false }
+    let near = usable.filter { host in
+      IPv4Address(host).map { address in subnets.contains { $0.contains(address) } } ?? false
+    }
     let all = (near + usable).map { HostPort(host: $0, port: Int(peer.port)) }
     return Array(
       (all.prefix(near.count) + [remembered[peer.id]].compactMap(\.self) + all).distinct(by: \.self).prefix(6))

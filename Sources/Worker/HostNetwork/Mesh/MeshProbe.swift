@@ -102,12 +102,15 @@ extension ProbePacket {
     func endpoint(_ text: [UInt8]) -> HostPort? {
       HostPort(String(decoding: text, as: UTF8.self)).flatMap { IPAddressText.isValid($0.host) ? $0 : nil }
     }
-    guard let header = take(8), header[0] == 0 || header[0] == 8, take(4) == Self.magic, let flags = take(2), let yours = counted(),
+    guard let header = take(8), header[0] == 0 || header[0] == 8, take(4) == Self.magic, let flags = take(2),
+      let yours = counted(),
       let mine = counted(), let serving = addresses(), let inUse = addresses()
     else { return nil }
     let probe = MeshProbe(
       isInterested: flags[0] & 1 != 0, wantsStatus: flags[0] & 2 != 0, trial: flags[0] & 4 != 0 ? flags[1] : nil,
       yourEndpoint: endpoint(yours), myEndpoint: endpoint(mine), serving: serving, inUse: inUse, tasks: tasks())
-    self.init(isReply: header[0] == 0, sequence: UInt16(header[6]) << 8 | UInt16(header[7]), probe: probe, size: Self.ipHeaderSize + message.count)
+    self.init(
+      isReply: header[0] == 0, sequence: UInt16(header[6]) << 8 | UInt16(header[7]), probe: probe,
+      size: Self.ipHeaderSize + message.count)
   }
 }

@@ -17,20 +17,27 @@ extension MeshSurroundings {
     guard getaddrinfo(host, nil, &hints, &first) == 0 else { return [] }
     defer { freeaddrinfo(first) }
     return sequence(first: first) { $0?.pointee.ai_next }.compactMap { entry in
-      entry.flatMap { RawAddress(bytes: Array(UnsafeRawBufferPointer(start: $0.pointee.ai_addr, count: Int($0.pointee.ai_addrlen)))).endpoint?.host }
+      entry.flatMap {
+        RawAddress(bytes: Array(UnsafeRawBufferPointer(start: $0.pointee.ai_addr, count: Int($0.pointee.ai_addrlen))))
+          .endpoint?.host
+      }
     }
   }
 
   /// Empty when the file is missing or damaged: the endpoints are found again.
   static func loadEndpoints(from path: String) -> [NodeID: HostPort] {
-    let stored = FileManager.default.contents(atPath: path).flatMap { try? JSONDecoder().decode([String: String].self, from: $0) } ?? [:]
-    return Dictionary(uniqueKeysWithValues: stored.compactMap { node, text in HostPort(text).map { (NodeID(node), $0) } })
+    let stored =
+      FileManager.default.contents(atPath: path).flatMap { try? JSONDecoder().decode([String: String].self, from: $0) }
+      ?? [:]
+    return Dictionary(
+      uniqueKeysWithValues: stored.compactMap { node, text in HostPort(text).map { (NodeID(node), $0) } })
   }
 
   static func save(_ endpoints: [NodeID: HostPort], to path: String) throws {
     let url = URL(filePath: path)
     try FileManager.default.createDirectory(at: url.deletingLastPathComponent(), withIntermediateDirectories: true)
-    try JSONEncoder().encode(Dictionary(uniqueKeysWithValues: endpoints.map { ($0.rawValue, $1.description) })).write(to: url, options: .atomic)
+    try JSONEncoder().encode(Dictionary(uniqueKeysWithValues: endpoints.map { ($0.rawValue, $1.description) })).write(
+      to: url, options: .atomic)
   }
 }
 
@@ -39,7 +46,8 @@ extension Underlay {
   package init(publicKey: [UInt8], port: UInt16, beside configuration: NetworkConfiguration) {
     self.init(publicKey: publicKey, port: port)
     let usable = HostAddress.interfaces().filter { interface in
-      let isLocal = ["127.", "169.254.", "fe80:"].contains(where: interface.address.hasPrefix) || interface.address == "::1"
+      let isLocal =
+        ["127.", "169.254.", "fe80:"].contains(where: interface.address.hasPrefix) || interface.address == "::1"
       return !isLocal && !configuration.links.owns(interface.name)
     }
     addresses = Array(usable.map(\.address).prefix(Self.maximumAddresses))

@@ -94,7 +94,9 @@ struct PeerPath {
   /// - Parameters:
   ///   - interval: between probes while there is no traffic; nil when the peer is not wanted.
   ///   - leads: this end proposes the tries of a direct path.
-  mutating func tick(_ new: Reading, _ candidates: Candidates, interval: (idle: Duration, busy: Duration)?, leads: Bool, now: Duration) -> [Action] {
+  mutating func tick(
+    _ new: Reading, _ candidates: Candidates, interval: (idle: Duration, busy: Duration)?, leads: Bool, now: Duration
+  ) -> [Action] {
     skipOwnPause(now: now)
     observe(new, now: now)
     if trial != nil { return continueTrial(now: now) }
@@ -138,7 +140,9 @@ struct PeerPath {
       unconfirmedSince = nil
       lastReply = now
       if let sent = outstanding.removeValue(forKey: packet.sequence) { roundTrip = now - sent }
-      if let large = largeProbe, large.sequence == packet.sequence { (largeProbe, dropsLargePackets) = ((large.sequence, large.at, 0, false), false) }
+      if let large = largeProbe, large.sequence == packet.sequence {
+        (largeProbe, dropsLargePackets) = ((large.sequence, large.at, 0, false), false)
+      }
       if trial?.probes.contains(packet.sequence) == true { trial?.hasWorked = true }
     } else {
       probeBytes += packet.size + 64
@@ -244,7 +248,9 @@ struct PeerPath {
     guard trial == nil, candidates.isRelayed, let fallback = endpoint,
       let target = number.isMultiple(of: 2) ? listed ?? candidates.observed : candidates.observed ?? listed
     else { return [] }
-    trial = Trial(target: target, fallback: fallback, step: min(max(roundTrip ?? .zero, .milliseconds(50)), .milliseconds(300)), nextStep: now)
+    trial = Trial(
+      target: target, fallback: fallback, step: min(max(roundTrip ?? .zero, .milliseconds(50)), .milliseconds(300)),
+      nextStep: now)
     return continueTrial(now: now)
   }
 

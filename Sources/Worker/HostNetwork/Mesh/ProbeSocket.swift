@@ -3,16 +3,21 @@ import Dispatch
 import Glibc
 import Sockets
 
-/// Sends and receives probes over the mesh. It is bound to the WireGuard device, which has checked each sender's address.
+/// Sends and receives probes over the mesh. It is bound to the WireGuard device, which has checked each sender's
+/// address.
 final class ProbeSocket {
   private let socket: Socket
   private let source: any DispatchSourceRead
 
-  init(device: String, address: IPv4Address, received: @escaping @Sendable (ProbePacket, _ from: IPv4Address) -> Void) throws(SystemError) {
+  init(device: String, address: IPv4Address, received: @escaping @Sendable (ProbePacket, _ from: IPv4Address) -> Void)
+    throws(SystemError)
+  {
     let socket = try Socket(AF_INET, .raw(protocol: Int32(IPPROTO_ICMP)))
     self.socket = socket
     socket.setNonblocking()
-    guard setsockopt(socket.descriptor, SOL_SOCKET, SO_BINDTODEVICE, device, socklen_t(device.utf8.count)) == 0 else { throw SystemError() }
+    guard setsockopt(socket.descriptor, SOL_SOCKET, SO_BINDTODEVICE, device, socklen_t(device.utf8.count)) == 0 else {
+      throw SystemError()
+    }
     // IP_PMTUDISC_OMIT: a full-size probe must be sent whole though the route's MTU has been lowered.
     socket.set(IP_MTU_DISCOVER, level: Int32(IPPROTO_IP), to: Int32(5))
     try socket.bind(to: RawAddress(address))

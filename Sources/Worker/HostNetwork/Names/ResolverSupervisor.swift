@@ -37,7 +37,8 @@ package actor ResolverSupervisor {
     "add table ip warren\ndelete table ip warren\ntable ip warren { chain dns { type filter hook output priority -300; "
     + ["udp", "tcp"].map { name in
       let (address, port) = (ClusterResolver.address, ClusterResolver.port)
-      return "ip daddr \(address) \(name) dport 53 \(name) dport set \(port); ip saddr \(address) \(name) sport \(port) \(name) sport set 53; "
+      return
+        "ip daddr \(address) \(name) dport 53 \(name) dport set \(port); ip saddr \(address) \(name) sport \(port) \(name) sport set 53; "
     }.joined() + "}; }\n"
 
   private let executor = QueueExecutor("warren.resolver")
@@ -196,10 +197,14 @@ package actor ResolverSupervisor {
     guard let socket = try? Socket(AF_UNIX, .stream) else { return nil }
     socket.setTimeout(seconds: Self.timeoutSeconds)
     let old = ResolverChannel(socket)
-    guard (try? socket.connect(to: RawAddress(path: path))) != nil, (try? old.send(.handOver)) != nil else { return nil }
+    guard (try? socket.connect(to: RawAddress(path: path))) != nil, (try? old.send(.handOver)) != nil else {
+      return nil
+    }
     while let (message, sockets) = try? old.receive() {
       if case .handedOver = message { break }
-      if case .serve(let container, let address) = message, let sockets { clients[container] = Client(address: address, sockets: sockets) }
+      if case .serve(let container, let address) = message, let sockets {
+        clients[container] = Client(address: address, sockets: sockets)
+      }
     }
     return old
   }
@@ -230,7 +235,9 @@ extension ZoneService {
     tasks = route.endpoints.map { endpoint in
       let label = endpoint.slot > 0 ? String(endpoint.slot) : endpoint.node.rawValue
       var task = Task(address: endpoint.address, label: label, hostname: endpoint.hostname, networks: endpoint.networks)
-      (task.isBackend, task.isInternal) = (backends.contains(endpoint.id), route.confined.contains(endpoint.id) || endpoint.hasOwnDNS)
+      (task.isBackend, task.isInternal) = (
+        backends.contains(endpoint.id), route.confined.contains(endpoint.id) || endpoint.hasOwnDNS
+      )
       task.rank = task.isBackend ? 3 : endpoint.state == .onBridge ? 0 : endpoint.state == .stopping ? 1 : 2
       task.isInStack = endpoint.isInStack
       task.ownAddress = endpoint.fixedAddress ?? (endpoint.isInStack ? endpoint.address : nil)

@@ -30,7 +30,8 @@ struct NetlinkSocket {
   @discardableResult
   func request(_ type: UInt16, _ flags: Flags = [], _ payload: [UInt8]) throws(SystemError) -> [ArraySlice<UInt8>] {
     let length = UInt32(Self.headerSize + payload.count)
-    let header: [UInt8] = length.nativeBytes + type.nativeBytes + (flags.rawValue | Self.acknowledgedRequest).nativeBytes
+    let header: [UInt8] =
+      length.nativeBytes + type.nativeBytes + (flags.rawValue | Self.acknowledgedRequest).nativeBytes
     try socket.send(header + UInt64(0).nativeBytes + payload)
     var replies: [ArraySlice<UInt8>] = []
     while true {
@@ -57,9 +58,13 @@ enum NetlinkAttribute {
     UInt16(4 + value.count).nativeBytes + type.nativeBytes + value + [UInt8](repeating: 0, count: -value.count & 3)
   }
 
-  static func number(_ type: UInt16, _ value: some FixedWidthInteger & BitwiseCopyable) -> [UInt8] { bytes(type, value.nativeBytes) }
+  static func number(_ type: UInt16, _ value: some FixedWidthInteger & BitwiseCopyable) -> [UInt8] {
+    bytes(type, value.nativeBytes)
+  }
   static func text(_ type: UInt16, _ value: String) -> [UInt8] { bytes(type, Array(value.utf8) + [0]) }
-  static func nested(_ type: UInt16, _ attributes: [[UInt8]]) -> [UInt8] { bytes(type | nestedFlag, attributes.flatMap(\.self)) }
+  static func nested(_ type: UInt16, _ attributes: [[UInt8]]) -> [UInt8] {
+    bytes(type | nestedFlag, attributes.flatMap(\.self))
+  }
 
   static func list(_ bytes: ArraySlice<UInt8>?) -> [(type: UInt16, value: ArraySlice<UInt8>)] {
     var (rest, attributes) = (bytes ?? [], [(type: UInt16, value: ArraySlice<UInt8>)]())
@@ -70,5 +75,7 @@ enum NetlinkAttribute {
     return attributes
   }
 
-  static func byType(_ bytes: ArraySlice<UInt8>?) -> [UInt16: ArraySlice<UInt8>] { Dictionary(list(bytes).map { ($0, $1) }) { $1 } }
+  static func byType(_ bytes: ArraySlice<UInt8>?) -> [UInt16: ArraySlice<UInt8>] {
+    Dictionary(list(bytes).map { ($0, $1) }) { $1 }
+  }
 }

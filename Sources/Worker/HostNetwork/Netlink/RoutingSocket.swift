@@ -101,7 +101,8 @@ struct RoutingSocket {
     let peerAddress = peerHardwareAddress.map { Attribute.bytes(LinkField.address, $0) } ?? []
     let peerFields = [Self.link("eth0"), size, peerAddress, Attribute.number(LinkField.namespace, namespace)]
     let peer = Attribute.bytes(LinkField.peer, peerFields.flatMap(\.self))
-    let info = Attribute.nested(LinkField.info, [Attribute.text(LinkField.kind, "veth"), Attribute.nested(LinkField.data, [peer])])
+    let info = Attribute.nested(
+      LinkField.info, [Attribute.text(LinkField.kind, "veth"), Attribute.nested(LinkField.data, [peer])])
     let master = bridge.map { Attribute.number(LinkField.master, $0) } ?? []
     let fields = [Self.link(name), size, Attribute.bytes(LinkField.address, hardwareAddress), master, info]
     try socket.request(Request.newLink, [.create, .exclusive], fields.flatMap(\.self))
@@ -135,11 +136,15 @@ struct RoutingSocket {
   }
 
   func delete(_ address: LinkAddress, from link: Int32) throws(SystemError) {
-    do { try socket.request(Request.deleteAddress, [], Self.encode(address, link)) } catch  where error.code == EADDRNOTAVAIL {}
+    do { try socket.request(Request.deleteAddress, [], Self.encode(address, link)) } catch
+      where error.code == EADDRNOTAVAIL
+    {}
   }
 
   /// Replaces a route with the same destination and metric.
-  func add(_ route: Route) throws(SystemError) { try socket.request(Request.newRoute, [.create, .replace], Self.encode(route)) }
+  func add(_ route: Route) throws(SystemError) {
+    try socket.request(Request.newRoute, [.create, .replace], Self.encode(route))
+  }
 
   /// The routes of the kind that `add` makes, without those over a gateway.
   func routes() throws(SystemError) -> Set<Route> {
@@ -182,7 +187,9 @@ struct RoutingSocket {
   func addPermanentNeighbour(_ address: IPv4Address, hardwareAddress: [UInt8], link: Int32) throws(SystemError) {
     // struct ndmsg with NUD_PERMANENT, then NDA_DST and NDA_LLADDR.
     let header: [UInt8] = [UInt8(AF_INET), 0, 0, 0] + link.nativeBytes + UInt16(0x80).nativeBytes + [0, 0]
-    try socket.request(Request.newNeighbour, [.create, .replace], header + Attribute.bytes(1, address.bytes) + Attribute.bytes(2, hardwareAddress))
+    try socket.request(
+      Request.newNeighbour, [.create, .replace],
+      header + Attribute.bytes(1, address.bytes) + Attribute.bytes(2, hardwareAddress))
   }
 
   /// struct ifinfomsg, and the link's name.
@@ -202,9 +209,14 @@ struct RoutingSocket {
     let onLink: UInt32 = 4
     let isDirect = route.gateway == nil
     // struct rtmsg.
-    var bytes = [UInt8(AF_INET), UInt8(route.destination.prefixLength), 0, 0, mainTable, staticProtocol, isDirect ? linkScope : 0, unicast]
+    var bytes = [
+      UInt8(AF_INET), UInt8(route.destination.prefixLength), 0, 0, mainTable, staticProtocol, isDirect ? linkScope : 0,
+      unicast,
+    ]
     bytes += (isDirect ? 0 : onLink).nativeBytes
-    bytes += Attribute.bytes(RouteField.destination, route.destination.network.bytes) + Attribute.number(RouteField.link, route.link)
+    bytes +=
+      Attribute.bytes(RouteField.destination, route.destination.network.bytes)
+      + Attribute.number(RouteField.link, route.link)
     bytes += Attribute.number(RouteField.priority, route.metric)
     if let gateway = route.gateway { bytes += Attribute.bytes(RouteField.gateway, gateway.bytes) }
     if let source = route.source { bytes += Attribute.bytes(RouteField.source, source.bytes) }

@@ -4,8 +4,8 @@ import Sockets
 
 /// The IPv4 addresses that programs of this machine can listen on.
 enum HostAddress {
-  /// Asks the kernel as a server does, so that the whole of 127.0.0.0/8 counts, and every address where `ip_nonlocal_bind` is set (for one
-  /// that moves between machines).
+  /// Asks the kernel as a server does, so that the whole of 127.0.0.0/8 counts, and every address where
+  /// `ip_nonlocal_bind` is set (for one that moves between machines).
   static func canListen(on text: String) -> Bool {
     if let wanted = ipv6Bytes(text) { return interfaces().contains { ipv6Bytes($0.address) == wanted } }
     var address = [UInt8](repeating: 0, count: 4)
@@ -40,7 +40,9 @@ enum HostAddress {
     defer { freeifaddrs(first) }
     func host(_ pointer: UnsafeMutablePointer<sockaddr>?) -> String? {
       guard let pointer else { return nil }
-      let size = pointer.pointee.sa_family == sa_family_t(AF_INET6) ? MemoryLayout<sockaddr_in6>.size : MemoryLayout<sockaddr>.size
+      let size =
+        pointer.pointee.sa_family == sa_family_t(AF_INET6)
+        ? MemoryLayout<sockaddr_in6>.size : MemoryLayout<sockaddr>.size
       return RawAddress(bytes: Array(UnsafeRawBufferPointer(start: pointer, count: size))).endpoint?.host
     }
     return sequence(first: first) { $0?.pointee.ifa_next }.compactMap { entry in

@@ -3,10 +3,11 @@ import Foundation
 import Glibc
 import Sockets
 
-/// Looks for what stands in the way of the ports that a task wants to publish: other programs of the machine that listen there, whose
-/// connections the rules would silently take, and addresses that are not this machine's.
+/// Looks for what stands in the way of the ports that a task wants to publish: other programs of the machine that
+/// listen there, whose connections the rules would silently take, and addresses that are not this machine's.
 package enum HostPorts {
-  /// - Throws: `WarrenError(.failedPrecondition)` naming the port and, where it can be found, the program that listens on it.
+  /// - Throws: `WarrenError(.failedPrecondition)` naming the port and, where it can be found, the program that listens
+  ///   on it.
   package static func check(_ ports: [PublishedPort]) throws {
     let ports = ports.filter { !isFree($0) }
     guard !ports.isEmpty else { return }
@@ -17,7 +18,8 @@ package enum HostPorts {
       let name = port.transport == .tcp ? "tcp" : "udp"
       throw WarrenError(
         .failedPrecondition,
-        "Port \(port.hostPort)/\(name) of this node is in use by \(owner(of: holder.inode) ?? "another program"); stop it or publish another port")
+        "Port \(port.hostPort)/\(name) of this node is in use by \(owner(of: holder.inode) ?? "another program"); stop it or publish another port"
+      )
     }
   }
 
@@ -28,7 +30,8 @@ package enum HostPorts {
     throw WarrenError(
       .failedPrecondition,
       "Port \(port.hostPort) cannot be published on \(port.hostIP): this node does not have that address, it has "
-        + "\(HostAddress.all().joined(separator: ", ")); publish it on one of those, or on all by leaving the address out")
+        + "\(HostAddress.all().joined(separator: ", ")); publish it on one of those, or on all by leaving the address out"
+    )
   }
 
   /// The program that listens where this port would be published: `nginx (pid 812)`; nil when none does.
@@ -36,11 +39,14 @@ package enum HostPorts {
     listening().first { $0.blocks(port) }.map { owner(of: $0.inode) ?? "another program" }
   }
 
-  /// Whether nobody listens there, found out by taking the address for a moment: the kernel needs milliseconds to print its TCP sockets.
-  /// False says nothing. A UDP socket that is taken would look like one that listens to whoever else is checking.
+  /// Whether nobody listens there, found out by taking the address for a moment: the kernel needs milliseconds to print
+  /// its TCP sockets. False says nothing. A UDP socket that is taken would look like one that listens to whoever else
+  /// is checking.
   private static func isFree(_ port: PublishedPort) -> Bool {
     if port.servesIPv6 { return false }
-    guard port.transport == .tcp, let ip = port.hostIP.isEmpty ? 0 : IPv4Address(port.hostIP)?.rawValue else { return false }
+    guard port.transport == .tcp, let ip = port.hostIP.isEmpty ? 0 : IPv4Address(port.hostIP)?.rawValue else {
+      return false
+    }
     guard let socket = try? Socket(AF_INET, .stream) else { return false }
     // Connections that are over, and sockets that only connected from there, do not count.
     socket.set(SO_REUSEADDR, to: Int32(1))
@@ -61,7 +67,9 @@ package enum HostPorts {
   static func listening() -> [ListeningSocket] { allSockets().filter { !$0.isReservation } }
 
   private static func allSockets() -> [ListeningSocket] {
-    let tables: [(String, PublishedPort.TransportProtocol)] = [("tcp", .tcp), ("tcp6", .tcp), ("udp", .udp), ("udp6", .udp)]
+    let tables: [(String, PublishedPort.TransportProtocol)] = [
+      ("tcp", .tcp), ("tcp6", .tcp), ("udp", .udp), ("udp6", .udp),
+    ]
     return tables.flatMap { name, transport in
       ListeningSocket.parse(KernelFile.text("/proc/net/\(name)"), transport: transport)
         // Those are the relay's, which follows the reservations.
@@ -74,7 +82,8 @@ package enum HostPorts {
     let files = FileManager.default
     for pid in directoryNames(in: "/proc") where pid.allSatisfy(\.isNumber) {
       for descriptor in directoryNames(in: "/proc/\(pid)/fd") {
-        guard (try? files.destinationOfSymbolicLink(atPath: "/proc/\(pid)/fd/\(descriptor)")) == "socket:[\(inode)]" else { continue }
+        guard (try? files.destinationOfSymbolicLink(atPath: "/proc/\(pid)/fd/\(descriptor)")) == "socket:[\(inode)]"
+        else { continue }
         let name = (try? String(contentsOfFile: "/proc/\(pid)/comm", encoding: .utf8))?.trimmed ?? "a program"
         return "\(name) (pid \(pid))"
       }

@@ -1,8 +1,10 @@
 import ClusterModel
 
-/// The sockets a kernel says are listening, from `/proc/net/{tcp,tcp6,udp,udp6}` (proc_net_tcp in the kernel's documentation).
+/// The sockets a kernel says are listening, from `/proc/net/{tcp,tcp6,udp,udp6}` (proc_net_tcp in the kernel's
+/// documentation).
 struct ListeningSocket: Hashable {
-  /// Textual IPv4 address; empty for every address (also of an IPv6 socket, which takes IPv4 connections too unless told otherwise).
+  /// Textual IPv4 address; empty for every address (also of an IPv6 socket, which takes IPv4 connections too unless
+  /// told otherwise).
   var address: String
   var port: UInt16
   var transport: PublishedPort.TransportProtocol

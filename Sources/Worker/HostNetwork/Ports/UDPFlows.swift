@@ -1,7 +1,7 @@
 import ClusterModel
 
-/// Makes the kernel forget UDP flows, which it keeps for as long as their client sends, whatever the rules have become: without this a
-/// client that never pauses would send to a container that is gone, or never reach one that came later.
+/// Makes the kernel forget UDP flows, which it keeps for as long as their client sends, whatever the rules have become:
+/// without this a client that never pauses would send to a container that is gone, or never reach one that came later.
 /// Uses the program `conntrack`; where it is not installed such clients have to pause for half a minute.
 package enum UDPFlows {
   /// Flows that were led to a container that is gone, or has left its published ports.

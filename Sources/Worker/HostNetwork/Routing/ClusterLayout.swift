@@ -27,7 +27,9 @@ struct ClusterLayout {
   /// The forward chain runs before other tables', which would drop the packets that it refuses.
   func table(named name: String, links: LinkNames) -> String {
     let (tasks, mesh) = ("\"\(links.tasks)\"", "\"\(links.mesh)\"")
-    let (own, node) = ("{ \(blocks.map(\.description).joined(separator: ", ")) }", blocks.first?.gateway.description ?? "")
+    let (own, node) = (
+      "{ \(blocks.map(\.description).joined(separator: ", ")) }", blocks.first?.gateway.description ?? ""
+    )
     let members = sets.values.sorted().flatMap { ["net\($0)", "net\($0)_nodes"] }
       .map { "  set \($0) { type ipv4_addr; }\n" }.joined()
     let checks = groups.enumerated().map { number, networks in

@@ -2,8 +2,8 @@ import ClusterModel
 
 /// The nftables table of the cluster network: virtual IPs and isolation. Pure: updates in, transactions out.
 ///
-/// No service has a chain or a map of its own, which would take minutes to load for 10,000 of them. A change to a service
-/// is a few elements of shared sets. The table is replaced only when its layout changes, or when it was lost.
+/// No service has a chain or a map of its own, which would take minutes to load for 10,000 of them. A change to a
+/// service is a few elements of shared sets. The table is replaced only when its layout changes, or when it was lost.
 struct ClusterRules {
   private struct Element: Hashable {
     var set: String
@@ -93,7 +93,9 @@ struct ClusterRules {
     return (chains + commands("delete", removed) + commands("add", added), chains.isEmpty)
   }
 
-  private func local(_ endpoints: [TaskEndpoint]) -> [TaskEndpoint] { endpoints.filter { $0.node == node && !$0.hasHostNetwork } }
+  private func local(_ endpoints: [TaskEndpoint]) -> [TaskEndpoint] {
+    endpoints.filter { $0.node == node && !$0.hasHostNetwork }
+  }
 
   private mutating func count(_ route: ServiceRoute, _ step: Int) {
     if step > 0 { missingPickers.insert(route.targets.count) }
@@ -128,11 +130,17 @@ struct ClusterRules {
     var elements: [Element] = []
     if let address = route.record?.virtualIP.description {
       let count = route.targets.count
-      elements.append(count == 0 ? Element(set: "idle", key: address) : Element(set: "services", key: address, value: "goto pick\(count)"))
-      elements += route.targets.enumerated().map { Element(set: "backends", key: "\(address) . \($0)", value: "\($1.address)") }
+      elements.append(
+        count == 0
+          ? Element(set: "idle", key: address) : Element(set: "services", key: address, value: "goto pick\(count)"))
+      elements += route.targets.enumerated().map {
+        Element(set: "backends", key: "\(address) . \($0)", value: "\($1.address)")
+      }
     }
     for endpoint in route.endpoints {
-      elements += endpoint.networks.compactMap { layout.set(of: $0) }.map { Element(set: $0, key: "\(endpoint.address)") }
+      elements += endpoint.networks.compactMap { layout.set(of: $0) }.map {
+        Element(set: $0, key: "\(endpoint.address)")
+      }
       if route.absent.contains(endpoint.id) { elements.append(Element(set: "idle", key: "\(endpoint.address)")) }
       // A node may connect to the networks that it has a task in. The reverse would let internal tasks out.
       guard let address = route.nodeAddresses[endpoint.node] else { continue }
@@ -141,11 +149,14 @@ struct ClusterRules {
     for endpoint in local(route.endpoints) {
       let (address, group) = (endpoint.address.description, layout.groups.firstIndex(of: endpoint.networks) ?? 0)
       elements += [
-        Element(set: "senders", key: address, value: "jump from\(group)"), Element(set: "receivers", key: address, value: "jump to\(group)"),
+        Element(set: "senders", key: address, value: "jump from\(group)"),
+        Element(set: "receivers", key: address, value: "jump to\(group)"),
         Element(set: "hairpins", key: "\(address) . \(address)"),
       ]
       if route.confined.contains(endpoint.id) { elements.append(Element(set: "confined", key: address)) }
-      elements += endpoint.meshPorts.map { Element(set: "open", key: "\(address) . \($0.transport) . \($0.containerPort)") }
+      elements += endpoint.meshPorts.map {
+        Element(set: "open", key: "\(address) . \($0.transport) . \($0.containerPort)")
+      }
     }
     return elements
   }

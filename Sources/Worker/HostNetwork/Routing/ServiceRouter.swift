@@ -43,8 +43,8 @@ package struct RoutingUpdate: Sendable {
   package var routes: [ServiceID: ServiceRoute]
 }
 
-/// A node's view of the cluster network, and the backends that follow from it. Pure. A change costs as much as the services
-/// that it touches, however many others there are.
+/// A node's view of the cluster network, and the backends that follow from it. Pure. A change costs as much as the
+/// services that it touches, however many others there are.
 package struct ServiceRouter: Sendable {
   private static let maximumWithdrawn = 128
   /// Five minutes at the node's interval, which is longer than resolvers and runtimes cache a name.
@@ -184,7 +184,8 @@ package struct ServiceRouter: Sendable {
     route.endpoints = (byService[service] ?? [:]).values.filter { health[$0.node]?.tasks?.hasReplaced($0) != true }
       .sorted { ($0.address, $0.id) < ($1.address, $1.id) }
     for endpoint in route.endpoints { route.nodeAddresses[endpoint.node] = peers[endpoint.node]?.address }
-    route.confined = Set(route.endpoints.filter { $0.node == node && internalNetworks.isSuperset(of: $0.networks) }.map(\.id))
+    route.confined = Set(
+      route.endpoints.filter { $0.node == node && internalNetworks.isSuperset(of: $0.networks) }.map(\.id))
     let reachable = route.endpoints.filter { health[$0.node]?.isSilent != true }
     // The managers' word counts where no better one leaves a backend: a report of a peer may be late, or a probe lost.
     let choices = [

@@ -38,19 +38,24 @@ struct KernelWireGuard: WireGuardDevice {
 
   func read() throws -> WireGuardState {
     var state = WireGuardState()
-    for reply in try NetlinkSocket(.generic).request(family, .dump, Self.getDevice + Attribute.text(DeviceField.name, name)) {
+    for reply in try NetlinkSocket(.generic).request(
+      family, .dump, Self.getDevice + Attribute.text(DeviceField.name, name))
+    {
       let device = Attribute.byType(reply.dropFirst(4))
       if let port = device[DeviceField.port] { state.port = UInt16(nativeBytes: port) }
       for fields in Attribute.list(device[DeviceField.peers]).map({ Attribute.byType($0.value) }) {
         // A peer with many addresses continues in the next message.
-        if let key = fields[PeerField.publicKey] { Self.merge(fields, into: &state.peers[Array(key), default: WireGuardPeer()]) }
+        if let key = fields[PeerField.publicKey] {
+          Self.merge(fields, into: &state.peers[Array(key), default: WireGuardPeer()])
+        }
       }
     }
     return state
   }
 
   func setIdentity(privateKey: [UInt8], port: UInt16?) throws {
-    try set(Attribute.bytes(DeviceField.privateKey, privateKey) + (port.map { Attribute.number(DeviceField.port, $0) } ?? []))
+    try set(
+      Attribute.bytes(DeviceField.privateKey, privateKey) + (port.map { Attribute.number(DeviceField.port, $0) } ?? []))
   }
 
   func apply(_ changes: [WireGuardChange]) throws {
@@ -58,19 +63,23 @@ struct KernelWireGuard: WireGuardDevice {
   }
 
   private func set(_ attributes: [UInt8]) throws {
-    try NetlinkSocket(.generic).request(family, [], Self.setDevice + Attribute.text(DeviceField.name, name) + attributes)
+    try NetlinkSocket(.generic).request(
+      family, [], Self.setDevice + Attribute.text(DeviceField.name, name) + attributes)
   }
 
   private static func encode(_ change: WireGuardChange) -> [UInt8] {
     let flags = change.removes ? PeerField.remove : change.allowedIPs == nil ? 0 : PeerField.replaceAllowedIPs
     var fields = [Attribute.bytes(PeerField.publicKey, change.publicKey), Attribute.number(PeerField.flags, flags)]
-    if let endpoint = change.endpoint.flatMap({ RawAddress($0) }) { fields.append(Attribute.bytes(PeerField.endpoint, endpoint.bytes)) }
+    if let endpoint = change.endpoint.flatMap({ RawAddress($0) }) {
+      fields.append(Attribute.bytes(PeerField.endpoint, endpoint.bytes))
+    }
     if let seconds = change.keepaliveSeconds { fields.append(Attribute.number(PeerField.keepalive, seconds)) }
     let allowed = (change.allowedIPs ?? []).map { subnet in
       Attribute.nested(
         0,
         [
-          Attribute.number(AllowedField.family, UInt16(AF_INET)), Attribute.bytes(AllowedField.address, subnet.network.bytes),
+          Attribute.number(AllowedField.family, UInt16(AF_INET)),
+          Attribute.bytes(AllowedField.address, subnet.network.bytes),
           Attribute.number(AllowedField.prefixLength, UInt8(subnet.prefixLength)),
         ])
     }
@@ -83,9 +92,13 @@ struct KernelWireGuard: WireGuardDevice {
     if let value = fields[PeerField.received] { peer.reading.receivedBytes = UInt64(nativeBytes: value) }
     if let value = fields[PeerField.sent] { peer.reading.sentBytes = UInt64(nativeBytes: value) }
     if let value = fields[PeerField.keepalive] { peer.keepaliveSeconds = UInt16(nativeBytes: value) }
-    if let seconds = fields[PeerField.lastHandshake].map(Int64.init(nativeBytes:)), seconds > 0 { peer.lastHandshake = Timestamp(seconds: seconds) }
+    if let seconds = fields[PeerField.lastHandshake].map(Int64.init(nativeBytes:)), seconds > 0 {
+      peer.lastHandshake = Timestamp(seconds: seconds)
+    }
     for allowed in Attribute.list(fields[PeerField.allowedIPs]).map({ Attribute.byType($0.value) }) {
-      guard let address = allowed[AllowedField.address], address.count == 4, let length = allowed[AllowedField.prefixLength]?.first else { continue }
+      guard let address = allowed[AllowedField.address], address.count == 4,
+        let length = allowed[AllowedField.prefixLength]?.first
+      else { continue }
       peer.allowedIPs.insert(IPv4Subnet(address: IPv4Address(bytes: address), prefixLength: Int(length)))
     }
   }

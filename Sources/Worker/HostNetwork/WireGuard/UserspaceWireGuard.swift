@@ -11,14 +11,18 @@ struct UserspaceWireGuard: WireGuardDevice {
   /// Starts the process, which outlives this one. It ends when its device is deleted.
   func start() async throws {
     guard let program = SearchPath().find("wireguard-go") else {
-      throw WarrenError(.failedPrecondition, "this kernel has no WireGuard, and wireguard-go is not installed; run: apt-get install wireguard-go")
+      throw WarrenError(
+        .failedPrecondition,
+        "this kernel has no WireGuard, and wireguard-go is not installed; run: apt-get install wireguard-go")
     }
     try await Tool.detach(program, ["--foreground", name])
     for _ in 0..<500 {
       if (try? read()) != nil { return }
       try await Task.sleep(for: .milliseconds(20))
     }
-    throw WarrenError(.failedPrecondition, "wireguard-go did not start; it needs /dev/net/tun; to see why, run: wireguard-go -f \(name)")
+    throw WarrenError(
+      .failedPrecondition, "wireguard-go did not start; it needs /dev/net/tun; to see why, run: wireguard-go -f \(name)"
+    )
   }
 
   func read() throws -> WireGuardState {
@@ -34,7 +38,8 @@ struct UserspaceWireGuard: WireGuardDevice {
       case "rx_bytes": state.peers[current]?.reading.receivedBytes = UInt64(value) ?? 0
       case "tx_bytes": state.peers[current]?.reading.sentBytes = UInt64(value) ?? 0
       case "persistent_keepalive_interval": state.peers[current]?.keepaliveSeconds = UInt16(value) ?? 0
-      case "last_handshake_time_sec" where value != "0": state.peers[current]?.lastHandshake = Int64(value).map { Timestamp(seconds: $0) }
+      case "last_handshake_time_sec" where value != "0":
+        state.peers[current]?.lastHandshake = Int64(value).map { Timestamp(seconds: $0) }
       case "allowed_ip": if let subnet = try? IPv4Subnet(value) { state.peers[current]?.allowedIPs.insert(subnet) }
       default: break
       }
@@ -72,7 +77,9 @@ struct UserspaceWireGuard: WireGuardDevice {
     }
     let pairs = reply.split(separator: 10).map { line in
       let key = line.prefix { $0 != UInt8(ascii: "=") }
-      return (key: String(decoding: key, as: UTF8.self), value: String(decoding: line.dropFirst(key.count + 1), as: UTF8.self))
+      return (
+        key: String(decoding: key, as: UTF8.self), value: String(decoding: line.dropFirst(key.count + 1), as: UTF8.self)
+      )
     }
     if let status = pairs.last.flatMap({ Int32($0.value) }), status != 0 { throw SystemError(abs(status)) }
     return pairs

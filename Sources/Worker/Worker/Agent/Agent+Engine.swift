@@ -23,7 +23,8 @@ extension Agent {
     return node
   }
 
-  /// Looks again and again whether the engine answers, and tells the manager when that changes: a containerd that hangs says nothing itself.
+  /// Looks again and again whether the engine answers, and tells the manager when that changes: a containerd that hangs
+  /// says nothing itself.
   func watchEngine() async {
     guard let looks = configuration.engineLooks else { return await untilCancelled() }
     while !Task.isCancelled {

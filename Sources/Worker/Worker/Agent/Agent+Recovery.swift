@@ -8,7 +8,9 @@ extension Agent {
     let found = try await patiently { try await self.runtime.containers() }
     let records = Self.complete(journaled, by: found)
     for record in records where !journaled.contains(record) {
-      logger.notice("task.found", metadata: ["task": "\(record.task.id)", "name": "\(record.task.displayName)", "attempt": "\(record.attempt)"])
+      logger.notice(
+        "task.found",
+        metadata: ["task": "\(record.task.id)", "name": "\(record.task.displayName)", "attempt": "\(record.attempt)"])
       try await journal.save(record)
     }
     let states = Dictionary(found.map { ($0.id, $0.state) }, uniquingKeysWith: { first, _ in first })
@@ -31,16 +33,19 @@ extension Agent {
   /// Whether published ports lead to its container. The journal may have no health of what was never ready.
   private static func isServing(_ record: TaskRecord) -> Bool {
     let status = record.status
-    return status.state != .stopping && !status.isStandby && status.health?.isReady ?? (record.task.readinessCheck == nil)
+    return status.state != .stopping && !status.isStandby
+      && status.health?.isReady ?? (record.task.readinessCheck == nil)
   }
 
-  /// The journal's records, brought up to date by containers that are newer: it may have been lost, or be an older copy. A container
-  /// carries its task, so neither a manager nor a restart is needed for it.
+  /// The journal's records, brought up to date by containers that are newer: it may have been lost, or be an older
+  /// copy. A container carries its task, so neither a manager nor a restart is needed for it.
   static func complete(_ journaled: [TaskRecord], by found: [RuntimeContainer]) -> [TaskRecord] {
     var records = journaled.indexed(by: \.task.id)
     for container in found {
       guard let origin = container.origin else { continue }
-      if let known = records[origin.task.id], known.attempt >= origin.attempt || known.status.state.isTerminal { continue }
+      if let known = records[origin.task.id], known.attempt >= origin.attempt || known.status.state.isTerminal {
+        continue
+      }
       var record = TaskRecord(found: container, of: origin)
       if let known = records[origin.task.id] {
         record.restarts = known.restarts
@@ -51,8 +56,9 @@ extension Agent {
     return records.values.sorted(on: \.task.id)
   }
 
-  /// Looks for leftovers whenever the engine is back and every now and then: a removal may have been cut short, and others may have
-  /// killed or made things behind our back. Beside that, collects images when their disk is nearly full.
+  /// Looks for leftovers whenever the engine is back and every now and then: a removal may have been cut short, and
+  /// others may have killed or made things behind our back. Beside that, collects images when their disk is nearly
+  /// full.
   func keepClean() async {
     let signal = ChangeSignal()
     await withDiscardingTaskGroup { group in
@@ -71,7 +77,9 @@ extension Agent {
   private func collectImages() async {
     do {
       let pressure = try await runtime.collectImages { await self.neededImages }
-      if !pressure.isEmpty, diskPressure.isEmpty { logger.warning("disk.pressure", metadata: ["reason": "\(pressure)"]) }
+      if !pressure.isEmpty, diskPressure.isEmpty {
+        logger.warning("disk.pressure", metadata: ["reason": "\(pressure)"])
+      }
       diskPressure = pressure
       await tellNode()
     } catch {

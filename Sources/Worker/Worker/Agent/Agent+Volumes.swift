@@ -1,7 +1,8 @@
 import ClusterModel
 import VolumeStorage
 
-// The managers count a task as ended as soon as its node is down. Only the node knows when its container has let go of its data.
+// The managers count a task as ended as soon as its node is down. Only the node knows when its container has let go of
+// its data.
 extension Agent {
   private static let pollInterval = Duration.milliseconds(100)
 

@@ -4,16 +4,19 @@ import ServiceLifecycle
 
 /// The worker of a node: keeps a session to a manager and the assigned tasks running.
 ///
-/// It trusts its journal. Losing every manager stops and delays nothing; the session is only where changes come from and reports go to.
+/// It trusts its journal. Losing every manager stops and delays nothing; the session is only where changes come from
+/// and reports go to.
 package actor Agent {
   package struct Configuration: Sendable {
     package var node: ClusterNode
     package var boot = BootID.current()
     /// Between two attempts to open a session: doubles from the first to the second.
     package var reconnectDelay: ClosedRange<Duration> = .milliseconds(100)...(.seconds(8))
-    /// What part of that delay is waited, drawn anew each time: workers that lost the same manager return at different moments.
+    /// What part of that delay is waited, drawn anew each time: workers that lost the same manager return at different
+    /// moments.
     package var jitter: @Sendable () -> Double = { .random(in: 0.5...1) }
-    /// How often the engine is asked whether it answers: normally, and while it does not; nil only asks with each session.
+    /// How often the engine is asked whether it answers: normally, and while it does not; nil only asks with each
+    /// session.
     package var engineLooks: (whileWell: Duration, whileIll: Duration)? = (.seconds(5), .seconds(1))
     /// How often leftovers are looked for beside the start and each return of the engine; nil for never.
     package var sweepInterval: Duration? = .seconds(600)
@@ -98,10 +101,13 @@ package actor Agent {
   private func networkOwner(for task: ClusterTask) -> TaskContainer? {
     let running = supervisors.values.compactMap { other -> TaskContainer? in
       let status = latestStatus(of: other)
-      let fits = other.firstTask.serviceName.lowercased() == task.spec.networkOf.lowercased() && status.state == .running
+      let fits =
+        other.firstTask.serviceName.lowercased() == task.spec.networkOf.lowercased() && status.state == .running
       return fits && other.firstTask.run == nil ? TaskContainer(task: other.firstTask, attempt: status.attempt) : nil
     }
-    let rank = { (other: TaskContainer) in (other.task.slot == task.slot ? 0 : other.task.slot, other.task.revision, other.id) }
+    let rank = { (other: TaskContainer) in
+      (other.task.slot == task.slot ? 0 : other.task.slot, other.task.revision, other.id)
+    }
     return running.min { rank($0) < rank($1) }
   }
 
@@ -229,7 +235,9 @@ package actor Agent {
     }
   }
 
-  private func follow(_ assignments: AsyncThrowingStream<Assignment, any Error>, _ births: AsyncStream<TaskSupervisor>.Continuation) async throws {
+  private func follow(
+    _ assignments: AsyncThrowingStream<Assignment, any Error>, _ births: AsyncStream<TaskSupervisor>.Continuation
+  ) async throws {
     sessionSince = now()
     // What an earlier session did not take in, or took in and lost with its manager.
     outbox.sendAllAgain()

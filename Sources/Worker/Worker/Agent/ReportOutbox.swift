@@ -16,9 +16,11 @@ final class ReportOutbox: Sendable {
   }
   private let state = NIOLockedValueBox(State())
 
-  /// Yields when there is something to send; several additions may be one signal. Begins with a signal, since anything may be waiting.
+  /// Yields when there is something to send; several additions may be one signal. Begins with a signal, since anything
+  /// may be waiting.
   ///
-  /// For one session: a stream whose reader was cancelled is over, so each session gets its own, and the last one made is signalled.
+  /// For one session: a stream whose reader was cancelled is over, so each session gets its own, and the last one made
+  /// is signalled.
   func signals() -> AsyncStream<Void> {
     let (stream, signal) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     signal.yield()

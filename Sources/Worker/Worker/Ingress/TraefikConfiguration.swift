@@ -120,7 +120,8 @@ struct TraefikConfiguration {
 
   var catalog: Catalog {
     // This router needs a middleware of the file, so the proxy is healthy only when it has read both sources.
-    var health = IngressRoute(id: "warren-health", name: "warren-health", virtualIP: IPv4Address(bytes: [127, 0, 0, 1]))
+    var health = IngressRoute(
+      id: "warren-health", name: "warren-health", virtualIP: IPv4Address(bytes: [127, 0, 0, 1]))
     health.labels = [
       "traefik.http.routers.warren-ingress-health.entrypoints": "web",
       "traefik.http.routers.warren-ingress-health.rule": Self.healthRule,

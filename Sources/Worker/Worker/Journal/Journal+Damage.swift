@@ -4,8 +4,8 @@ import GRDB
 package import Logging
 
 extension Journal {
-  /// Opens the journal. One that is damaged is set aside, and an empty one begun: the containers carry their tasks, and the manager
-  /// knows the rest. What is lost is how often tasks that have no container now were restarted.
+  /// Opens the journal. One that is damaged is set aside, and an empty one begun: the containers carry their tasks, and
+  /// the manager knows the rest. What is lost is how often tasks that have no container now were restarted.
   ///
   /// - Throws: `WarrenError(.failedPrecondition)` when it is a later version's.
   package static func recovering(path: String, logger: Logger) async throws -> Journal {
@@ -14,7 +14,8 @@ extension Journal {
       try await journal.check()
       return journal
     } catch  where isDamage(error) {
-      logger.error("journal.damaged", metadata: ["path": "\(path)", "set_aside_as": "\(path).damaged", "error": "\(error)"])
+      logger.error(
+        "journal.damaged", metadata: ["path": "\(path)", "set_aside_as": "\(path).damaged", "error": "\(error)"])
     }
     for suffix in ["", "-wal", "-shm"] {
       try? FileManager.default.removeItem(atPath: path + ".damaged" + suffix)

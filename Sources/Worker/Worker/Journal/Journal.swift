@@ -6,15 +6,16 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// The worker's memory: its tasks, how far they are, their secrets and its view of the network. With it the worker goes on
-/// after a crash or a reboot, also when no manager can be reached.
+/// The worker's memory: its tasks, how far they are, their secrets and its view of the network. With it the worker goes
+/// on after a crash or a reboot, also when no manager can be reached.
 package final class Journal: Sendable {
   let database: DatabaseQueue
   /// The key that seals its secrets. Not one of the node's sealing keys, which change with the node's role.
   let keyFile: PrivateFile
 
   /// Opens the journal, making it when it is not there.
-  /// - Throws: `WarrenError`: `.dataLoss` when the file is no journal, `.failedPrecondition` when it is a later version's.
+  /// - Throws: `WarrenError`: `.dataLoss` when the file is no journal, `.failedPrecondition` when it is a later
+  ///   version's.
   package init(path: String) throws {
     keyFile = PrivateFile("\(URL(filePath: path).deletingLastPathComponent().path)/security/journal-key")
     do {
@@ -22,17 +23,22 @@ package final class Journal: Sendable {
       configuration.label = "warren.journal"
       database = try DatabaseQueue(path: path, configuration: configuration)
       try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: path)
-      try database.writeWithoutTransaction { try $0.execute(sql: "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA secure_delete=ON") }
+      try database.writeWithoutTransaction {
+        try $0.execute(sql: "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA secure_delete=ON")
+      }
       if try database.read({ try Self.migrations.hasBeenSuperseded($0) }) {
         throw WarrenError(
-          .failedPrecondition, "The worker's journal \(path) was written by a later version of Warren; start that version, or a later one")
+          .failedPrecondition,
+          "The worker's journal \(path) was written by a later version of Warren; start that version, or a later one")
       }
       try Self.migrations.migrate(database)
     } catch let error as WarrenError {
       throw error
     } catch {
       throw WarrenError(
-        .dataLoss, "The worker's journal \(path) cannot be read; move it away and start again: the manager reassigns its tasks", cause: error)
+        .dataLoss,
+        "The worker's journal \(path) cannot be read; move it away and start again: the manager reassigns its tasks",
+        cause: error)
     }
   }
 
@@ -78,14 +84,17 @@ package final class Journal: Sendable {
         attempt: record.attempt, hasStarted: record.startedIn != nil, startedIn: record.startedIn,
         restarts: record.restarts, next: record.next, stopCause: record.stopCause))
     try await database.write { database in
-      try database.execute(sql: "INSERT OR REPLACE INTO task (id, body, progress) VALUES (?, ?, ?)", arguments: [id, body, progress])
+      try database.execute(
+        sql: "INSERT OR REPLACE INTO task (id, body, progress) VALUES (?, ?, ?)", arguments: [id, body, progress])
     }
     // The write-ahead log may still have the row from before its credentials were sealed.
     if !task.sealedVolumes.isEmpty { _ = try? await database.writeWithoutTransaction { try $0.checkpoint(.truncate) } }
   }
 
   package func remove(_ task: TaskID) async throws {
-    try await database.write { database in try database.execute(sql: "DELETE FROM task WHERE id = ?", arguments: [task.rawValue]) }
+    try await database.write { database in
+      try database.execute(sql: "DELETE FROM task WHERE id = ?", arguments: [task.rawValue])
+    }
   }
 
   package func load() async throws -> [TaskRecord] {

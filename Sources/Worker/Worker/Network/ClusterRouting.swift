@@ -97,14 +97,16 @@ package actor ClusterRouting {
     // Once for each daemon: a node must not take over its administrator's address as soon as they log out.
     underlay.remoteHosts = surveyed?.remoteHosts ?? RemoteHosts.find(nameServers: network.configuration.nameServers)
     if router.peers[node] != nil, let surveyed {
-      // They decide only whether a node gets a block. Reporting each change would write to the cluster's log for nothing.
+      // They decide only whether a node gets a block. Reporting each change would write to the cluster's log for
+      // nothing.
       underlay.routes = surveyed.routes
     } else if router.peers[node] == nil {
       let bridge = network.configuration.bridge
       let filter = await ForwardFilter.find(for: network.configuration)?.first {
         !$0.interfaces.contains(bridge) && $0.interfaces != [network.configuration.links.ipv6] && !$0.isOpenedByWarren
       }
-      underlay.firewallProblem = filter.map { "the firewall \($0.table.prefix(64)) admits \(bridge) only; see: warren doctor" } ?? ""
+      underlay.firewallProblem =
+        filter.map { "the firewall \($0.table.prefix(64)) admits \(bridge) only; see: warren doctor" } ?? ""
     }
     surveyed = underlay
     return underlay

@@ -31,12 +31,17 @@ struct NameFiles: Sendable {
 
   /// Gives all containers the name servers that the node has now. Cheap when those are the same.
   func renewNameServers() {
-    let (own, bridged, routed) = (HostFiles.nodeResolver(), resolverText(isInClusterNetwork: false), resolverText(isInClusterNetwork: true))
+    let (own, bridged, routed) = (
+      HostFiles.nodeResolver(), resolverText(isInClusterNetwork: false), resolverText(isInClusterNetwork: true)
+    )
     let addresses = network.addresses
     for id in directories.names {
       let hasNamespace = FileManager.default.fileExists(atPath: network.namespacePath(id))
       // A namespace without an address has no network, or is just being connected.
-      guard let text = hasNamespace ? addresses[id].map({ network.configuration.subnet.contains($0) ? bridged : routed }) : own else { continue }
+      guard
+        let text = hasNamespace
+          ? addresses[id].map({ network.configuration.subnet.contains($0) ? bridged : routed }) : own
+      else { continue }
       // A node that has none for a moment takes none away.
       guard ResolverConfiguration.hasNameServer(text) else { continue }
       do {
@@ -63,6 +68,7 @@ struct NameFiles: Sendable {
   /// A container's `/etc/resolv.conf`.
   private func resolverText(isInClusterNetwork: Bool) -> String {
     isInClusterNetwork
-      ? ResolverConfiguration.clusterText(host: HostFiles.nodeResolver()) : HostFiles.resolver(chosen: network.configuration.nameServers)
+      ? ResolverConfiguration.clusterText(host: HostFiles.nodeResolver())
+      : HostFiles.resolver(chosen: network.configuration.nameServers)
   }
 }

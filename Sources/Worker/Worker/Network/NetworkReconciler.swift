@@ -24,7 +24,8 @@ package struct NetworkReconciler: NodeReconciler {
 
   /// For requests that were on their way when the container was taken out of service.
   private static let drainTime = Duration.milliseconds(500)
-  /// For a proxy to hear that a task stops: Traefik polls at best once a second, and waits up to two more between changes.
+  /// For a proxy to hear that a task stops: Traefik polls at best once a second, and waits up to two more between
+  /// changes.
   private static let lingerTime = Duration.seconds(5)
 
   /// Nil for a node without a cluster network.
@@ -186,11 +187,15 @@ package struct NetworkReconciler: NodeReconciler {
 
   /// Connects the container's namespace.
   /// - Returns: its address; nil with `--network none`.
-  private func connect(_ container: TaskContainer, progress: @escaping @Sendable (String) -> Void) async throws -> IPv4Address? {
+  private func connect(_ container: TaskContainer, progress: @escaping @Sendable (String) -> Void) async throws
+    -> IPv4Address?
+  {
     let task = container.task
     guard task.spec.network == .bridge else { return nil }
     if task.address == nil, task.spec.needsClusterNetwork {
-      throw WarrenError(.resourceExhausted, "task \(task.displayName) has no address; the cluster's range is full; remove a node or some tasks")
+      throw WarrenError(
+        .resourceExhausted,
+        "task \(task.displayName) has no address; the cluster's range is full; remove a node or some tasks")
     }
     let address = try await network.connect(container.id, as: task.address, fixed: task.spec.fixedAddresses)
     if task.address == nil { return address }
@@ -202,7 +207,8 @@ package struct NetworkReconciler: NodeReconciler {
 
   private func drain(_ container: TaskContainer) async throws {
     let hadPorts = try await network.firewall.withdraw(container.id)
-    // Peers keep a last backend that the managers still count on, so only a stop that those asked for is worth the wait.
+    // Peers keep a last backend that the managers still count on, so only a stop that those asked for is worth the
+    // wait.
     let wasServing = try await cluster?.drain(container.id, isPatient: !container.task.isMeantToRun) == true
     if hadPorts || wasServing { try await Task.sleep(for: container.task.lingers ? Self.lingerTime : Self.drainTime) }
   }
@@ -217,7 +223,9 @@ package struct NetworkReconciler: NodeReconciler {
   /// Undoes what a firewall that was started or reloaded has done to containers. Cheap when there was none.
   private func reopenFirewall() async {
     // The next sweep does the same, and says louder what is wrong.
-    do { try await network.firewall.reopen() } catch { logger.debug("network.not-reopened", metadata: ["error": "\(error)"]) }
+    do { try await network.firewall.reopen() } catch {
+      logger.debug("network.not-reopened", metadata: ["error": "\(error)"])
+    }
   }
 }
 

@@ -56,7 +56,9 @@ package struct WorkerOperations: NodeOperations {
       return try await runtime.attachments.attach(to: container.id, size: command.size, input: input)
     }
     guard container.state == .running else {
-      throw WarrenError(.failedPrecondition, "Task \(task) is not running (it is \(container.state)); see 'warren task inspect \(task)'")
+      throw WarrenError(
+        .failedPrecondition, "Task \(task) is not running (it is \(container.state)); see 'warren task inspect \(task)'"
+      )
     }
     // Told at once, not after the time that starting a command may take.
     _ = try await runtime.version(within: .seconds(5))
@@ -79,8 +81,11 @@ package struct WorkerOperations: NodeOperations {
     try await runtime.client.whileAnswering { try await runtime.images.export(reference) }
   }
 
-  package func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<PullProgress, any Error> {
-    let (stream, continuation) = AsyncThrowingStream<PullProgress, any Error>.makeStream(bufferingPolicy: .bufferingNewest(64))
+  package func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<
+    PullProgress, any Error
+  > {
+    let (stream, continuation) = AsyncThrowingStream<PullProgress, any Error>.makeStream(
+      bufferingPolicy: .bufferingNewest(64))
     let pull = Task {
       do {
         let image = try await runtime.client.whileAnswering {

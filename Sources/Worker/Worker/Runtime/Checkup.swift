@@ -34,7 +34,9 @@ package struct Checkup: Sendable {
     for (role, check) in checks {
       guard let check else { continue }
       var finding = Findings(check: check, countedUntil: startedAt + check.startPeriod)
-      if let health, role == .readiness ? health.isReady : health.state == .healthy { (finding.hasSucceeded, finding.isWell) = (true, true) }
+      if let health, role == .readiness ? health.isReady : health.state == .healthy {
+        (finding.hasSucceeded, finding.isWell) = (true, true)
+      }
       findings[role] = finding
     }
     if findings.isEmpty { return nil }
@@ -57,8 +59,11 @@ package struct Checkup: Sendable {
     if role == .readiness, sharesProbe { take(outcome, of: .liveness, now: now) }
     guard var finding = findings[role] else { return }
     let passed = finding.takenAt.map { now - $0 } ?? .zero
-    // So much does not pass between two probes: the clock was set, as on boards that know the time only once they have a network.
-    if passed < .zero || passed > (pause(role) + finding.check.timeout) * 3 + .seconds(60) { finding.countedUntil = finding.countedUntil + passed }
+    // So much does not pass between two probes: the clock was set, as on boards that know the time only once they have
+    // a network.
+    if passed < .zero || passed > (pause(role) + finding.check.timeout) * 3 + .seconds(60) {
+      finding.countedUntil = finding.countedUntil + passed
+    }
     finding.takenAt = now
     finding.output = outcome.isSuccess ? "" : outcome.output
     if outcome.isSuccess {
@@ -81,7 +86,8 @@ package struct Checkup: Sendable {
     let isReady = [findings[.readiness], findings[.image]].allSatisfy { $0.map { $0.isWell == true } ?? true }
     let verdicts = findings.values.map(\.isWell)
     let state: TaskHealth.State = verdicts.contains(false) ? .unhealthy : verdicts.contains(nil) ? .starting : .healthy
-    return TaskHealth(state: state, isReady: isReady, output: roles.compactMap { findings[$0]?.output }.first { !$0.isEmpty } ?? "")
+    return TaskHealth(
+      state: state, isReady: isReady, output: roles.compactMap { findings[$0]?.output }.first { !$0.isEmpty } ?? "")
   }
 
   /// Why the container has to be restarted; nil while it has not.

@@ -2,8 +2,8 @@ package import ClusterModel
 
 /// What the agent needs of a container engine: implemented by `ContainerdRuntime`, and by a fake one in tests.
 ///
-/// A container belongs to one attempt of one task. Every call may be repeated, and may be interrupted at any point by a crash:
-/// `remove` and `sweep` find whatever was left.
+/// A container belongs to one attempt of one task. Every call may be repeated, and may be interrupted at any point by a
+/// crash: `remove` and `sweep` find whatever was left.
 package protocol ContainerRuntime: Sendable {
   /// `containerd 1.6.20`. Throws when it does not answer within `limit`.
   func version(within limit: Duration) async throws -> String
@@ -39,13 +39,15 @@ package protocol ContainerRuntime: Sendable {
   func removeFiles(of task: TaskID) async throws
   /// Removes what is kept for a task across its attempts: its logs.
   func forget(_ task: TaskID) async throws
-  /// The end of the task's log, for people: at most `ExitStatus.mostLastLines`, each at most `ExitStatus.longestLastLine` bytes.
+  /// The end of the task's log, for people: at most `ExitStatus.mostLastLines`, each at most
+  /// `ExitStatus.longestLastLine` bytes.
   func lastLines(of task: TaskID) async -> [String]
   /// Everything of this node that exists in the engine.
   func containers() async throws -> [RuntimeContainer]
   /// Removes everything of this node that nobody wants. What cannot be removed now is met again by the next call.
   ///
-  /// - Parameter wanted: asked after everything there is was listed, so that what is made meanwhile is not taken for a leftover.
+  /// - Parameter wanted: asked after everything there is was listed, so that what is made meanwhile is not taken for a
+  ///   leftover.
   func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws
 
   /// Removes unused images while their disk is nearly full. Cheap otherwise.
@@ -81,7 +83,9 @@ extension TaskStatus {
   /// What holds for all attempts.
   mutating func take(_ created: CreatedContainer) {
     (imageCheck, imageDigest) = (created.imageCheck, created.imageDigest)
-    (hasMountedVolumes, anonymousVolumes, exposedPorts) = (created.hasVolumes, created.anonymousVolumes, created.exposedPorts)
+    (hasMountedVolumes, anonymousVolumes, exposedPorts) = (
+      created.hasVolumes, created.anonymousVolumes, created.exposedPorts
+    )
   }
 }
 

@@ -5,7 +5,9 @@ import HostNetwork
 import OCI
 
 extension ContainerdRuntime {
-  package func probe(_ container: TaskContainer, _ check: HealthCheck, for role: Checkup.Role) async throws -> ProbeOutcome {
+  package func probe(_ container: TaskContainer, _ check: HealthCheck, for role: Checkup.Role) async throws
+    -> ProbeOutcome
+  {
     while true {
       let frozen = try await containerStore.freezer.frozenTime(of: container.id)
       let outcome = try await probeOnce(container, check, for: role)
@@ -23,15 +25,20 @@ extension ContainerdRuntime {
       return ProbeOutcome(isSuccess: false, output: "this node does not know this check")
     }
     let isShared = container.task.spec.network == .host
-    let isPublished = container.task.spec.bridgedPorts.contains { $0.transport == .tcp && $0.containerPort == question.port }
-    // As clients reach it; else as only its own processes do, which makes no published port ready: it would lead nowhere.
+    let isPublished = container.task.spec.bridgedPorts.contains {
+      $0.transport == .tcp && $0.containerPort == question.port
+    }
+    // As clients reach it; else as only its own processes do, which makes no published port ready: it would lead
+    // nowhere.
     let loopback = role == .readiness && isPublished ? [] : ["127.0.0.1", "::1"]
     let addresses = ([container.task.status.address] + loopback).filter { !$0.isEmpty }
     return try await NetworkProbe().run(
       question, in: isShared ? nil : network.namespacePath(container.id), at: addresses, timeout: check.timeout)
   }
 
-  private func probe(_ container: TaskContainer, _ command: [String], within limit: Duration) async throws -> ProbeOutcome {
+  private func probe(_ container: TaskContainer, _ command: [String], within limit: Duration) async throws
+    -> ProbeOutcome
+  {
     do {
       return try await withDeadline(limit) { try await run(ExecCommand(arguments: command), in: container) }
     } catch is DeadlineExceeded {
@@ -43,7 +50,8 @@ extension ContainerdRuntime {
 }
 
 extension PreparedImage {
-  /// Docker's `HEALTHCHECK`, with its defaults (https://docs.docker.com/reference/dockerfile/#healthcheck); nil when there is none.
+  /// Docker's `HEALTHCHECK`, with its defaults (https://docs.docker.com/reference/dockerfile/#healthcheck); nil when
+  /// there is none.
   var healthCheck: HealthCheck? {
     guard let test = config.healthcheck?.test, let kind = test.first else { return nil }
     let command: [String]
@@ -53,7 +61,9 @@ extension PreparedImage {
     default: return nil
     }
     var check = HealthCheck(.exec(command))
-    func time(_ nanoseconds: Int64?, or usual: Duration) -> Duration { nanoseconds.flatMap { $0 > 0 ? .nanoseconds($0) : nil } ?? usual }
+    func time(_ nanoseconds: Int64?, or usual: Duration) -> Duration {
+      nanoseconds.flatMap { $0 > 0 ? .nanoseconds($0) : nil } ?? usual
+    }
     check.interval = time(config.healthcheck?.interval, or: .seconds(30))
     check.timeout = time(config.healthcheck?.timeout, or: .seconds(30))
     check.startPeriod = time(config.healthcheck?.startPeriod, or: .zero)

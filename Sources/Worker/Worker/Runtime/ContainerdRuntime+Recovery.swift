@@ -35,7 +35,9 @@ extension ContainerdRuntime {
     case .running, .paused, .unknown: return .running(pid: info.pid, address: address)
     // Answers at once, and knows more of the reason than the list does.
     case .stopped:
-      do { return .exited(try await containerStore.wait(info.id)) } catch let error as WarrenError where error.code == .notFound { return .lost }
+      do { return .exited(try await containerStore.wait(info.id)) } catch let error as WarrenError
+        where error.code == .notFound
+      { return .lost }
     case .lost: return .lost
     }
   }
@@ -63,7 +65,9 @@ extension ContainerdRuntime {
     let keptFiles = try await containerStore.keptFiles()
     let kept = await wanted()
     try await images.removeLeftovers()
-    for container in found where isOurs(container) && !kept.containers.contains(container.id) { await removeOrphan(container.id) }
+    for container in found where isOurs(container) && !kept.containers.contains(container.id) {
+      await removeOrphan(container.id)
+    }
     // This machine may have been another node, which left without its daemon. Its containers would go on writing to
     // volumes unseen. Their logs show that they were started from this data directory.
     for container in found where !isOurs(container) && container.labels[Label.task].map(logged.contains) == true {
@@ -73,7 +77,8 @@ extension ContainerdRuntime {
       await removeCredentials(from: container)
     }
     // What others made in this namespace is listed, too, and left alone.
-    for id in grouped.subtracting(found.map(\.id)).subtracting(kept.containers) where containerStore.removeEmptyCgroups(id) {
+    for id in grouped.subtracting(found.map(\.id)).subtracting(kept.containers)
+    where containerStore.removeEmptyCgroups(id) {
       logger.info("container.removed-cgroup", metadata: ["container": "\(id)"])
     }
     for (name, labels) in keptFiles {

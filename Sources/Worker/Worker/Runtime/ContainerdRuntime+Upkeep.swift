@@ -7,7 +7,8 @@ extension ContainerdRuntime {
     await images.noteUse(of: needed())
     let directory = try await images.directory()
     guard DiskSpace(of: directory)?.isLow == true else { return "" }
-    try await images.collect(while: { DiskSpace(of: directory)?.isAmple == false }, inUse: { try await imagesInUse().union(needed()) })
+    try await images.collect(
+      while: { DiskSpace(of: directory)?.isAmple == false }, inUse: { try await imagesInUse().union(needed()) })
     guard DiskSpace(of: directory)?.isLow == true else { return "" }
     return "disk pressure: \(directory) is nearly full, and no unused pulled image is left to remove; free some space"
   }

@@ -54,7 +54,9 @@ package struct ContainerdRuntime: ContainerRuntime {
 
   package func version(within limit: Duration) async throws -> String {
     do { return "containerd \(try await client.version(timeout: limit))" } catch  where isAbsence(error) {
-      throw WarrenError(.unavailable, "containerd at \(client.socketPath) does not answer; see: warren doctor", cause: (error as? WarrenError)?.cause)
+      throw WarrenError(
+        .unavailable, "containerd at \(client.socketPath) does not answer; see: warren doctor",
+        cause: (error as? WarrenError)?.cause)
     }
   }
 
@@ -83,7 +85,8 @@ package struct ContainerdRuntime: ContainerRuntime {
     var created = CreatedContainer(address: "", imageCheck: image.healthCheck, imageDigest: image.pinnableDigest)
     created.hasVolumes = !inputs.volumes.isEmpty || !container.task.paths.isEmpty
     created.anonymousVolumes = inputs.volumes.filter(\.isAnonymous).map(\.target)
-    created.exposedPorts = Array(image.config.exposedPorts.filter { ExposedPort($0) != nil }.prefix(ExposedPort.mostOfImage))
+    created.exposedPorts = Array(
+      image.config.exposedPorts.filter { ExposedPort($0) != nil }.prefix(ExposedPort.mostOfImage))
     let recipe = try recipe(container, image, inputs, created)
     if let run = container.task.run, run.isAttached {
       let process = try await AttachedProcess(recipe, isLogged: !run.isRemovedAfterwards, in: containerStore)
@@ -113,7 +116,8 @@ package struct ContainerdRuntime: ContainerRuntime {
     let policy = task.spec.container.options.pullPolicy
     let lastRetry = NIOLockedValueBox("")
     return try await images.ensure(
-      name, digest: task.imageDigest.isEmpty ? task.status.imageDigest : task.imageDigest, refresh: container.attempt == 0 && policy == .always,
+      name, digest: task.imageDigest.isEmpty ? task.status.imageDigest : task.imageDigest,
+      refresh: container.attempt == 0 && policy == .always,
       mayPull: policy != .never, login: login
     ) { update in
       // The reason stays, so that the message does not change with every retry.
@@ -134,13 +138,16 @@ package struct ContainerdRuntime: ContainerRuntime {
       id: container.id, image: image, spec: task.spec.container, hostname: task.hostname(on: configuration.node),
       network: .host, logDirectory: logDirectory(task.id))
     recipe.labels = [
-      Label.cluster: configuration.cluster.rawValue, Label.node: configuration.node.rawValue, Label.service: task.serviceName,
+      Label.cluster: configuration.cluster.rawValue, Label.node: configuration.node.rawValue,
+      Label.service: task.serviceName,
       Label.task: task.id.rawValue, Label.slot: String(task.slot), Label.attempt: String(container.attempt),
     ]
     return recipe
   }
 
-  private func recipe(_ container: TaskContainer, _ image: PreparedImage, _ inputs: ContainerInputs, _ created: CreatedContainer) throws
+  private func recipe(
+    _ container: TaskContainer, _ image: PreparedImage, _ inputs: ContainerInputs, _ created: CreatedContainer
+  ) throws
     -> ContainerRecipe
   {
     let task = container.task
@@ -188,7 +195,8 @@ package struct ContainerdRuntime: ContainerRuntime {
     var lines: [String] = []
     do {
       for try await line in LogReader(directory: logDirectory(task)).lines(LogQuery(tail: ExitStatus.mostLastLines)) {
-        lines.append(ProbeOutcome.line(String(decoding: line.bytes, as: UTF8.self)).clipped(toBytes: ExitStatus.longestLastLine))
+        lines.append(
+          ProbeOutcome.line(String(decoding: line.bytes, as: UTF8.self)).clipped(toBytes: ExitStatus.longestLastLine))
       }
     } catch {
       logger.debug("log.unreadable", metadata: ["task": "\(task)", "error": "\(error)"])

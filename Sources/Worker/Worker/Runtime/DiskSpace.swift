@@ -19,7 +19,8 @@ extension DiskSpace {
     var status = statvfs()
     guard statvfs(path, &status) == 0 else { return nil }
     self.init(
-      freeBytes: UInt64(status.f_bavail) * UInt64(status.f_frsize), totalBytes: UInt64(status.f_blocks) * UInt64(status.f_frsize),
+      freeBytes: UInt64(status.f_bavail) * UInt64(status.f_frsize),
+      totalBytes: UInt64(status.f_blocks) * UInt64(status.f_frsize),
       freeInodes: UInt64(status.f_favail), totalInodes: UInt64(status.f_files))
   }
 }

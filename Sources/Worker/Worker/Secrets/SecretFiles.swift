@@ -11,11 +11,13 @@ struct SecretFiles: Sendable {
 
   /// Runs `create` with a read-only bind mount for each file.
   func withMounts<Result>(
-    _ files: [(reference: SecretReference, data: [UInt8])], for container: String, _ create: ([Mount]) async throws -> Result
+    _ files: [(reference: SecretReference, data: [UInt8])], for container: String,
+    _ create: ([Mount]) async throws -> Result
   ) async throws -> Result {
     if files.isEmpty { return try await create([]) }
     let root = "\(directory)/\(container)"
-    try FileManager.default.createDirectory(atPath: root, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    try FileManager.default.createDirectory(
+      atPath: root, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
     defer { detach(root) }
     // Not `noexec`: a config may be a script. `noswap` needs Linux 6.4, see tmpfs(5).
     let isMounted = ["mode=0700,noswap", "mode=0700"].contains { (options: String) in
@@ -32,7 +34,9 @@ struct SecretFiles: Sendable {
 
   /// Detaches what a daemon left behind that was killed while it created a container.
   func removeLeftovers() {
-    for name in (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? [] { detach("\(directory)/\(name)") }
+    for name in (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? [] {
+      detach("\(directory)/\(name)")
+    }
   }
 
   private func detach(_ root: String) {

@@ -56,7 +56,9 @@ package actor SecretReconciler: NodeReconciler {
     }
   }
 
-  private func values(for task: ClusterTask, progress: @Sendable (String) -> Void) async throws -> [SecretValue.ID: [UInt8]] {
+  private func values(for task: ClusterTask, progress: @Sendable (String) -> Void) async throws -> [SecretValue.ID:
+    [UInt8]]
+  {
     let needs =
       task.spec.container.secretReferences.map {
         Need(id: $0.reference.valueID, description: "\($0.use.kind.noun) \($0.reference.name)")
@@ -79,7 +81,8 @@ package actor SecretReconciler: NodeReconciler {
       let reason = "waiting for a manager to send \(missing.description); \(why)"
       guard reason != told else { continue }
       told = reason
-      logger.warning("task.waiting", metadata: ["task": "\(task.id)", "name": "\(task.displayName)", "reason": "\(reason)"])
+      logger.warning(
+        "task.waiting", metadata: ["task": "\(task.id)", "name": "\(task.displayName)", "reason": "\(reason)"])
       progress(reason)
     }
     throw CancellationError()

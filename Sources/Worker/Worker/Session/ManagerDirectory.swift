@@ -40,12 +40,14 @@ struct ManagerDirectory: Equatable {
   mutating func failed(_ address: String) { failures[address] = (failures.values.max() ?? 0) + 1 }
   mutating func worked(_ address: String) { failures[address] = nil }
 
-  /// Every address once: those of last resort last, then those that never failed, by chance, according to their weights,
-  /// then the others, the one that failed last at the end.
+  /// Every address once: those of last resort last, then those that never failed, by chance, according to their
+  /// weights, then the others, the one that failed last at the end.
   /// - Parameter random: from 0 up to but not including 1.
   func order(random: () -> Double) -> [String] {
     // Efraimidis and Spirakis, "Weighted random sampling with a reservoir" (2006): sorting by u^(1/weight).
-    let known = learned.map { (address: $0.address, isLast: $0.weight <= 0, key: pow(random(), 1 / Double(max($0.weight, 1)))) }
+    let known = learned.map {
+      (address: $0.address, isLast: $0.weight <= 0, key: pow(random(), 1 / Double(max($0.weight, 1))))
+    }
     let addresses = Set(learned.map(\.address))
     // Keys of learned addresses are below 1.
     let others = seeds.filter { !addresses.contains($0) }.map { seed in

@@ -34,7 +34,8 @@ final class ManagerLink: Sendable {
   var isOver: Bool { state.withLockedValue { $0.end != nil } }
   /// Whether it ended since its manager had passed it on to another that leads no more.
   var hasLostItsLeader: Bool { state.withLockedValue { ($0.end as? WarrenError)?.reason == .leaderChanged } }
-  /// Which group of managers the other side is of, once it is open; it grows when the cluster is recovered without some.
+  /// Which group of managers the other side is of, once it is open; it grows when the cluster is recovered without
+  /// some.
   var founder: UInt64 { state.withLockedValue { $0.founder } }
   var silence: Duration { state.withLockedValue { $0.pulse.silence } }
   /// Why it is over.
@@ -115,7 +116,9 @@ final class ManagerLink: Sendable {
     }
   }
 
-  private func perform(_ start: Warren_V1_OperationStart, over: AsyncStream<Never>, _ stub: Stub, _ dial: NetworkSession.Dial) async throws {
+  private func perform(
+    _ start: Warren_V1_OperationStart, over: AsyncStream<Never>, _ stub: Stub, _ dial: NetworkSession.Dial
+  ) async throws {
     switch start.request {
     case .importVolume, .loadImages, .syncFiles, .copyTo, .exportVolume, .exportImage, .copyFrom:
       // On the session's connection, heartbeats would wait behind the archive, on a slow link for too long.
@@ -144,7 +147,8 @@ final class ManagerLink: Sendable {
 
 extension ManagerLink {
   /// Returns an operation that is to be started, and a stream that ends when it is over.
-  private func take(_ message: Warren_V1_ManagerMessage) async throws -> (Warren_V1_OperationStart, AsyncStream<Never>)? {
+  private func take(_ message: Warren_V1_ManagerMessage) async throws -> (Warren_V1_OperationStart, AsyncStream<Never>)?
+  {
     state.withLockedValue { $0.pulse.heard() }
     switch message.message {
     case .opened(let opened): wasOpened(opened)
@@ -174,7 +178,8 @@ extension ManagerLink {
 
   private func wasOpened(_ opened: Warren_V1_SessionOpened) {
     let opening = state.withLockedValue { state in
-      state.pulse.opened(workerInterval: Duration(wire: opened.workerInterval), managerInterval: Duration(wire: opened.managerInterval))
+      state.pulse.opened(
+        workerInterval: Duration(wire: opened.workerInterval), managerInterval: Duration(wire: opened.managerInterval))
       state.isOpen = true
       state.founder = opened.founder
       return state.opening.take()

@@ -9,8 +9,8 @@ import WarrenProto
 
 /// A worker's session to whichever manager takes it, over the network.
 ///
-/// It learns from each which managers there are and keeps that in the journal, so that it finds the cluster again when those it was started
-/// with are gone.
+/// It learns from each which managers there are and keeps that in the journal, so that it finds the cluster again when
+/// those it was started with are gone.
 package actor NetworkSession: ManagerSession {
   /// Prepares a connection to the manager at `host:port`.
   package typealias Dial = @Sendable (String) throws -> ManagerConnection
@@ -46,7 +46,8 @@ package actor NetworkSession: ManagerSession {
   ///   - random: from 0 up to but not including 1; which of several managers is tried first.
   ///   - refused: told whenever a manager does not take the node for what its certificate says.
   package init(
-    seeds: [String], journal: Journal, clock: any Clock<Duration> = .continuous, random: @escaping @Sendable () -> Double = { .random(in: 0..<1) },
+    seeds: [String], journal: Journal, clock: any Clock<Duration> = .continuous,
+    random: @escaping @Sendable () -> Double = { .random(in: 0..<1) },
     logger: Logger, refused: @escaping @Sendable () -> Void = {}, dial: @escaping Dial
   ) {
     self.refused = refused
@@ -58,7 +59,8 @@ package actor NetworkSession: ManagerSession {
     self.logger = logger
   }
 
-  /// What managers may ask of this node; before the first session. Apart from the initializer since it needs the agent, which needs this.
+  /// What managers may ask of this node; before the first session. Apart from the initializer since it needs the agent,
+  /// which needs this.
   package func serve(_ operations: any NodeOperations) { self.operations = operations }
 
   /// Tries each known manager once.
@@ -69,7 +71,8 @@ package actor NetworkSession: ManagerSession {
     if let last = link {
       last.end(nil)
       lastFailure = (last.failure as? WarrenError)?.message
-      // A session that is over counts against its manager, and another is tried first; unless it was only passed on to who leads no more.
+      // A session that is over counts against its manager, and another is tried first; unless it was only passed on to
+      // who leads no more.
       if last.hasLostItsLeader { again = [last.address] } else { directory.failed(last.address) }
       link = nil
     }
@@ -98,7 +101,9 @@ package actor NetworkSession: ManagerSession {
     wereAllTooSlow = !timeouts.isEmpty && !timeouts.contains(false)
     lastFailure = failures.joined(separator: " | ")
     throw WarrenError(
-      .unavailable, "no manager accepts a session of node \(node.id); \(failures.joined(separator: " | ")); its tasks keep running; retrying")
+      .unavailable,
+      "no manager accepts a session of node \(node.id); \(failures.joined(separator: " | ")); its tasks keep running; retrying"
+    )
   }
 
   private func start(_ link: ManagerLink) async throws {
@@ -123,7 +128,8 @@ package actor NetworkSession: ManagerSession {
     if heard == founder { return }
     guard heard > founder else {
       throw WarrenError(
-        .failedPrecondition, "it was removed when the cluster was recovered or restored without it, and is ignored; it must join again")
+        .failedPrecondition,
+        "it was removed when the cluster was recovered or restored without it, and is ignored; it must join again")
     }
     founder = heard
     do { try await journal.save(founder: heard) } catch {
@@ -175,7 +181,9 @@ package actor NetworkSession: ManagerSession {
   package func loadFromPeer(_ reference: String, on node: NodeID) async throws -> Bool {
     guard let link, !link.isOver else { return false }
     let client = GRPCClient(transport: try dial(link.address).transport)
-    return try await client.whileConnected { try await Warren_V1_WarrenAPI.Client(wrapping: client).loadFromPeer(reference, on: node) }
+    return try await client.whileConnected {
+      try await Warren_V1_WarrenAPI.Client(wrapping: client).loadFromPeer(reference, on: node)
+    }
   }
 
   /// Asks the manager of the session whether this node may yield the port.
@@ -231,7 +239,8 @@ package actor NetworkSession: ManagerSession {
 
   private func learn(_ list: [ManagerAddress]) async {
     guard directory.learn(list) else { return }
-    logger.info("session.managers", metadata: ["managers": "\(directory.learned.map(\.address).joined(separator: " "))"])
+    logger.info(
+      "session.managers", metadata: ["managers": "\(directory.learned.map(\.address).joined(separator: " "))"])
     do { try await journal.save(managers: directory.learned) } catch {
       logger.warning("session.managers-not-kept", metadata: ["error": "\(error)"])
     }
@@ -239,11 +248,14 @@ package actor NetworkSession: ManagerSession {
 }
 
 extension TaskStatusUpdate {
-  /// With texts as long as the manager keeps them: a registry's whole error page would make the report too large to be sent, ever.
+  /// With texts as long as the manager keeps them: a registry's whole error page would make the report too large to be
+  /// sent, ever.
   fileprivate var bounded: Warren_V1_TaskStatusUpdate {
     var update = wire
     update.status.message = update.status.message.clipped(toBytes: 4096)
-    if update.status.hasLastExit { update.status.lastExit.reason = update.status.lastExit.reason.clipped(toBytes: 4096) }
+    if update.status.hasLastExit {
+      update.status.lastExit.reason = update.status.lastExit.reason.clipped(toBytes: 4096)
+    }
     return update
   }
 }

@@ -18,7 +18,8 @@ struct OperationServer: Sendable {
   let logger: Logger
 
   /// - Parameter over: ends when the manager needs nothing more.
-  /// - Throws: when the certificate that the session was opened with counts no more: the next one is opened with that of now.
+  /// - Throws: when the certificate that the session was opened with counts no more: the next one is opened with that
+  ///   of now.
   func perform(_ start: Warren_V1_OperationStart, over: AsyncStream<Never>, _ stub: ManagerLink.Stub) async throws {
     let (inputs, arrival) = AsyncStream<Inputs>.makeStream()
     // The manager waits for this call, so a connection of its own is tried for as long as the session lasts.
@@ -50,7 +51,9 @@ struct OperationServer: Sendable {
   }
 
   private func run(_ start: Warren_V1_OperationStart, _ inputs: AsyncStream<Inputs>, _ writer: Writer) async throws {
-    guard let operations else { throw WarrenError(.unavailable, "node \(node) is starting; it does not accept requests yet; try again") }
+    guard let operations else {
+      throw WarrenError(.unavailable, "node \(node) is starting; it does not accept requests yet; try again")
+    }
     switch start.request {
     // These report their start themselves, after the step that may refuse them.
     case .logs, .exec, .runBackup, .pullImage, .exportImage, .getGrantorStatus, nil: break
@@ -62,7 +65,8 @@ struct OperationServer: Sendable {
       try await started(writer)
       for try await line in lines { try await writer.write(.with { $0.log = line.wire }) }
     case .exec(let exec):
-      let outputs = try await operations.exec(in: TaskID(exec.task), ExecCommand(wire: exec), input: Self.input(try await Self.first(inputs)))
+      let outputs = try await operations.exec(
+        in: TaskID(exec.task), ExecCommand(wire: exec), input: Self.input(try await Self.first(inputs)))
       try await started(writer)
       for try await output in outputs { try await writer.write(.with { $0.exec = output.wire }) }
     case .copyFrom(let source):
@@ -103,7 +107,8 @@ struct OperationServer: Sendable {
       let found = try await operations.hasLayer(digest)
       try await writer.write(.with { $0.hasLayer_p = found })
     case .pullImage(let pull):
-      let progress = try await operations.pullImage(pull.reference, login: start.hasLogin ? RegistryLogin(wire: start.login) : nil)
+      let progress = try await operations.pullImage(
+        pull.reference, login: start.hasLogin ? RegistryLogin(wire: start.login) : nil)
       try await started(writer)
       for try await step in progress { try await writer.write(.with { $0.progress = step.wire(on: node) }) }
     case .exportImage(let image):
@@ -134,7 +139,8 @@ struct OperationServer: Sendable {
       let usage = try await operations.usage()
       try await writer.write(.with { $0.usage.usage = usage.map { $0.wire(on: node) } })
     case .listVolumes(let volume):
-      for copy in try await operations.listVolumes(volume.dataID.isEmpty ? nil : volume.dataID, withSizes: volume.sizes) {
+      for copy in try await operations.listVolumes(volume.dataID.isEmpty ? nil : volume.dataID, withSizes: volume.sizes)
+      {
         try await writer.write(.with { $0.volume = copy.wire })
       }
     case .exportVolume(let volume):
@@ -178,7 +184,9 @@ struct OperationServer: Sendable {
     case .surveyData(let survey):
       try await write(try await operations.surveyData(paths: survey.paths), writer)
     case nil:
-      throw WarrenError(.unimplemented, "node \(node) cannot do what it was asked for; its version of Warren does not know it; upgrade Warren there")
+      throw WarrenError(
+        .unimplemented,
+        "node \(node) cannot do what it was asked for; its version of Warren does not know it; upgrade Warren there")
     }
   }
 

@@ -2,7 +2,8 @@ package import ClusterModel
 import Logging
 import NIOConcurrencyHelpers
 
-/// Performs what a `TaskMachine` decides, for one task: calls the runtime, keeps time, writes the journal, hands on reports.
+/// Performs what a `TaskMachine` decides, for one task: calls the runtime, keeps time, writes the journal, hands on
+/// reports.
 ///
 /// Cancelling its `run` leaves the container as it is: that is how the worker stops without stopping what it runs.
 package final class TaskSupervisor: Sendable {
@@ -97,8 +98,10 @@ package final class TaskSupervisor: Sendable {
           case .save:
             await end(backlog)
             let record = machine.record
-            // What is about to run is written before. All else must not wait until the disk has room: it may be what gives it back.
-            let canWait = !actions.contains(where: \.runsSomething) || actions.contains(.stop) || actions.contains(.remove)
+            // What is about to run is written before. All else must not wait until the disk has room: it may be what
+            // gives it back.
+            let canWait =
+              !actions.contains(where: \.runsSomething) || actions.contains(.stop) || actions.contains(.remove)
             if await !save(record, tries: canWait ? 1 : .max) { backlog = Task { await self.save(record) } }
           case .report(let status): around.report(TaskStatusUpdate(taskID: id, status: status))
           case .create:
@@ -113,7 +116,8 @@ package final class TaskSupervisor: Sendable {
           case .start(let isPublished): group.addTask { await self.start(container, isPublished: isPublished) }
           case .watch: group.addTask { await self.watch(container) }
           case .runPostStart: group.addTask { await self.runPostStart(container) }
-          case .probe(let role, let check, let delay): group.addTask { await self.probe(container, role, check, after: delay) }
+          case .probe(let role, let check, let delay):
+            group.addTask { await self.probe(container, role, check, after: delay) }
           case .publish(let isPublished):
             let before = publication
             let work = Task {
@@ -159,8 +163,11 @@ package final class TaskSupervisor: Sendable {
 
   @discardableResult
   private func save(_ record: TaskRecord, tries: Int = .max) async -> Bool {
-    guard await persistently("journal.write-failed", tries: tries, { try await self.around.journal.save(record) }) else { return false }
-    around.logger.trace("journal.saved", metadata: ["task": "\(id)", "state": "\(record.status.state)", "started": "\(record.startedIn != nil)"])
+    guard await persistently("journal.write-failed", tries: tries, { try await self.around.journal.save(record) })
+    else { return false }
+    around.logger.trace(
+      "journal.saved",
+      metadata: ["task": "\(id)", "state": "\(record.status.state)", "started": "\(record.startedIn != nil)"])
     return true
   }
 
@@ -245,7 +252,8 @@ package final class TaskSupervisor: Sendable {
     defer { follower?.cancel() }
     do {
       let exit = try await around.runtime.exit(of: container)
-      around.logger.info("task.exited", metadata: metadata(container, ["code": "\(exit.code)", "reason": "\(exit.reason)"]))
+      around.logger.info(
+        "task.exited", metadata: metadata(container, ["code": "\(exit.code)", "reason": "\(exit.reason)"]))
       send(.exited(exit))
     } catch {
       if Task.isCancelled { return }
@@ -265,7 +273,9 @@ package final class TaskSupervisor: Sendable {
     await work?.value
   }
 
-  private func probe(_ container: TaskContainer, _ role: Checkup.Role, _ check: HealthCheck, after delay: Duration) async {
+  private func probe(_ container: TaskContainer, _ role: Checkup.Role, _ check: HealthCheck, after delay: Duration)
+    async
+  {
     if delay > .zero, (try? await around.clock.sleep(for: delay)) == nil { return }
     var outcome: ProbeOutcome?
     do { outcome = try await around.runtime.probe(container, check, for: role) } catch {
@@ -274,7 +284,8 @@ package final class TaskSupervisor: Sendable {
     }
     if let failure = outcome, !failure.isSuccess {
       outcome?.lastLines = await around.runtime.lastLines(of: id)
-      around.logger.debug("task.unwell", metadata: metadata(container, ["check": "\(role)", "output": "\(failure.output)"]))
+      around.logger.debug(
+        "task.unwell", metadata: metadata(container, ["check": "\(role)", "output": "\(failure.output)"]))
     }
     send(.probed(role, attempt: container.attempt, outcome))
   }
@@ -312,7 +323,9 @@ package final class TaskSupervisor: Sendable {
 
   /// Repeats what must succeed for the task to go on. False when cancelled first, or after so many tries.
   @discardableResult
-  private func persistently(_ event: Logger.Message, tries: Int = .max, _ work: @Sendable () async throws -> Void) async -> Bool {
+  private func persistently(_ event: Logger.Message, tries: Int = .max, _ work: @Sendable () async throws -> Void) async
+    -> Bool
+  {
     var backoff = ExponentialBackoff(Self.pauses)
     var left = tries
     while !Task.isCancelled {
@@ -331,7 +344,9 @@ package final class TaskSupervisor: Sendable {
   }
 
   private func metadata(_ container: TaskContainer, _ more: Logger.Metadata) -> Logger.Metadata {
-    more.merging(["task": "\(id)", "name": "\(container.task.displayName)", "attempt": "\(container.attempt)"]) { own, _ in own }
+    more.merging(["task": "\(id)", "name": "\(container.task.displayName)", "attempt": "\(container.attempt)"]) {
+      own, _ in own
+    }
   }
 
   private func warn(_ event: Logger.Message, _ container: TaskContainer, _ error: any Error) {

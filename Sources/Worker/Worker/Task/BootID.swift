@@ -1,10 +1,11 @@
 import Foundation
 
-/// Which boot of its machine a process runs in: what ran in another one was ended by the machine, and is not to blame for it.
+/// Which boot of its machine a process runs in: what ran in another one was ended by the machine, and is not to blame
+/// for it.
 ///
-/// Linux names each boot of its kernel (`/proc/sys/kernel/random/boot_id`, random(4)). A machine that is a container, or made of namespaces,
-/// is started anew with its first process while the kernel goes on; so the time that one started is part of the name (proc(5), `starttime`).
-/// Neither depends on a clock that may have been set.
+/// Linux names each boot of its kernel (`/proc/sys/kernel/random/boot_id`, random(4)). A machine that is a container,
+/// or made of namespaces, is started anew with its first process while the kernel goes on; so the time that one started
+/// is part of the name (proc(5), `starttime`). Neither depends on a clock that may have been set.
 package struct BootID: RawRepresentable, Hashable, Sendable, Codable {
   /// Of a container whose record does not say it.
   package static let unknown = BootID(rawValue: "")

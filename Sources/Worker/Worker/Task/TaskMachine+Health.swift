@@ -9,7 +9,9 @@ extension TaskMachine {
     return checkup?.roles.compactMap { role in checkup?.check(role).map { .probe(role, $0, after: .zero) } } ?? []
   }
 
-  mutating func probed(_ role: Checkup.Role, _ outcome: ProbeOutcome?, since start: Timestamp, now: Timestamp) -> [Action] {
+  mutating func probed(_ role: Checkup.Role, _ outcome: ProbeOutcome?, since start: Timestamp, now: Timestamp)
+    -> [Action]
+  {
     guard var checkup, let check = checkup.check(role) else { return [] }
     if let outcome { checkup.take(outcome, of: role, now: now) }
     let lines = outcome?.lastLines ?? []
@@ -38,7 +40,9 @@ extension TaskMachine {
     record.status.health = health
     record.status.health?.lastLines = health.output.isEmpty ? [] : lastLines
     let report = Action.report(record.status)
-    guard before?.isReady != health.isReady, !record.status.isStandby else { return isNews ? [.save, report] : [report] }
+    guard before?.isReady != health.isReady, !record.status.isStandby else {
+      return isNews ? [.save, report] : [report]
+    }
     // Nothing leads to it any more before that is written down, which waits for the disk.
     return health.isReady ? [.save, .publish(true), report] : [.publish(false), .save, report]
   }

@@ -1,10 +1,10 @@
 package import ClusterModel
 
-/// Decides what happens to one task on its node. It knows no clock and does nothing itself: it takes an event and answers with actions,
-/// whose outcomes come back as events.
+/// Decides what happens to one task on its node. It knows no clock and does nothing itself: it takes an event and
+/// answers with actions, whose outcomes come back as events.
 ///
-/// At most one of `create`, `start`, `stop` and `remove` is under way at any time, and a container is always removed before the next
-/// attempt or the end.
+/// At most one of `create`, `start`, `stop` and `remove` is under way at any time, and a container is always removed
+/// before the next attempt or the end.
 package struct TaskMachine: Sendable {
   package enum Event: Sendable {
     /// First event of a task, with what the engine has of its current attempt (after a restart of the worker).
@@ -121,7 +121,9 @@ package struct TaskMachine: Sendable {
       let escalates = phase == .stopping && task.control.kills && !record.task.control.kills
       record.task.control = task.control
       record.task.paths = paths
-      (record.task.startsAfter, record.task.address, record.task.lingers) = (task.startsAfter, task.address, task.lingers)
+      (record.task.startsAfter, record.task.address, record.task.lingers) = (
+        task.startsAfter, task.address, task.lingers
+      )
       record.task.desiredState = max(record.task.desiredState, task.desiredState)
       let isResealed = record.task.takeVolumeOptions(from: task)
       let led = lead(task.isStandby)
@@ -139,7 +141,8 @@ package struct TaskMachine: Sendable {
       // Remembered, so that a restart of the worker does not run it again before it hears from a manager.
       record.task.desiredState = .remove
       return [.save] + unwantedIfSo(now: now)
-    case (.progress(let message), .creating): return message == record.status.message ? [] : [report(.preparing, message, now)]
+    case (.progress(let message), .creating):
+      return message == record.status.message ? [] : [report(.preparing, message, now)]
     case (.created(let made), .creating):
       guard isWanted else { return remove(then: .shutdown) }
       if isInterrupted { return endInterruptedAttempt() }
@@ -157,7 +160,8 @@ package struct TaskMachine: Sendable {
       let probes = beginCheckup(at: now) + duePostStart + timeoutTimer()
       let running = report(.running, "", now)
       return [running, .watch] + probes + lead(record.task.isStandby) + unwantedIfSo(now: now)
-    case (.probed(let role, record.attempt, let outcome), .running(let since)): return probed(role, outcome, since: since, now: now)
+    case (.probed(let role, record.attempt, let outcome), .running(let since)):
+      return probed(role, outcome, since: since, now: now)
     case (.broken(record.attempt, let cause, let reason), .running(let since)):
       return stop(cause, reason: reason, since: since, now: now)
     case (.postStartEnded(record.attempt, let failure), .running): return postStartEnded(failure: failure)
@@ -247,7 +251,9 @@ package struct TaskMachine: Sendable {
   private mutating func resumeWaiting(now: Timestamp) -> [Action]? {
     guard record.status.state == .waiting, let due = record.status.nextAttemptAt, due > now else { return nil }
     phase = .waiting
-    return [.report(record.status), .wait(min(due - now, max(record.task.spec.restart.delay, RestartDecider.longestDelay)))]
+    return [
+      .report(record.status), .wait(min(due - now, max(record.task.spec.restart.delay, RestartDecider.longestDelay))),
+    ]
   }
 
   /// When the task is no longer wanted: whatever leads to its end from here.
@@ -301,7 +307,8 @@ package struct TaskMachine: Sendable {
     return decide(isMachines ? .lostWithItsMachine : .exited(code: -1), ranFor: .zero, message: reason, now: now)
   }
 
-  mutating func decide(_ outcome: RestartDecider.Outcome, ranFor: Duration, message: String, now: Timestamp) -> [Action] {
+  mutating func decide(_ outcome: RestartDecider.Outcome, ranFor: Duration, message: String, now: Timestamp) -> [Action]
+  {
     if isInterrupted { return endInterruptedAttempt() }
     // The container is not to blame, so the restart policy has no say. A run never starts twice.
     if record.status.lastExit?.cause == .lostLease, record.task.run == nil {
@@ -350,7 +357,8 @@ package struct TaskMachine: Sendable {
 }
 
 extension TaskStatus {
-  /// Takes state, attempt and message of the other; what was found out before (exit, address) stays as far as it still holds.
+  /// Takes state, attempt and message of the other; what was found out before (exit, address) stays as far as it still
+  /// holds.
   fileprivate mutating func keep(_ other: TaskStatus, now: Timestamp) {
     if other.state != state || other.attempt != attempt { since = now }
     state = other.state

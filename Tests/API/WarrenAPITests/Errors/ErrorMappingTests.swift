@@ -29,6 +29,7 @@ struct ErrorMappingTests {
 
   @Test func theCauseIsTold() {
     struct Cause: Error, CustomStringConvertible { var description: String { "connection refused" } }
-    #expect(RPCError(WarrenError(.unavailable, "no answer", cause: Cause())).message == "no answer (connection refused)")
+    #expect(
+      RPCError(WarrenError(.unavailable, "no answer", cause: Cause())).message == "no answer (connection refused)")
   }
 }

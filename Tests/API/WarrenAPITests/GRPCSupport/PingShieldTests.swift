@@ -6,10 +6,14 @@ import Testing
 struct PingShieldTests {
   private static let preface = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
   private static let data: [UInt8] = [0, 0, 3, 0, 1, 0, 0, 0, 1, 7, 8, 9]
-  private static func ping(_ value: UInt8, flags: UInt8 = 0) -> [UInt8] { [0, 0, 8, 6, flags, 0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, value] }
+  private static func ping(_ value: UInt8, flags: UInt8 = 0) -> [UInt8] {
+    [0, 0, 8, 6, flags, 0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, value]
+  }
 
   /// What gets through, and what is answered, when `bytes` arrive in pieces of `size`.
-  private func send(_ bytes: [UInt8], inPiecesOf size: Int, server: Bool, limit: Int = 100) throws -> (through: [UInt8], answers: [UInt8]) {
+  private func send(_ bytes: [UInt8], inPiecesOf size: Int, server: Bool, limit: Int = 100) throws -> (
+    through: [UInt8], answers: [UInt8]
+  ) {
     let channel = EmbeddedChannel(handler: PingShield(server: server, limit: limit))
     for start in stride(from: 0, to: bytes.count, by: size) {
       try channel.writeInbound(ByteBuffer(bytes: bytes[start..<min(start + size, bytes.count)]))

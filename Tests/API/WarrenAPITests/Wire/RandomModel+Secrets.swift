@@ -20,7 +20,8 @@ extension RandomModel {
 
   mutating func nodeSecret() -> NodeSecret {
     var value = NodeSecret(
-      id: Identifier(text()), kind: pick(ClusterSecret.Kind.allCases), name: text(), data: pick([nil, [], Array(text().utf8)]))
+      id: Identifier(text()), kind: pick(ClusterSecret.Kind.allCases), name: text(),
+      data: pick([nil, [], Array(text().utf8)]))
     (value.isMemoryOnly, value.username) = (bool(), text())
     return value
   }
@@ -28,7 +29,9 @@ extension RandomModel {
   mutating func secretReferences() -> [SecretReference] {
     (0..<int(0...2)).map { _ in
       var value = SecretReference(name: text(), target: text(), mode: UInt32(int(0...0o777)))
-      (value.uid, value.gid, value.secretID, value.version) = (UInt32(int(0...9)), UInt32(int(0...9)), SecretID(text()), uint64())
+      (value.uid, value.gid, value.secretID, value.version) = (
+        UInt32(int(0...9)), UInt32(int(0...9)), SecretID(text()), uint64()
+      )
       value.isOwnedByUser = bool()
       value.unknown = unknown()
       return value

@@ -4,7 +4,9 @@ import ClusterModel
 extension RandomModel {
   mutating func statusUpdate() -> TaskStatusUpdate { TaskStatusUpdate(taskID: TaskID(text()), status: status()) }
   mutating func registryLogin() -> RegistryLogin { RegistryLogin(username: text(), password: text()) }
-  mutating func logQuery() -> LogQuery { LogQuery(follow: bool(), tail: pick([nil, 0, 9]), since: pick([nil, time()])) }
+  mutating func logQuery() -> LogQuery {
+    LogQuery(follow: bool(), tail: pick([nil, 0, 9]), since: pick([nil, time()]))
+  }
   mutating func logLine() -> LogLine { LogLine(at: time(), stream: pick([.stdout, .stderr]), bytes: bytes()) }
 
   mutating func managerAddress() -> ManagerAddress {

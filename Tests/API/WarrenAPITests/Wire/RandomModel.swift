@@ -10,15 +10,22 @@ struct RandomModel {
   mutating func int(_ range: ClosedRange<Int>) -> Int { Int.random(in: range, using: &generator) }
   mutating func bool() -> Bool { Bool.random(using: &generator) }
   mutating func pick<T>(_ values: [T]) -> T { values[int(0...values.count - 1)] }
-  mutating func text() -> String { String((0..<int(0...8)).map { _ in pick(["a", "Z", "0", "-", "ü", "日", "\u{0}", "\n"]) }) }
+  mutating func text() -> String {
+    String((0..<int(0...8)).map { _ in pick(["a", "Z", "0", "-", "ü", "日", "\u{0}", "\n"]) })
+  }
   mutating func texts() -> [String] { (0..<int(0...3)).map { _ in text() } }
   mutating func labels() -> [String: String] {
     Dictionary((0..<int(0...3)).map { _ in (text(), text()) }, uniquingKeysWith: { first, _ in first })
   }
   mutating func time() -> Timestamp {
-    pick([.epoch, Timestamp(nanosecondsSinceEpoch: -1), Timestamp(nanosecondsSinceEpoch: Int64.random(in: .min ... .max, using: &generator))])
+    pick([
+      .epoch, Timestamp(nanosecondsSinceEpoch: -1),
+      Timestamp(nanosecondsSinceEpoch: Int64.random(in: .min ... .max, using: &generator)),
+    ])
   }
-  mutating func duration() -> Duration { pick([.zero, .nanoseconds(1), .milliseconds(-1500), .nanoseconds(Int64(int(0...Int(UInt32.max))) * 1000)]) }
+  mutating func duration() -> Duration {
+    pick([.zero, .nanoseconds(1), .milliseconds(-1500), .nanoseconds(Int64(int(0...Int(UInt32.max))) * 1000)])
+  }
   mutating func uint64() -> UInt64 { pick([0, 1, .max, UInt64.random(in: 0 ... .max, using: &generator)]) }
   mutating func count() -> Int { pick([0, 1, int(0...Int(UInt32.max))]) }
   mutating func port() -> UInt16 { UInt16(int(0...65535)) }
@@ -28,11 +35,14 @@ struct RandomModel {
 
   /// Fields with numbers no message of ours has: 1000 (varint) and 1001 (bytes).
   mutating func unknown() -> UnknownFields {
-    bool() ? UnknownFields() : UnknownFields([0xC0, 0x3E, UInt8(int(0...127)), 0xCA, 0x3E, 0x02, 0x68, UInt8(int(0...255))])
+    bool()
+      ? UnknownFields() : UnknownFields([0xC0, 0x3E, UInt8(int(0...127)), 0xCA, 0x3E, 0x02, 0x68, UInt8(int(0...255))])
   }
 
   mutating func meta() -> Meta { Meta(version: uint64(), createdAt: time(), updatedAt: time()) }
-  mutating func resources() -> Resources { Resources(nanoCPUs: Int64(count()), memoryBytes: pick([0, -1, .max, Int64(count())])) }
+  mutating func resources() -> Resources {
+    Resources(nanoCPUs: Int64(count()), memoryBytes: pick([0, -1, .max, Int64(count())]))
+  }
 }
 
 extension RandomModel {
@@ -40,7 +50,8 @@ extension RandomModel {
     var value = Cluster(id: ClusterID(text()))
     value.meta = meta()
     if bool() {
-      value.authority = AuthorityRecord(roots: pick([[], [[1]], [[1, 2], []]]), links: pick([[], [[3]]]), sealedKey: pick([[], [0, 255]]))
+      value.authority = AuthorityRecord(
+        roots: pick([[], [[1]], [[1, 2], []]]), links: pick([[], [[3]]]), sealedKey: pick([[], [0, 255]]))
       value.authority?.unknown = unknown()
     }
     value.revoked = (0..<int(0...2)).map { _ in
@@ -71,7 +82,8 @@ extension RandomModel {
 
   mutating func node() -> ClusterNode {
     var description = NodeDescription(
-      hostname: text(), os: text(), architecture: text(), resources: resources(), runtimeVersion: text(), warrenVersion: text(), kernel: text())
+      hostname: text(), os: text(), architecture: text(), resources: resources(), runtimeVersion: text(),
+      warrenVersion: text(), kernel: text())
     description.featureLevel = pick([.base, .current])
     description.underlay = optional { $0.underlay() }
     description.floatingAddress = optional { $0.addressStatus() }
@@ -82,7 +94,8 @@ extension RandomModel {
       return own
     }
     description.unknown = unknown()
-    var value = ClusterNode(id: NodeID(text()), roles: pick([[], [.worker], [.manager], [.manager, .worker]]), description: description)
+    var value = ClusterNode(
+      id: NodeID(text()), roles: pick([[], [.worker], [.manager], [.manager, .worker]]), description: description)
     value.meta = meta()
     value.labels = labels()
     value.availability = pick([.active, .drain])
@@ -267,7 +280,9 @@ extension RandomModel {
     return value
   }
 
-  mutating func strategy() -> UpdatePolicy.Strategy { pick([.rolling, .blueGreen(keep: duration()), .canary(weights: [count(), count()])]) }
+  mutating func strategy() -> UpdatePolicy.Strategy {
+    pick([.rolling, .blueGreen(keep: duration()), .canary(weights: [count(), count()])])
+  }
 
   mutating func rollout() -> Rollout {
     var value = Rollout(pick([.update, .rollback]), from: uint64(), to: uint64(), at: time())
@@ -322,7 +337,8 @@ extension RandomModel {
 
   mutating func task() -> ClusterTask {
     var value = ClusterTask(
-      id: TaskID(text()), serviceID: ServiceID(text()), serviceName: text(), slot: count(), revision: uint64(), spec: taskSpec())
+      id: TaskID(text()), serviceID: ServiceID(text()), serviceName: text(), slot: count(), revision: uint64(),
+      spec: taskSpec())
     value.meta = meta()
     value.nodeID = pick([nil, "n1"])
     value.desiredState = pick([.running, .shutdown, .remove])

@@ -107,8 +107,10 @@ struct WireRoundTripTests {
     for seed: UInt64 in 1...200 {
       var random = RandomModel(seed: seed)
       let tasks = (0..<random.int(0...20)).map { _ in random.task() }
-      var assignment: Assignment = random.bool() ? .complete(tasks) : .change(updated: tasks, removed: random.texts().map { TaskID($0) })
-      assignment.secrets = Changes(updated: (0..<random.int(0...3)).map { _ in random.nodeSecret() }, removed: random.texts().map { .init($0) })
+      var assignment: Assignment =
+        random.bool() ? .complete(tasks) : .change(updated: tasks, removed: random.texts().map { TaskID($0) })
+      assignment.secrets = Changes(
+        updated: (0..<random.int(0...3)).map { _ in random.nodeSecret() }, removed: random.texts().map { .init($0) })
       assignment.network = Changes(updated: random.list { $0.networkRecord() }, removed: random.texts())
       assignment.catalog = Changes(updated: random.list { $0.catalogRecord() }, removed: random.texts())
       assignment.ingress = Changes(updated: random.list { $0.ingressRecord() }, removed: random.texts())
@@ -145,7 +147,9 @@ struct WireRoundTripTests {
     for input: ExecInput in [.stdin([1, 2]), .resize(TerminalSize(columns: 80, rows: 24)), .stdinClosed] {
       #expect(try ExecInput(wire: input.wire) == input)
     }
-    for output: ExecOutput in [.stdout([1]), .stderr([]), .exit(137), .exit(-1)] { #expect(ExecOutput(wire: output.wire) == output) }
+    for output: ExecOutput in [.stdout([1]), .stderr([]), .exit(137), .exit(-1)] {
+      #expect(ExecOutput(wire: output.wire) == output)
+    }
     #expect(try ExecInput(wire: Warren_V1_ExecRequest()) == nil)
     var start = Warren_V1_ExecRequest()
     start.start = Warren_V1_ExecStart()

@@ -27,9 +27,12 @@ struct WireVersionTests {
 
     let again = try ClusterService(wire: service).wire
     let kept = [
-      again.unknownFields, again.spec.unknownFields, again.spec.task.unknownFields, again.spec.task.container.unknownFields,
-      again.spec.task.container.mounts[0].unknownFields, again.spec.task.ports[0].unknownFields, again.spec.task.restart.unknownFields,
-      again.spec.task.placement.unknownFields, again.spec.task.limits.unknownFields, again.spec.task.reservations.unknownFields,
+      again.unknownFields, again.spec.unknownFields, again.spec.task.unknownFields,
+      again.spec.task.container.unknownFields,
+      again.spec.task.container.mounts[0].unknownFields, again.spec.task.ports[0].unknownFields,
+      again.spec.task.restart.unknownFields,
+      again.spec.task.placement.unknownFields, again.spec.task.limits.unknownFields,
+      again.spec.task.reservations.unknownFields,
       again.spec.task.container.ulimits.first?.unknownFields ?? .init(),
     ]
     for (position, fields) in kept.enumerated() { #expect(Array(fields.data) == newer, "message \(position)") }
@@ -54,7 +57,8 @@ struct WireVersionTests {
     #expect(Array(node.wire.description_p.unknownFields.data) == [0xC0, 0x3E, 0x08])
   }
 
-  /// Each reader counts their levels, and what the field is kept in may add some: a manager that took a node's could not read its own log.
+  /// Each reader counts their levels, and what the field is kept in may add some: a manager that took a node's could
+  /// not read its own log.
   @Test func groupsAreNotKept() throws {
     let group: [UInt8] = [0xC3, 0x3E, 0xC4, 0x3E]
     var wire = Warren_V1_Node()
@@ -67,7 +71,8 @@ struct WireVersionTests {
     let text = String(repeating: "x", count: 1000)
     var container = ContainerSpec(image: text)
     container.env = [text, text]
-    var task = ClusterTask(id: "t", serviceID: "s", serviceName: "s", slot: 1, revision: 1, spec: TaskSpec(container: container))
+    var task = ClusterTask(
+      id: "t", serviceID: "s", serviceName: "s", slot: 1, revision: 1, spec: TaskSpec(container: container))
     task.spec.readiness = HealthCheck(.exec([text, text]))
     task.spec.liveness = HealthCheck(.http(port: 80, path: text))
     task.status.message = text
@@ -87,7 +92,8 @@ struct WireVersionTests {
     spec.task.container.image = "nginx"
     #expect(
       try ServiceSpec(wire: spec)
-        == ServiceSpec(name: "web", mode: .replicated(replicas: 2), task: TaskSpec(container: ContainerSpec(image: "nginx"))))
+        == ServiceSpec(
+          name: "web", mode: .replicated(replicas: 2), task: TaskSpec(container: ContainerSpec(image: "nginx"))))
     #expect(try ClusterTask(wire: Warren_V1_Task()).status == TaskStatus())
     #expect(try ClusterTask(wire: Warren_V1_Task()).nodeID == nil)
   }
@@ -99,7 +105,9 @@ struct WireVersionTests {
     }
     var spec = Warren_V1_TaskSpec()
     spec.network = .UNRECOGNIZED(9)
-    #expect(refusal { _ = try TaskSpec(wire: spec) }.hasPrefix("invalidArgument TaskSpec.network has the value 9, which this version"))
+    #expect(
+      refusal { _ = try TaskSpec(wire: spec) }.hasPrefix(
+        "invalidArgument TaskSpec.network has the value 9, which this version"))
     var status = Warren_V1_TaskStatus()
     status.state = .UNRECOGNIZED(300)
     #expect(refusal { _ = try TaskStatus(wire: status) }.contains("TaskStatus.state has the value 300"))
@@ -114,7 +122,8 @@ struct WireVersionTests {
   }
 
   @Test(arguments: [
-    (Int64.max, Int32(999_999_999), Int64.max), (Int64.min, 0, .min), (9_223_372_036, 999_999_999, 9_223_372_036_000_000_000), (-1, 999_999_999, -1),
+    (Int64.max, Int32(999_999_999), Int64.max), (Int64.min, 0, .min),
+    (9_223_372_036, 999_999_999, 9_223_372_036_000_000_000), (-1, 999_999_999, -1),
     (0, 0, 0),
   ])
   func timesBeyondTheModelAreCut(seconds: Int64, nanos: Int32, expected: Int64) {

@@ -39,11 +39,15 @@ struct APIFixture: Sendable {
     overview: RaftOverview = .alone
   ) -> ManagerAPI {
     ManagerAPI(
-      store: store, log: log, rollCall: { overview }, identity: .init(node: nodeID, raftAddress: "edge-1:7946", version: "1.2.3"),
+      store: store, log: log, rollCall: { overview },
+      identity: .init(node: nodeID, raftAddress: "edge-1:7946", version: "1.2.3"),
       localNode: node, workers: workers)
   }
 
-  static func run(managerOnly: Bool = false, interceptors: [any ServerInterceptor] = [], _ body: @Sendable (APIFixture) async throws -> Void)
+  static func run(
+    managerOnly: Bool = false, interceptors: [any ServerInterceptor] = [],
+    _ body: @Sendable (APIFixture) async throws -> Void
+  )
     async throws
   {
     let directory = try temporaryDirectory()
@@ -60,7 +64,9 @@ struct APIFixture: Sendable {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await server.run() }
       try await WarrenClient.connected(to: path) { client in
-        try await body(APIFixture(directory: directory, store: store, log: log, node: node, workers: workers, client: client, lines: lines))
+        try await body(
+          APIFixture(
+            directory: directory, store: store, log: log, node: node, workers: workers, client: client, lines: lines))
       }
       group.cancelAll()
     }
@@ -70,7 +76,8 @@ struct APIFixture: Sendable {
 extension APIFixture {
   /// Serves another store, on a socket of its own.
   static func withServer<Result: Sendable>(
-    _ store: ClusterStore, _ log: any ReplicatedLog, workers: ConnectedWorkers = ConnectedWorkers(), overview: RaftOverview = .alone,
+    _ store: ClusterStore, _ log: any ReplicatedLog, workers: ConnectedWorkers = ConnectedWorkers(),
+    overview: RaftOverview = .alone,
     _ body: @Sendable (WarrenClient) async throws -> Result
   ) async throws -> Result {
     let directory = try temporaryDirectory()
@@ -86,16 +93,19 @@ extension APIFixture {
   }
 
   static func spec(_ name: String, replicas: Int = 1) -> ServiceSpec {
-    ServiceSpec(name: name, mode: .replicated(replicas: replicas), task: TaskSpec(container: ContainerSpec(image: "nginx")))
+    ServiceSpec(
+      name: name, mode: .replicated(replicas: replicas), task: TaskSpec(container: ContainerSpec(image: "nginx")))
   }
 
   /// Puts a task of the service as the loops would.
   @discardableResult
   func addTask(
-    _ id: TaskID, of service: ClusterService, slot: Int = 1, state: TaskState = .running, node: NodeID? = APIFixture.nodeID
+    _ id: TaskID, of service: ClusterService, slot: Int = 1, state: TaskState = .running,
+    node: NodeID? = APIFixture.nodeID
   ) async throws -> ClusterTask {
     var task = ClusterTask(
-      id: id, serviceID: service.id, serviceName: service.spec.name, slot: slot, revision: service.revision, spec: service.spec.task)
+      id: id, serviceID: service.id, serviceName: service.spec.name, slot: slot, revision: service.revision,
+      spec: service.spec.task)
     task.nodeID = node
     task.status = TaskStatus(state: state, message: "as the test says", since: Timestamp(seconds: 1_700_000_001))
     let new = task

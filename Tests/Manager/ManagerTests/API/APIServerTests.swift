@@ -16,7 +16,8 @@ import WarrenAPI
 @Suite(.timeLimit(.minutes(10))) struct APIServerTests {
   private static func server(at path: String) throws -> APIServer {
     let store = ClusterStore(now: { .epoch })
-    return try APIServer(api: APIFixture.api(store, InstantLog(store: store), nil), socketPath: path, logger: APIFixture.logger)
+    return try APIServer(
+      api: APIFixture.api(store, InstantLog(store: store), nil), socketPath: path, logger: APIFixture.logger)
   }
 
   @Test func theSocketIsForItsOwnerAndGroupOnly() async throws {
@@ -47,7 +48,9 @@ import WarrenAPI
     let server = try Self.server(at: path)
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await server.run() }
-      try await WarrenClient.connected(to: path) { client in _ = try await client.call { try await $0.getClusterInfo(.init()) } }
+      try await WarrenClient.connected(to: path) { client in
+        _ = try await client.call { try await $0.getClusterInfo(.init()) }
+      }
       group.cancelAll()
     }
     #expect(!FileManager.default.fileExists(atPath: path))
@@ -61,7 +64,9 @@ import WarrenAPI
     let refusal = await failure { _ = try Self.server(at: path) }
     #expect(refusal?.message.contains("\(path) is not a socket") == true)
     #expect(try Data(contentsOf: URL(fileURLWithPath: path)) == Data("x".utf8))
-    #expect(await failure { _ = try Self.server(at: "\(directory)/" + String(repeating: "x", count: 120)) }?.code == .invalidArgument)
+    #expect(
+      await failure { _ = try Self.server(at: "\(directory)/" + String(repeating: "x", count: 120)) }?.code
+        == .invalidArgument)
   }
 
   @Test func whenNobodyListensTheClientSaysWhatToDo() async throws {
@@ -109,14 +114,19 @@ import WarrenAPI
       func refusal(bytes: Int) async -> WarrenError? {
         var spec = APIFixture.spec("web").wire
         spec.task.container.args = Array(repeating: String(repeating: "x", count: 100_000), count: bytes / 100_000)
-        return await failure { [spec] in try await fixture.client.call { _ = try await $0.createService(.with { $0.spec = spec }) } }
+        return await failure { [spec] in
+          try await fixture.client.call { _ = try await $0.createService(.with { $0.spec = spec }) }
+        }
       }
       let large = await refusal(bytes: RequestLimit.mostBytes / 2)
       #expect(large?.code == .invalidArgument)
-      #expect(large?.message.contains("service is too large; its strings are 20") == true, "\(large?.message ?? "accepted")")
+      #expect(
+        large?.message.contains("service is too large; its strings are 20") == true, "\(large?.message ?? "accepted")")
       let tooLarge = await refusal(bytes: 2 * RequestLimit.mostBytes)
       #expect(tooLarge?.code == .invalidArgument)
-      #expect(tooLarge?.message.contains("the request CreateService is too large; it has 83") == true, "\(tooLarge?.message ?? "accepted")")
+      #expect(
+        tooLarge?.message.contains("the request CreateService is too large; it has 83") == true,
+        "\(tooLarge?.message ?? "accepted")")
       #expect(tooLarge?.message.contains("at most 4194304 (4MiB)") == true, "\(tooLarge?.message ?? "accepted")")
       let chunk = await failure {
         try await fixture.client.stream { stub in
@@ -152,7 +162,9 @@ import WarrenAPI
       #expect(fixture.logLines.isEmpty)
 
       struct Unforeseen: Error, CustomStringConvertible { let description = "secret detail" }
-      let errors: [any Error] = [Unforeseen(), WarrenError(.internalError, "the log failed; start again", cause: Unforeseen())]
+      let errors: [any Error] = [
+        Unforeseen(), WarrenError(.internalError, "the log failed; start again", cause: Unforeseen()),
+      ]
       for error in errors {
         fixture.log.fail(with: error)
         let refusal = await failure { _ = try await fixture.client.createService(APIFixture.spec("web")) }
@@ -171,7 +183,8 @@ import WarrenAPI
     try await APIFixture.run { fixture in
       let path = "\(fixture.directory)/other.sock"
       let server = try APIServer(
-        api: APIFixture.api(fixture.store, fixture.log, fixture.node), socketPath: path, shutdownGrace: .seconds(3600), logger: APIFixture.logger)
+        api: APIFixture.api(fixture.store, fixture.log, fixture.node), socketPath: path, shutdownGrace: .seconds(3600),
+        logger: APIFixture.logger)
       let group = ServiceGroup(services: [server], logger: APIFixture.logger)
       let web = try await fixture.client.createService(APIFixture.spec("web"))
       try await fixture.addTask("t1", of: web)
@@ -180,7 +193,8 @@ import WarrenAPI
       try await withThrowingTaskGroup(of: Void.self) { tasks in
         tasks.addTask { try await group.run() }
         try await WarrenClient.connected(to: path, patience: .seconds(60)) { client in
-          let follow: @Sendable (@Sendable (WarrenClient.Stub) async throws -> Void) async -> WarrenError.Code? = { body in
+          let follow: @Sendable (@Sendable (WarrenClient.Stub) async throws -> Void) async -> WarrenError.Code? = {
+            body in
             await failure { try await client.stream { try await body($0) } }?.code
           }
           async let watch = follow {
@@ -190,7 +204,9 @@ import WarrenAPI
           }
           async let events = follow {
             try await $0.streamEvents(.with { $0.follow = true }) {
-              for try await event in $0.messages where event.action == "created" && event.kind == .service { open.withLockedValue { $0 += 1 } }
+              for try await event in $0.messages where event.action == "created" && event.kind == .service {
+                open.withLockedValue { $0 += 1 }
+              }
             }
           }
           async let logs = follow {

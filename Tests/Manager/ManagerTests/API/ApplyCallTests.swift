@@ -8,7 +8,9 @@ import WarrenProto
 @testable import Stacks
 
 @Suite(.timeLimit(.minutes(10))) struct ApplyCallTests {
-  private static func request(_ changes: [(ServiceSpec, UInt64)], id: String = "", dryRun: Bool = false) -> Warren_V1_ApplyServicesRequest {
+  private static func request(_ changes: [(ServiceSpec, UInt64)], id: String = "", dryRun: Bool = false)
+    -> Warren_V1_ApplyServicesRequest
+  {
     .with {
       $0.changes = changes.map { spec, version in
         .with {
@@ -21,21 +23,24 @@ import WarrenProto
     }
   }
 
-  private static func apply(_ client: WarrenClient, _ changes: [(ServiceSpec, UInt64)]) async throws -> [ClusterService] {
+  private static func apply(_ client: WarrenClient, _ changes: [(ServiceSpec, UInt64)]) async throws -> [ClusterService]
+  {
     try await client.call { try await $0.applyServices(request(changes)) }.services.map { try ClusterService(wire: $0) }
   }
 
   @Test func severalAreOneTransaction() async throws {
     try await APIFixture.run { fixture in
       let before = fixture.log.count
-      let made = try await Self.apply(fixture.client, [(APIFixture.spec("web", replicas: 2), 0), (APIFixture.spec("db"), 0)])
+      let made = try await Self.apply(
+        fixture.client, [(APIFixture.spec("web", replicas: 2), 0), (APIFixture.spec("db"), 0)])
       #expect(made.map(\.spec.name) == ["web", "db"] && fixture.log.count == before + 1)
       #expect(Set(made.map(\.meta.version)).count == 1)
 
       var web = made[0].spec
       web.task.container.image = "nginx:2"
       let changed = try await Self.apply(
-        fixture.client, [(web, made[0].meta.version), (made[1].spec, made[1].meta.version), (APIFixture.spec("cache"), 0)])
+        fixture.client,
+        [(web, made[0].meta.version), (made[1].spec, made[1].meta.version), (APIFixture.spec("cache"), 0)])
       #expect(changed.map(\.revision) == [2, 1, 1] && changed[0].rollout?.state == .running)
       #expect(changed[1].meta.version == made[1].meta.version, "what is so already is not written")
       #expect(fixture.log.count == before + 2)
@@ -54,7 +59,9 @@ import WarrenProto
       let before = (fixture.log.count, fixture.store.view)
       func refuses(_ code: WarrenError.Code, _ part: String, _ changes: [(ServiceSpec, UInt64)]) async {
         let refusal = await failure { _ = try await Self.apply(client, changes) }
-        #expect(refusal?.code == code && refusal?.message.contains(part) == true, "\(part): \(refusal?.message ?? "accepted")")
+        #expect(
+          refusal?.code == code && refusal?.message.contains(part) == true, "\(part): \(refusal?.message ?? "accepted")"
+        )
       }
       let new = (APIFixture.spec("new"), UInt64(0))
       var bad = APIFixture.spec("bad")
@@ -81,7 +88,9 @@ import WarrenProto
 
       _ = try await client.deleteService("web")
       await refuses(.alreadyExists, "it is being deleted", [new, (web.spec, 0)])
-      await refuses(.failedPrecondition, "is being deleted", [new, (web.spec, fixture.store.view.service(named: "web")?.meta.version ?? 0)])
+      await refuses(
+        .failedPrecondition, "is being deleted",
+        [new, (web.spec, fixture.store.view.service(named: "web")?.meta.version ?? 0)])
       #expect(fixture.store.view.service(named: "new") == nil)
     }
   }
@@ -111,7 +120,8 @@ import WarrenProto
       let second = try await stub.applyServices(request).services
       #expect(first == second && fixture.store.view.services.count == 2)
       _ = try await fixture.client.scaleService("web", to: 7)
-      #expect(try await stub.applyServices(request).services[0].spec.replicated.replicas == 7, "what came after it stays")
+      #expect(
+        try await stub.applyServices(request).services[0].spec.replicated.replicas == 7, "what came after it stays")
     }
   }
 
@@ -126,7 +136,8 @@ import WarrenProto
       #expect(services.map(\.revision) == [2, 1] && services.map(\.spec.name) == ["web", "db"])
       #expect(fixture.log.count == before.0 && fixture.store.view == before.1)
       let stale = Self.request([(changed, web.meta.version + 1)], dryRun: true)
-      #expect(await failure { try await fixture.client.call { _ = try await $0.applyServices(stale) } }?.code == .conflict)
+      #expect(
+        await failure { try await fixture.client.call { _ = try await $0.applyServices(stale) } }?.code == .conflict)
     }
   }
 
@@ -136,7 +147,9 @@ import WarrenProto
       var web = APIFixture.spec("web")
       web.startsAfter = ["db"]
       _ = try await fixture.client.createService(web)
-      func waits() async throws -> [String] { try await fixture.client.call { try await $0.getService(.with { $0.id = "web" }) }.service.waitingFor }
+      func waits() async throws -> [String] {
+        try await fixture.client.call { try await $0.getService(.with { $0.id = "web" }) }.service.waitingFor
+      }
       #expect(try await waits() == ["db"])
       #expect(fixture.store.view.service(named: "web")?.wire.waitingFor == [], "it is not stored")
       try await fixture.addTask("t1", of: db)

@@ -9,7 +9,9 @@ import WarrenProto
 @Suite(.timeLimit(.minutes(10))) struct EventCallTests {
   private static func past(_ client: WarrenClient, _ kinds: [Warren_V1_ObjectKind] = []) async throws -> [String] {
     try await client.stream { stub in
-      try await stub.streamEvents(.with { $0.kinds = kinds }) { try await $0.messages.reduce(into: []) { $0.append("\($1.name) \($1.action)") } }
+      try await stub.streamEvents(.with { $0.kinds = kinds }) {
+        try await $0.messages.reduce(into: []) { $0.append("\($1.name) \($1.action)") }
+      }
     }
   }
 
@@ -63,7 +65,8 @@ import WarrenProto
       #expect(
         all.map { "\($0.name) \($0.action)\($0.message.isEmpty ? "" : ": " + $0.message)" } == [
           "web created", "web.1 created: as the test says", "web.1 rejected: port 80 is taken", "web.1 standing-by",
-          "web scaled: replicas 2 → 3", "edge-1 joined", "edge-1 up", "edge-1 down: silent", "edge-1 role-changed: manager, worker", "web deleting",
+          "web scaled: replicas 2 → 3", "edge-1 joined", "edge-1 up", "edge-1 down: silent",
+          "edge-1 role-changed: manager, worker", "web deleting",
           "web.1 removed",
         ])
       #expect(all.dropFirst().map(\.index) == all.dropFirst().map(\.index).sorted())

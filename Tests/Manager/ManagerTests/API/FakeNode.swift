@@ -25,7 +25,9 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
       $0.followers[task]?.yield(line)
     }
   }
-  func breakLog(of task: TaskID, _ error: WarrenError) { state.withLockedValue { $0.followers[task]?.finish(throwing: error) } }
+  func breakLog(of task: TaskID, _ error: WarrenError) {
+    state.withLockedValue { $0.followers[task]?.finish(throwing: error) }
+  }
   func endLog(of task: TaskID) { state.withLockedValue { $0.followers[task]?.finish() } }
   func isFollowed(_ task: TaskID) -> Bool { state.withLockedValue { $0.followers[task] != nil } }
 
@@ -41,7 +43,9 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
   }
 
   /// An echo: what comes in goes out; ends with the number of bytes when the input is closed.
-  func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<ExecOutput, any Error> {
+  func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<
+    ExecOutput, any Error
+  > {
     state.withLockedValue { $0.commands.append((task, command)) }
     if command.arguments == ["missing"] { throw WarrenError(.notFound, "no program missing in the image") }
     let (stream, continuation) = AsyncThrowingStream.makeStream(of: ExecOutput.self)
@@ -78,10 +82,14 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
     return [NodeImage(reference: Self.image.name, digest: digest, sizeBytes: 5, createdAt: .epoch)]
   }
 
-  func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<PullProgress, any Error> {
+  func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<
+    PullProgress, any Error
+  > {
     AsyncThrowingStream {
       $0.yield(PullProgress(message: "pulling", doneBytes: 1, totalBytes: 2))
-      $0.yield(PullProgress(message: "done", image: NodeImage(reference: reference, digest: "sha256:2", sizeBytes: 2, createdAt: .epoch)))
+      $0.yield(
+        PullProgress(
+          message: "done", image: NodeImage(reference: reference, digest: "sha256:2", sizeBytes: 2, createdAt: .epoch)))
       $0.finish()
     }
   }
@@ -96,7 +104,8 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
 
   func usage() -> [ResourceUsage] {
     var usage = ResourceUsage()
-    usage.owner = ResourceUsage.Owner(task: TaskID("t1"), container: "t1-0", service: "shop_web", stack: "shop", slot: 2)
+    usage.owner = ResourceUsage.Owner(
+      task: TaskID("t1"), container: "t1-0", service: "shop_web", stack: "shop", slot: 2)
     (usage.cpuSeconds, usage.memoryBytes, usage.processes) = (1.5, 4096, 3)
     return [ResourceUsage(), usage]
   }

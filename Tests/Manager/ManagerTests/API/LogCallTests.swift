@@ -11,8 +11,12 @@ import WarrenProto
     LogLine(at: Timestamp(seconds: second), stream: stream, bytes: Array(text.utf8))
   }
 
-  private static func read(_ client: WarrenClient, _ request: Warren_V1_ServiceLogsRequest) async throws -> [Warren_V1_LogEntry] {
-    try await client.stream { try await $0.serviceLogs(request) { try await $0.messages.reduce(into: []) { $0.append($1) } } }
+  private static func read(_ client: WarrenClient, _ request: Warren_V1_ServiceLogsRequest) async throws
+    -> [Warren_V1_LogEntry]
+  {
+    try await client.stream {
+      try await $0.serviceLogs(request) { try await $0.messages.reduce(into: []) { $0.append($1) } }
+    }
   }
 
   private static func text(_ entry: Warren_V1_LogEntry) -> String { String(decoding: entry.line, as: UTF8.self) }
@@ -112,7 +116,8 @@ import WarrenProto
           })
       }
       try await fixture.until { fixture.node.isFollowed("t1") && fixture.node.isFollowed("t2") }
-      fixture.node.breakLog(of: "t2", WarrenError(.unavailable, "the file cannot be read; the disk is gone; look at it"))
+      fixture.node.breakLog(
+        of: "t2", WarrenError(.unavailable, "the file cannot be read; the disk is gone; look at it"))
       #expect(await refusal?.message == "the file cannot be read; the disk is gone; look at it")
     }
   }
@@ -133,7 +138,9 @@ import WarrenProto
                 $0.service = "web"
                 $0.follow = true
               }
-            ) { response in for try await entry in response.messages { texts.withLockedValue { $0.append(Self.text(entry)) } } }
+            ) { response in
+              for try await entry in response.messages { texts.withLockedValue { $0.append(Self.text(entry)) } }
+            }
           }
         }
         try await fixture.until { fixture.node.isFollowed("t1") }

@@ -26,7 +26,9 @@ import WarrenProto
     }
   }
 
-  private static func remove(_ fixture: APIFixture, _ id: String, force: Bool = false, request: String = "") async throws {
+  private static func remove(_ fixture: APIFixture, _ id: String, force: Bool = false, request: String = "")
+    async throws
+  {
     _ = try await fixture.client.call {
       try await $0.removeNode(.with { ($0.id, $0.force, $0.requestID) = (id, force, request) })
     }
@@ -62,7 +64,9 @@ import WarrenProto
       let manager = second
       try await fixture.store.update { try $0.put(manager) }
       func remove() async throws -> Bool {
-        try await fixture.client.call { try await $0.removeNode(.with { ($0.id, $0.force, $0.requestID) = ("m2", true, "r1") }) }.underWay
+        try await fixture.client.call {
+          try await $0.removeNode(.with { ($0.id, $0.force, $0.requestID) = ("m2", true, "r1") })
+        }.underWay
       }
       #expect(try await remove())
       #expect(fixture.store.view.node("m2")?.leaving == true)
@@ -93,7 +97,9 @@ import WarrenProto
                 if isRemoved {
                   _ = try await client.call { try await $0.removeNode(.with { ($0.id, $0.force) = (id, true) }) }
                 } else {
-                  _ = try await client.call { try await $0.changeNodeRole(.with { ($0.id, $0.role, $0.force) = (id, .worker, true) }) }
+                  _ = try await client.call {
+                    try await $0.changeNodeRole(.with { ($0.id, $0.role, $0.force) = (id, .worker, true) })
+                  }
                 }
               }?.message
             }
@@ -163,12 +169,15 @@ import WarrenProto
       let worker = try #require(fixture.store.view.node("w1"))
       try await Self.remove(fixture, "w1", force: true)
       let dispatcher = Dispatcher(store: fixture.store, logger: APIFixture.logger)
-      #expect(await failure { _ = try await dispatcher.openSession(node: worker) }?.message.contains("was removed") == true)
+      #expect(
+        await failure { _ = try await dispatcher.openSession(node: worker) }?.message.contains("was removed") == true)
       // Of a worker elsewhere the keys are not known here.
       var keyless = worker
       keyless.keys = []
       let elsewhere = keyless
-      #expect(await failure { _ = try await dispatcher.openSession(node: elsewhere, isHere: false) }?.message.contains("was removed") == true)
+      #expect(
+        await failure { _ = try await dispatcher.openSession(node: elsewhere, isHere: false) }?.message.contains(
+          "was removed") == true)
       #expect(fixture.store.view.node("w1") == nil)
     }
   }
@@ -177,11 +186,15 @@ import WarrenProto
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       func change(_ id: String, _ role: Warren_V1_Role) async throws -> ClusterNode {
-        let answer = try await fixture.client.call { try await $0.changeNodeRole(.with { ($0.id, $0.role) = (id, role) }) }
+        let answer = try await fixture.client.call {
+          try await $0.changeNodeRole(.with { ($0.id, $0.role) = (id, role) })
+        }
         return try ClusterNode(wire: answer.node)
       }
       let promoted = try await change("w1", .manager)
-      #expect(promoted.roles == [.manager, .worker] && promoted.memberID == 5 && fixture.store.view.cluster?.lastMemberID == 5)
+      #expect(
+        promoted.roles == [.manager, .worker] && promoted.memberID == 5 && fixture.store.view.cluster?.lastMemberID == 5
+      )
       #expect(try await change("w1", .manager).memberID == 5, "done twice, it is the same")
       let demoted = try await change("w1", .worker)
       #expect(demoted.roles == [.worker] && demoted.memberID == 5, "until it is no member of Raft")

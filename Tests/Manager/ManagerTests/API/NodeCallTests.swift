@@ -14,7 +14,9 @@ import WarrenProto
   private static func exec(_ client: WarrenClient, _ messages: [Warren_V1_ExecRequest]) async throws -> [ExecOutput] {
     try await client.stream { stub in
       try await stub.exec(requestProducer: { for message in messages { try await $0.write(message) } }) { response in
-        try await response.messages.reduce(into: []) { outputs, message in if let output = ExecOutput(wire: message) { outputs.append(output) } }
+        try await response.messages.reduce(into: []) { outputs, message in
+          if let output = ExecOutput(wire: message) { outputs.append(output) }
+        }
       }
     }
   }
@@ -35,7 +37,9 @@ import WarrenProto
         $0.tty = true
         $0.size = TerminalSize(columns: 80, rows: 24).wire
       }
-      let inputs: [ExecInput] = [.stdin([1, 2, 3]), .resize(TerminalSize(columns: 10, rows: 5)), .stdin([4]), .stdinClosed]
+      let inputs: [ExecInput] = [
+        .stdin([1, 2, 3]), .resize(TerminalSize(columns: 10, rows: 5)), .stdin([4]), .stdinClosed,
+      ]
       let outputs = try await Self.exec(fixture.client, [start] + inputs.map(\.wire))
       #expect(outputs == [.stdout([1, 2, 3]), .stderr(Array("10x5".utf8)), .stdout([4]), .exit(4)])
       let (task, command) = try #require(fixture.node.state.withLockedValue { $0.commands.first })
@@ -65,8 +69,12 @@ import WarrenProto
       await refuses(.invalidArgument, "no command") { $0.task = "up" }
       await refuses(.invalidArgument, "exactly one of task and service") { $0.command = ["ls"] }
       await refuses(.notFound, "task \"nope\"") { ($0.task, $0.command) = ("nope", ["ls"]) }
-      await refuses(.failedPrecondition, "task idle.1 is not running; it is waiting (as the test says)") { ($0.task, $0.command) = ("down", ["ls"]) }
-      await refuses(.failedPrecondition, "service idle has no running task") { ($0.service, $0.command) = ("idle", ["ls"]) }
+      await refuses(.failedPrecondition, "task idle.1 is not running; it is waiting (as the test says)") {
+        ($0.task, $0.command) = ("down", ["ls"])
+      }
+      await refuses(.failedPrecondition, "service idle has no running task") {
+        ($0.service, $0.command) = ("idle", ["ls"])
+      }
       await refuses(.invalidArgument, "\"B\" is not valid") { ($0.task, $0.command, $0.env) = ("up", ["ls"], ["B"]) }
       await refuses(.invalidArgument, "NUL") { ($0.task, $0.command) = ("up", ["l\u{0}s"]) }
       await refuses(.notFound, "no program missing") { ($0.task, $0.command) = ("up", ["missing"]) }
@@ -92,13 +100,17 @@ import WarrenProto
       #expect(fixture.store.view.images.map(\.id.rawValue) == [FakeNode.image.name])
 
       let progress = try await client.stream { stub in
-        try await stub.pullImage(.with { $0.reference = "nginx" }) { try await $0.messages.reduce(into: []) { $0.append($1) } }
+        try await stub.pullImage(.with { $0.reference = "nginx" }) {
+          try await $0.messages.reduce(into: []) { $0.append($1) }
+        }
       }
       #expect(progress.map(\.message) == ["pulling", "done"])
       #expect(progress.last?.image.digest == "sha256:2")
 
       fixture.node.state.withLockedValue { state in
-        state.images = ["b", "a"].map { NodeImage(reference: $0, digest: "d", sizeBytes: 1, createdAt: .epoch, inUse: $0 == "a") }
+        state.images = ["b", "a"].map {
+          NodeImage(reference: $0, digest: "d", sizeBytes: 1, createdAt: .epoch, inUse: $0 == "a")
+        }
       }
       let images = try await client.call { try await $0.listImages(.init()) }.images
       #expect(images.map(\.reference) == ["a", "b"])
@@ -125,7 +137,9 @@ import WarrenProto
     try await APIFixture.run { fixture in
       let tooLarge = await failure {
         try await fixture.client.stream { stub in
-          _ = try await stub.loadImage(requestProducer: { try await $0.write(.with { $0.chunk = Data(repeating: 0, count: 1 << 20 + 1) }) })
+          _ = try await stub.loadImage(requestProducer: {
+            try await $0.write(.with { $0.chunk = Data(repeating: 0, count: 1 << 20 + 1) })
+          })
         }
       }
       #expect(tooLarge?.code == .invalidArgument)
@@ -148,10 +162,14 @@ import WarrenProto
       try await fixture.store.update { transaction in
         try transaction.put(ClusterNode(id: "m-1", roles: [.manager], description: NodeDescription(hostname: "m-1")))
       }
-      for (node, code) in [("edge-1", nil), ("edge-2", .unavailable), ("m-1", .failedPrecondition), ("edge-3", .notFound)]
+      for (node, code) in [
+        ("edge-1", nil), ("edge-2", .unavailable), ("m-1", .failedPrecondition), ("edge-3", .notFound),
+      ]
         as [(String, WarrenError.Code?)]
       {
-        let outcome = await failure { try await fixture.client.call { _ = try await $0.listImages(.with { $0.nodeID = node }) } }
+        let outcome = await failure {
+          try await fixture.client.call { _ = try await $0.listImages(.with { $0.nodeID = node }) }
+        }
         #expect(outcome?.code == code, "\(node): \(outcome?.message ?? "")")
       }
     }

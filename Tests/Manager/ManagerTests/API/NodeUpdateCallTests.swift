@@ -13,7 +13,9 @@ import WarrenProto
     try await fixture.store.update { try $0.put(new) }
   }
 
-  private static func update(_ fixture: APIFixture, _ make: (inout Warren_V1_UpdateNodeRequest) -> Void) async throws -> ClusterNode {
+  private static func update(_ fixture: APIFixture, _ make: (inout Warren_V1_UpdateNodeRequest) -> Void) async throws
+    -> ClusterNode
+  {
     var request = Warren_V1_UpdateNodeRequest()
     request.id = "n1"
     make(&request)
@@ -53,7 +55,8 @@ import WarrenProto
   @Test func badInputIsRefused() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
-      func refuses(_ code: WarrenError.Code, _ part: String, _ make: (inout Warren_V1_UpdateNodeRequest) -> Void) async {
+      func refuses(_ code: WarrenError.Code, _ part: String, _ make: (inout Warren_V1_UpdateNodeRequest) -> Void) async
+      {
         let refusal = await failure { _ = try await Self.update(fixture, make) }
         #expect(refusal?.code == code && refusal?.message.contains(part) == true, "\(refusal?.message ?? "accepted")")
       }

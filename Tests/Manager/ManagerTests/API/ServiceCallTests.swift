@@ -49,7 +49,9 @@ import WarrenProto
     try await APIFixture.run { fixture in
       let client = fixture.client
       let made = try await client.createService(APIFixture.spec("web"))
-      @Sendable func change(_ action: Warren_V1_ChangeRolloutRequest.OneOf_Action?, _ id: String = RequestRecord.ID.random().rawValue) async throws
+      @Sendable func change(
+        _ action: Warren_V1_ChangeRolloutRequest.OneOf_Action?, _ id: String = RequestRecord.ID.random().rawValue
+      ) async throws
         -> Warren_V1_Service
       {
         try await client.call {
@@ -72,7 +74,9 @@ import WarrenProto
       #expect(paused.rollout.state == .paused && paused.rollout.message == "paused by hand")
       #expect(try await change(.resume(true)).rollout.state == .running)
       let back = try await change(.rollBackTo(0), "once")
-      #expect(back.revision == 1 && back.rollout.kind == .rollback && back.spec.task.container.image == made.spec.task.container.image)
+      #expect(
+        back.revision == 1 && back.rollout.kind == .rollback
+          && back.spec.task.container.image == made.spec.task.container.image)
       #expect(back.rollout.message == "rolled back by hand")
       // Its answer was lost, and it is asked again: it is not rolled back twice.
       #expect(try await change(.rollBackTo(0), "once").revision == 1)
@@ -102,7 +106,9 @@ import WarrenProto
       _ = try await client.createService(global)
       let before = fixture.log.count
 
-      func refuses(_ code: WarrenError.Code, _ part: String, _ call: @Sendable (WarrenClient.Stub) async throws -> Void) async {
+      func refuses(_ code: WarrenError.Code, _ part: String, _ call: @Sendable (WarrenClient.Stub) async throws -> Void)
+        async
+      {
         let refusal = await failure { try await client.call(call) }
         #expect(refusal?.code == code, "\(part): \(refusal?.message ?? "accepted")")
         #expect(refusal?.message.contains(part) == true, "\(refusal?.message ?? "accepted")")
@@ -131,7 +137,9 @@ import WarrenProto
             $0.requestID = String(repeating: "x", count: 200)
           })
       }
-      await refuses(.notFound, "service \"nope\" does not exist") { _ = try await $0.getService(.with { $0.id = "nope" }) }
+      await refuses(.notFound, "service \"nope\" does not exist") {
+        _ = try await $0.getService(.with { $0.id = "nope" })
+      }
       await refuses(.invalidArgument, "no service is named") { _ = try await $0.deleteService(.init()) }
       await refuses(.invalidArgument, "nothing to change") { _ = try await $0.updateService(.with { $0.id = "web" }) }
       await refuses(.invalidArgument, "both replicas and a spec") {
@@ -184,7 +192,9 @@ import WarrenProto
             $0.replicas = 3
           })
       }
-      await refuses(.alreadyExists, "is being deleted") { _ = try await $0.createService(.with { $0.spec = APIFixture.spec("web").wire }) }
+      await refuses(.alreadyExists, "is being deleted") {
+        _ = try await $0.createService(.with { $0.spec = APIFixture.spec("web").wire })
+      }
     }
   }
 
@@ -223,10 +233,16 @@ import WarrenProto
       #expect(try await stub.deleteService(delete).id == id)
       // Both were executed: that there is no such service would say that they were not.
       for late in [
-        await #expect(throws: WarrenError.self) { try await fixture.client.call { _ = try await $0.createService(create) } },
-        await #expect(throws: WarrenError.self) { try await fixture.client.call { _ = try await $0.updateService(scale) } },
+        await #expect(throws: WarrenError.self) {
+          try await fixture.client.call { _ = try await $0.createService(create) }
+        },
+        await #expect(throws: WarrenError.self) {
+          try await fixture.client.call { _ = try await $0.updateService(scale) }
+        },
       ] {
-        #expect(late?.code == .notFound && late?.reason == .deletedSince && late?.message.contains("was executed before that") == true)
+        #expect(
+          late?.code == .notFound && late?.reason == .deletedSince
+            && late?.message.contains("was executed before that") == true)
       }
       let clash = await failure {
         try await fixture.client.call {

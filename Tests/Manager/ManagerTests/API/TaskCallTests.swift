@@ -19,7 +19,9 @@ import WarrenProto
       try await fixture.addTask("dbt", of: db)
       try await fixture.change("abc1") { $0.desiredState = .shutdown }
 
-      func get(_ id: String) async throws -> String { try await client.call { try await $0.getTask(.with { $0.id = id }) }.task.id }
+      func get(_ id: String) async throws -> String {
+        try await client.call { try await $0.getTask(.with { $0.id = id }) }.task.id
+      }
       #expect(try await get("abc1") == "abc1")
       #expect(try await get("x") == "xyz")
       let ambiguous = await failure { _ = try await get("ab") }
@@ -45,13 +47,16 @@ import WarrenProto
     }
   }
 
-  /// Whatever happens while the watch begins and goes on: a reader that follows it ends with what the store has, having seen every step.
+  /// Whatever happens while the watch begins and goes on: a reader that follows it ends with what the store has, having
+  /// seen every step.
   @Test func aWatchNeverMissesOrRepeats() async throws {
     try await APIFixture.run { fixture in
       let client = fixture.client
       let web = try await client.createService(APIFixture.spec("web"))
       let other = try await client.createService(APIFixture.spec("other"))
-      for number in 0..<5 { try await fixture.addTask(TaskID("t\(number)"), of: web, slot: number + 1, state: .pending) }
+      for number in 0..<5 {
+        try await fixture.addTask(TaskID("t\(number)"), of: web, slot: number + 1, state: .pending)
+      }
       let versions = NIOLockedValueBox<[String: [UInt64]]>([:])
       let removed = NIOLockedValueBox<[String]>([])
 
@@ -62,7 +67,8 @@ import WarrenProto
               var synced = 0
               for try await message in response.messages {
                 switch message.kind {
-                case .updated: versions.withLockedValue { $0[message.task.id, default: []].append(message.task.meta.version) }
+                case .updated:
+                  versions.withLockedValue { $0[message.task.id, default: []].append(message.task.meta.version) }
                 case .removed: removed.withLockedValue { $0.append(message.task.id) }
                 case .synced: synced += 1
                 default: Issue.record("\(message.kind)")
@@ -92,7 +98,8 @@ import WarrenProto
       }
       let seen = versions.withLockedValue { $0 }
       for (task, list) in seen {
-        #expect(list == list.sorted() && Set(list).count == list.count, "\(task) was told out of order or twice: \(list)")
+        #expect(
+          list == list.sorted() && Set(list).count == list.count, "\(task) was told out of order or twice: \(list)")
         #expect(!task.hasPrefix("n") || list.count == 1)
       }
       let gone = removed.withLockedValue { $0 }
@@ -106,7 +113,8 @@ import WarrenProto
     try await APIFixture.run { fixture in
       let refusal = await failure {
         try await fixture.client.stream { stub in
-          try await stub.watchTasks(.with { $0.service = "nope" }) { response in for try await _ in response.messages {} }
+          try await stub.watchTasks(.with { $0.service = "nope" }) { response in for try await _ in response.messages {}
+          }
         }
       }
       #expect(refusal?.code == .notFound)
@@ -123,7 +131,8 @@ import WarrenProto
       #expect(nodes.map(\.id) == ["a", "b"])
       #expect(nodes.map(\.state) == [.ready, .down])
       #expect(try await client.call { try await $0.getNode(.with { $0.id = "b" }) }.node.description_p.hostname == "b")
-      #expect(await failure { try await client.call { _ = try await $0.getNode(.with { $0.id = "c" }) } }?.code == .notFound)
+      #expect(
+        await failure { try await client.call { _ = try await $0.getNode(.with { $0.id = "c" }) } }?.code == .notFound)
       let info = try await client.call { try await $0.getClusterInfo(.init()) }
       #expect(info.clusterID == "c1")
       #expect(info.leaderID == "edge-1")

@@ -19,7 +19,8 @@ struct AbsentMemberTests {
     return cluster
   }
 
-  /// A leader that was frozen may have decided on what its successor knows better: that a worker is away, that a service has no tasks yet.
+  /// A leader that was frozen may have decided on what its successor knows better: that a worker is away, that a
+  /// service has no tasks yet.
   @Test func whatALeaderDecidedIsNotHandedToItsSuccessor() async throws {
     let cluster = try await cluster()
     let (id, old) = try (#require(cluster.leaderID), #require(cluster.leader))
@@ -29,7 +30,10 @@ struct AbsentMemberTests {
     cluster.network.partition([id], from: others)
     let proposal = Task { try await old.propose([2], in: term) }
     let callers = Task { try await old.propose([3]) }
-    #expect(await cluster.run { others.contains { cluster.members[$0]?.leadership.isLeader == true } && !old.leadership.isLeader } != nil)
+    #expect(
+      await cluster.run {
+        others.contains { cluster.members[$0]?.leadership.isLeader == true } && !old.leadership.isLeader
+      } != nil)
     cluster.network.heal()
     _ = try await cluster.run { try await callers.value }
     let error = await #expect(throws: WarrenError.self) { try await cluster.run { try await proposal.value } }
@@ -66,7 +70,9 @@ struct AbsentMemberTests {
     let error = await #expect(throws: WarrenError.self) {
       try await cluster.run { _ = try await member.leaderless(lookingEach: .milliseconds(1)) }
     }
-    #expect(error?.message.contains("the leader") == true && error?.message.contains("the third") == true, "\(String(describing: error))")
+    #expect(
+      error?.message.contains("the leader") == true && error?.message.contains("the third") == true,
+      "\(String(describing: error))")
     #expect(member.overview.term == term)
     try await cluster.close()
   }
@@ -104,9 +110,11 @@ struct AbsentMemberTests {
   @Test func whoHearsAtItsStartThatItIsAloneLeads() async throws {
     let cluster = RaftTestCluster()
     let log = try LogDatabase.create(
-      dataDirectory: cluster.directory(of: 1), identity: LogIdentity(clusterID: "c", nodeID: "n1", memberID: 1), founders: [1, 2],
+      dataDirectory: cluster.directory(of: 1), identity: LogIdentity(clusterID: "c", nodeID: "n1", memberID: 1),
+      founders: [1, 2],
       logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
-    let removal = Entry(term: 1, index: 1, kind: .configurationChange, data: ConfigurationChange([.init(.remove, 2)]).encoded)
+    let removal = Entry(
+      term: 1, index: 1, kind: .configurationChange, data: ConfigurationChange([.init(.remove, 2)]).encoded)
     try log.write([LogWrite(hardState: HardState(term: 1, vote: 2, commit: 1), entries: [removal])])
     try log.close()
     try await cluster.start([1])
@@ -136,7 +144,8 @@ struct AbsentMemberTests {
     try await cluster.close()
   }
 
-  /// It may have no room for it: else all that the network carries would be the beginning of a large snapshot, over and over.
+  /// It may have no room for it: else all that the network carries would be the beginning of a large snapshot, over and
+  /// over.
   @Test func whoCannotTakeASnapshotIsOfferedOneEverMoreSeldom() async throws {
     var limits = RaftMember.Limits()
     limits.entriesPerSnapshot = 5
@@ -149,7 +158,8 @@ struct AbsentMemberTests {
     #expect(await cluster.run { leader.storage.snapshot.index > 5 } != nil)
     try await cluster.start([away])
     let member = try #require(cluster.members[away])
-    let other = SnapshotOffer(metadata: SnapshotMetadata(index: 100, term: 1, configuration: ConfigurationState()), size: 1, chunkSize: 1)
+    let other = SnapshotOffer(
+      metadata: SnapshotMetadata(index: 100, term: 1, configuration: ConfigurationState()), size: 1, chunkSize: 1)
     member.state.withLockedValue { $0.incoming = RaftMember.IncomingSnapshot(offer: other, isTaken: true) }
     await cluster.run(limit: 400) { false }
     let pause = leader.state.withLockedValue { $0.refusals[away]?.pause ?? 0 }

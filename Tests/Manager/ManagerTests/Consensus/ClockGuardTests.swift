@@ -10,8 +10,11 @@ import Testing
     let members = hours.indices.map { MemberID(rawValue: UInt64($0 + 1)) }
     var overview = RaftOverview.alone
     overview.configuration = ConfigurationState(voters: MemberSet(members))
-    for (member, hour) in zip(members, hours).dropFirst() { overview.clocks[member] = hour.map { Timestamp(seconds: $0 * 3600) } }
-    return members.filter { overview.clockProblem(of: $0, now: Timestamp(seconds: (hours[0] ?? 0) * 3600)) != nil }.map(\.rawValue)
+    for (member, hour) in zip(members, hours).dropFirst() {
+      overview.clocks[member] = hour.map { Timestamp(seconds: $0 * 3600) }
+    }
+    return members.filter { overview.clockProblem(of: $0, now: Timestamp(seconds: (hours[0] ?? 0) * 3600)) != nil }.map(
+      \.rawValue)
   }
 
   @Test func onlyAMajorityMakesAClockWrong() {

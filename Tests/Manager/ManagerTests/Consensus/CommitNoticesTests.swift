@@ -19,7 +19,9 @@ struct CommitNoticesTests {
   }
 
   @Test mutating func aNoticeWaitsForATickAndIsSaidOnce() {
-    let (notice, newer, others) = (Self.append(to: Self.one, commit: 4), Self.append(to: Self.one, commit: 5), Self.append(to: Self.other, commit: 4))
+    let (notice, newer, others) = (
+      Self.append(to: Self.one, commit: 4), Self.append(to: Self.one, commit: 5), Self.append(to: Self.other, commit: 4)
+    )
     #expect(pass(notice, others, newer).isEmpty)
     #expect(Set(notices.release()) == [newer, others])
     #expect(notices.release().isEmpty)
@@ -41,7 +43,9 @@ struct CommitNoticesTests {
   @Test mutating func whoeverProposedIsToldAtOnce() {
     notices.expect(5, for: Self.one)
     let entries = Self.append(to: Self.one, entries: [Entry()], commit: 3)
-    let (notice, last, next) = (Self.append(to: Self.one, commit: 4), Self.append(to: Self.one, commit: 5), Self.append(to: Self.one, commit: 6))
+    let (notice, last, next) = (
+      Self.append(to: Self.one, commit: 4), Self.append(to: Self.one, commit: 5), Self.append(to: Self.one, commit: 6)
+    )
     #expect(pass(Self.append(to: Self.other, commit: 3), entries, notice, last, next) == [entries, notice, last])
   }
 

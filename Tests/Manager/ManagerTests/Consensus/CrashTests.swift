@@ -41,7 +41,8 @@ import Testing
     }
   }
 
-  /// A process that is stopped is at some moment of its work, as a power loss would find it; one that is not goes on while it is copied.
+  /// A process that is stopped is at some moment of its work, as a power loss would find it; one that is not goes on
+  /// while it is copied.
   @Test(arguments: [true, false]) func copiesTakenInFlight(stopped: Bool) async throws {
     let scratch = ScratchStore()
     let directory = scratch.directory
@@ -95,8 +96,8 @@ import Testing
   }
 }
 
-/// Copies database and write-ahead log one after the other, until they are as a power loss could have left them: the write-ahead log was not
-/// begun anew meanwhile, and no frame was read half written together with later ones.
+/// Copies database and write-ahead log one after the other, until they are as a power loss could have left them: the
+/// write-ahead log was not begun anew meanwhile, and no frame was read half written together with later ones.
 private func copyLog(from source: String, to target: String, acknowledged: () -> Set<String>) throws -> Set<String> {
   let (from, to) = (LogLocation(dataDirectory: source), LogLocation(dataDirectory: target))
   while true {
@@ -119,6 +120,7 @@ private func isLikeAfterPowerLoss(_ copy: [UInt8], _ now: [UInt8]) -> Bool {
   let frame = 24 + copy[8..<12].reduce(0) { $0 << 8 | Int($1) }
   let salt = copy[16..<24]
   let starts = Array(stride(from: 32, to: copy.count - frame + 1, by: frame))
-  guard let first = starts.first(where: { now.count < $0 + frame || copy[$0..<$0 + frame] != now[$0..<$0 + frame] }) else { return true }
+  guard let first = starts.first(where: { now.count < $0 + frame || copy[$0..<$0 + frame] != now[$0..<$0 + frame] })
+  else { return true }
   return starts.allSatisfy { $0 <= first || copy[$0 + 8..<$0 + 16] != salt }
 }

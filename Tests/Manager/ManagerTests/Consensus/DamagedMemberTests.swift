@@ -23,7 +23,8 @@ struct DamagedMemberTests {
 
   private func files(of directory: String) throws -> [String: Data] {
     let names = try FileManager.default.contentsOfDirectory(atPath: directory)
-    return try Dictionary(uniqueKeysWithValues: names.map { ($0, try Data(contentsOf: URL(fileURLWithPath: directory + "/" + $0))) })
+    return try Dictionary(
+      uniqueKeysWithValues: names.map { ($0, try Data(contentsOf: URL(fileURLWithPath: directory + "/" + $0))) })
   }
 
   private func inflict(_ damage: Damage, on directory: String, earlier: [String: Data]) throws {
@@ -51,7 +52,9 @@ struct DamagedMemberTests {
     try file.close()
   }
 
-  @Test(arguments: Damage.allCases, [true, false]) func beginsAnewAsANewMember(_ damage: Damage, ledBefore: Bool) async throws {
+  @Test(arguments: Damage.allCases, [true, false]) func beginsAnewAsANewMember(_ damage: Damage, ledBefore: Bool)
+    async throws
+  {
     let cluster = RaftTestCluster()
     cluster.limits.entriesPerSnapshot = 1000
     try await cluster.start([1, 2, 3], founders: [1, 2, 3])
@@ -130,7 +133,11 @@ struct DamagedMemberTests {
     // It takes the old one's place, in one step.
     try await change(.init(.addVoter, new), .init(.remove, old))
     #expect(
-      await cluster.run { cluster.members.values.allSatisfy { $0.state.withLockedValue { $0.configuration.voters } == MemberSet(others + [new]) } }
+      await cluster.run {
+        cluster.members.values.allSatisfy {
+          $0.state.withLockedValue { $0.configuration.voters } == MemberSet(others + [new])
+        }
+      }
         != nil)
     #expect(try await findsALeader(without: others[0]))
     try await propose(5)

@@ -29,8 +29,11 @@ struct DiskFaultTests {
     return (cluster, disks)
   }
 
-  /// The leader's or a follower's, with what was being written on the disk or not: it ends, the others go on, and it comes back.
-  @Test(arguments: [true, false], [true, false]) func aFailedSyncEndsTheMember(leads: Bool, isWritten: Bool) async throws {
+  /// The leader's or a follower's, with what was being written on the disk or not: it ends, the others go on, and it
+  /// comes back.
+  @Test(arguments: [true, false], [true, false]) func aFailedSyncEndsTheMember(leads: Bool, isWritten: Bool)
+    async throws
+  {
     let (cluster, disks) = try await cluster()
     let (id, member) = try #require(cluster.members.first { $0.value.leadership.isLeader == leads })
     let other = try #require(cluster.members.first { $0.key != id }?.value)
@@ -90,7 +93,8 @@ struct DiskFaultTests {
     try await cluster.close()
   }
 
-  /// What it has in memory still begins with members that are not in the log: by that alone, a new one would not hear of them.
+  /// What it has in memory still begins with members that are not in the log: by that alone, a new one would not hear
+  /// of them.
   @Test func whoJoinsAfterAFullDiskHearsOfAllMembers() async throws {
     let (cluster, disks) = try await cluster()
     let leader = try #require(cluster.leader)
@@ -120,7 +124,8 @@ struct DiskFaultTests {
     let member = try #require(cluster.members[4])
     let gate = DispatchSemaphore(value: 0)
     member.applyThread.async { gate.wait() }
-    let metadata = SnapshotMetadata(index: 100, term: 3, configuration: ConfigurationState(voters: [1, 2, 3], learners: [4]))
+    let metadata = SnapshotMetadata(
+      index: 100, term: 3, configuration: ConfigurationState(voters: [1, 2, 3], learners: [4]))
     let data = Journal.bytes([[7]])
     let offer = SnapshotOffer(metadata: metadata, size: data.count, chunkSize: LogSnapshotInfo.chunkSize)
     #expect(try await member.acceptSnapshot(offer) == 0)
@@ -128,7 +133,9 @@ struct DiskFaultTests {
     try await member.receiveSnapshot(Message(.snapshot, to: 4, from: 1, term: 3), offer)
     while member.state.withLockedValue({ $0.applies.isEmpty }) { await Task.yield() }
     disks.withLockedValue { $0[4] }?.fail(.noRoom)
-    member.receive([Message(.append, to: 4, from: 1, term: 3, logTerm: 3, index: 100, entries: [Entry(term: 3, index: 101)])])
+    member.receive([
+      Message(.append, to: 4, from: 1, term: 3, logTerm: 3, index: 100, entries: [Entry(term: 3, index: 101)])
+    ])
     while member.state.withLockedValue({ !$0.isDiskFull || $0.isWriting }) { await Task.yield() }
     #expect(member.state.withLockedValue { $0.node.configuration.state } == metadata.configuration)
     gate.signal()
@@ -163,7 +170,8 @@ struct DiskFaultTests {
     let index = try await cluster.run { try await leader.propose([UInt8](repeating: 1, count: 20_000)) }
     try #require(await cluster.run { member.state.withLockedValue { $0.node.log.applying >= index } } != nil)
 
-    let metadata = SnapshotMetadata(index: 100, term: leader.leadership.term, configuration: ConfigurationState(voters: [1, 2, 3]))
+    let metadata = SnapshotMetadata(
+      index: 100, term: leader.leadership.term, configuration: ConfigurationState(voters: [1, 2, 3]))
     let offer = SnapshotOffer(metadata: metadata, size: 1, chunkSize: LogSnapshotInfo.chunkSize)
     #expect(try await member.acceptSnapshot(offer) == 0)
     try await member.storeSnapshotChunk(0, [1], of: offer)
@@ -201,9 +209,12 @@ struct DiskFaultTests {
       }
     }
     let change = ConfigurationChange([.init(.addLearner, 4)])
-    let entries = [Entry(term: 1, index: 1, data: [1]), Entry(term: 1, index: 2, kind: .configurationChange, data: change.encoded)]
+    let entries = [
+      Entry(term: 1, index: 1, data: [1]), Entry(term: 1, index: 2, kind: .configurationChange, data: change.encoded),
+    ]
     member.receive([Message(.append, to: 1, from: 2, term: 1, entries: entries, commit: 2)])
-    while member.state.withLockedValue({ hasRoom ? $0.applied < 100 : !$0.isDiskFull || $0.isWriting || $0.isApplying }) { await Task.yield() }
+    while member.state.withLockedValue({ hasRoom ? $0.applied < 100 : !$0.isDiskFull || $0.isWriting || $0.isApplying })
+    { await Task.yield() }
     let learners: MemberSet = hasRoom ? [] : [4]
     #expect(member.state.withLockedValue { $0.node.configuration.learners } == learners)
     try await cluster.close()

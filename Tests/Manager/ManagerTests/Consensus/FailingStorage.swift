@@ -34,20 +34,28 @@ final class FailingStorage: MemberStorage {
   var snapshot: LogSnapshotInfo { log.snapshot }
   var lastIndex: LogIndex { log.lastIndex }
 
-  func readEntries(after index: LogIndex, byteLimit: Int) throws(WarrenError) -> [Entry] { try log.readEntries(after: index, byteLimit: byteLimit) }
+  func readEntries(after index: LogIndex, byteLimit: Int) throws(WarrenError) -> [Entry] {
+    try log.readEntries(after: index, byteLimit: byteLimit)
+  }
   func write(_ batch: [LogWrite]) throws(WarrenError) { try writing { () throws(WarrenError) in try log.write(batch) } }
   func readSnapshot() throws(WarrenError) -> (info: LogSnapshotInfo, data: [UInt8])? { try log.readSnapshot() }
-  func readSnapshotChunk(_ number: Int, of info: LogSnapshotInfo) throws(WarrenError) -> [UInt8] { try log.readSnapshotChunk(number, of: info) }
+  func readSnapshotChunk(_ number: Int, of info: LogSnapshotInfo) throws(WarrenError) -> [UInt8] {
+    try log.readSnapshotChunk(number, of: info)
+  }
   func writeSnapshotChunk(_ number: Int, _ data: [UInt8], of info: LogSnapshotInfo) throws(WarrenError) {
     try writing { () throws(WarrenError) in try log.writeSnapshotChunk(number, data, of: info) }
   }
-  func adoptSnapshot(_ info: LogSnapshotInfo) throws(WarrenError) { try writing { () throws(WarrenError) in try log.adoptSnapshot(info) } }
+  func adoptSnapshot(_ info: LogSnapshotInfo) throws(WarrenError) {
+    try writing { () throws(WarrenError) in try log.adoptSnapshot(info) }
+  }
   func receiveSnapshot(_ info: LogSnapshotInfo) throws(WarrenError) -> Int { try log.receiveSnapshot(info) }
   func incomingSnapshot() throws(WarrenError) -> LogSnapshotInfo? { try log.incomingSnapshot() }
   func installSnapshot(_ info: LogSnapshotInfo, hardState: HardState) throws(WarrenError) {
     try writing { () throws(WarrenError) in try log.installSnapshot(info, hardState: hardState) }
   }
-  func removeStaleChunk(keeping others: Set<LogIndex>) throws(WarrenError) -> Bool { try log.removeStaleChunk(keeping: others) }
+  func removeStaleChunk(keeping others: Set<LogIndex>) throws(WarrenError) -> Bool {
+    try log.removeStaleChunk(keeping: others)
+  }
   func checkpointIfNeeded() throws(WarrenError) { try log.checkpointIfNeeded() }
   func close() throws(WarrenError) { try log.close() }
 }

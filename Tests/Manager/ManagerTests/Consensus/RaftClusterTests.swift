@@ -14,7 +14,9 @@ import Testing
 
 /// Several members, each with its own disk: what their driver does with what the core decides.
 struct RaftClusterTests {
-  private func cluster(of count: UInt64 = 3, seed: UInt64 = 1, faults: MemoryNetwork.Faults = .init(), limits: RaftMember.Limits = .init())
+  private func cluster(
+    of count: UInt64 = 3, seed: UInt64 = 1, faults: MemoryNetwork.Faults = .init(), limits: RaftMember.Limits = .init()
+  )
     async throws
     -> RaftTestCluster
   {
@@ -98,7 +100,10 @@ struct RaftClusterTests {
       read.withLockedValue { $0 = index }
     }
     let proposal = Task { try await old.propose([7]) }
-    #expect(await cluster.run { others.contains { cluster.members[$0]?.leadership.isLeader == true } && !old.leadership.isLeader } != nil)
+    #expect(
+      await cluster.run {
+        others.contains { cluster.members[$0]?.leadership.isLeader == true } && !old.leadership.isLeader
+      } != nil)
     #expect(read.withLockedValue { $0 } == nil)
     cluster.network.heal()
     #expect(await cluster.run { cluster.agree(on: 1) } != nil)
@@ -158,7 +163,9 @@ struct RaftClusterTests {
     for request in [proposal, read] {
       let error = await #expect(throws: WarrenError.self) { try await cluster.run { try await request.value } }
       #expect(error?.code == .unavailable)
-      for name in others.map({ ["one", "two", "three"][Int($0.rawValue) - 1] }) { #expect(error?.message.contains(name) == true) }
+      for name in others.map({ ["one", "two", "three"][Int($0.rawValue) - 1] }) {
+        #expect(error?.message.contains(name) == true)
+      }
     }
     #expect(cluster.network.now - start < .seconds(5))
     try await cluster.close()
@@ -172,8 +179,12 @@ struct RaftClusterTests {
     cluster.network.partition([id], from: cluster.members.keys.filter { $0 != id })
     let read = Task { try await member.readBarrier() }
     while member.state.withLockedValue({ $0.reads.isEmpty }) { await Task.yield() }
-    let context = member.state.withLockedValue { state in state.reads.keys.first.map { RaftMember.State.readContext($0, session: state.session) } }
-    member.receive([Message(.readIndexResponse, to: id, from: leader, term: term, index: 100, context: try #require(context))])
+    let context = member.state.withLockedValue { state in
+      state.reads.keys.first.map { RaftMember.State.readContext($0, session: state.session) }
+    }
+    member.receive([
+      Message(.readIndexResponse, to: id, from: leader, term: term, index: 100, context: try #require(context))
+    ])
     #expect(member.state.withLockedValue { $0.reads.isEmpty && !$0.confirmedReads.isEmpty })
     await #expect(throws: WarrenError.self) { try await cluster.run { try await read.value } }
     try await cluster.close()
@@ -237,7 +248,9 @@ struct RaftClusterTests {
   @Test func onlyTheLeaderChangesMembersAndOnlyAsCanBe() async throws {
     let cluster = try await cluster()
     let follower = try #require(cluster.members.values.first { !$0.leadership.isLeader })
-    let refused = await #expect(throws: WarrenError.self) { try await cluster.run { try await follower.change(members: .init([.init(.remove, 1)])) } }
+    let refused = await #expect(throws: WarrenError.self) {
+      try await cluster.run { try await follower.change(members: .init([.init(.remove, 1)])) }
+    }
     #expect(refused?.code == .unavailable)
     let leader = try #require(cluster.leader)
     let impossible = ConfigurationChange([.init(.remove, 1), .init(.remove, 2), .init(.remove, 3)])
@@ -304,7 +317,8 @@ struct RaftClusterTests {
     try await cluster.close()
   }
 
-  /// Else a leader that has no entries so far back, and does not know how far the member is, would offer it a snapshot for ever.
+  /// Else a leader that has no entries so far back, and does not know how far the member is, would offer it a snapshot
+  /// for ever.
   @Test func whoHasEverythingSaysSoWhenASnapshotIsOffered() async throws {
     var limits = RaftMember.Limits()
     limits.entriesPerSnapshot = 5
@@ -316,7 +330,8 @@ struct RaftClusterTests {
     leader.snapshotSent(to: 9, succeeded: true)
     let follower = try #require(cluster.members.values.first { $0.id != leader.id })
     #expect(try await follower.acceptSnapshot(offer) == offer.chunks)
-    try await follower.receiveSnapshot(Message(.snapshot, to: follower.id, from: leader.id, term: leader.leadership.term), offer)
+    try await follower.receiveSnapshot(
+      Message(.snapshot, to: follower.id, from: leader.id, term: leader.leadership.term), offer)
     try await cluster.close()
   }
 
@@ -326,8 +341,10 @@ struct RaftClusterTests {
     let cluster = try await cluster(limits: limits)
     let leader = try #require(cluster.leader)
     let follower = try #require(cluster.members.values.first { $0.id != leader.id })
-    let metadata = SnapshotMetadata(index: 20, term: leader.leadership.term, configuration: ConfigurationState(voters: [1, 2, 3]))
-    _ = try await follower.acceptSnapshot(SnapshotOffer(metadata: metadata, size: 1, chunkSize: LogSnapshotInfo.chunkSize))
+    let metadata = SnapshotMetadata(
+      index: 20, term: leader.leadership.term, configuration: ConfigurationState(voters: [1, 2, 3]))
+    _ = try await follower.acceptSnapshot(
+      SnapshotOffer(metadata: metadata, size: 1, chunkSize: LogSnapshotInfo.chunkSize))
     for number in 0..<40 as Range<UInt8> { _ = try await cluster.run { try await leader.propose([number]) } }
     #expect(await cluster.run { cluster.agree(on: 40) && follower.storage.snapshot.index > 20 } != nil)
     try await cluster.close()
@@ -336,10 +353,13 @@ struct RaftClusterTests {
   @Test func aSnapshotThatIsComingGoesOnAfterARestart() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([4])
-    let metadata = SnapshotMetadata(index: 100, term: 3, configuration: ConfigurationState(voters: [1, 2, 3], learners: [4]))
+    let metadata = SnapshotMetadata(
+      index: 100, term: 3, configuration: ConfigurationState(voters: [1, 2, 3], learners: [4]))
     let commands = (0..<3).map { [UInt8](repeating: $0, count: LogSnapshotInfo.chunkSize) }
     let data = Journal.bytes(commands)
-    let chunks = stride(from: 0, to: data.count, by: LogSnapshotInfo.chunkSize).map { Array(data[$0...].prefix(LogSnapshotInfo.chunkSize)) }
+    let chunks = stride(from: 0, to: data.count, by: LogSnapshotInfo.chunkSize).map {
+      Array(data[$0...].prefix(LogSnapshotInfo.chunkSize))
+    }
     let offer = SnapshotOffer(metadata: metadata, size: data.count, chunkSize: LogSnapshotInfo.chunkSize)
     let before = try #require(cluster.members[4])
     #expect(try await before.acceptSnapshot(offer) == 0)
@@ -371,7 +391,9 @@ struct RaftClusterTests {
       let commands = (0..<30).map { [UInt8(round), UInt8($0)] }
       let proposals = Task {
         try await withThrowingTaskGroup { group in
-          for (number, command) in commands.enumerated() { group.addTask { try await proposers[number % proposers.count].propose(command) } }
+          for (number, command) in commands.enumerated() {
+            group.addTask { try await proposers[number % proposers.count].propose(command) }
+          }
           try await group.waitForAll()
         }
       }

@@ -49,10 +49,12 @@ struct RaftMemberTests {
   @Test func refusesWhatIsTooLarge() async throws {
     let scratch = ScratchStore()
     let (store, log) = try await scratch.open()
-    let tooLarge = SecretValue(secret: "s", version: 1, sealedData: [UInt8](repeating: 1, count: maximumCommandSize + 1))
+    let tooLarge = SecretValue(
+      secret: "s", version: 1, sealedData: [UInt8](repeating: 1, count: maximumCommandSize + 1))
     let error = await #expect(throws: WarrenError.self) { try await store.update { try $0.put(tooLarge) } }
     #expect(error?.code == .invalidArgument)
-    let fitting = SecretValue(secret: "s", version: 1, sealedData: [UInt8](repeating: 1, count: maximumCommandSize - 1000))
+    let fitting = SecretValue(
+      secret: "s", version: 1, sealedData: [UInt8](repeating: 1, count: maximumCommandSize - 1000))
     try await store.update { try $0.put(fitting) }
     #expect(store.view.secretValues.count == 1)
     try await log.close()
@@ -83,7 +85,9 @@ struct RaftMemberTests {
     var (store, log) = try await scratch.open()
     for round in 0..<10 {
       try await withThrowingTaskGroup { [store] group in
-        for writer in 0..<30 { group.addTask { try await store.update { try $0.put(makeService("s\(round)-\(writer)")) } } }
+        for writer in 0..<30 {
+          group.addTask { try await store.update { try $0.put(makeService("s\(round)-\(writer)")) } }
+        }
         try await group.waitForAll()
       }
     }
@@ -104,7 +108,8 @@ struct RaftMemberTests {
     limits.entriesPerSnapshot = 2
     let journal = Journal()
     let log = try await RaftMember.start(
-      storage: try scratch.create(), stateMachine: journal, limits: limits, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+      storage: try scratch.create(), stateMachine: journal, limits: limits,
+      logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     journal.beforePicture.withLockedValue {
       $0 = {
         Task { try await log.propose([2]) }
@@ -132,7 +137,9 @@ struct RaftMemberTests {
     try await cluster.start([1], founders: [1, 2, 3])
     let member = try #require(cluster.members[1])
     let change = ConfigurationChange([.init(.addLearner, 4)])
-    let entries = [Entry(term: 1, index: 1, data: [1]), Entry(term: 1, index: 2, kind: .configurationChange, data: change.encoded)]
+    let entries = [
+      Entry(term: 1, index: 1, data: [1]), Entry(term: 1, index: 2, kind: .configurationChange, data: change.encoded),
+    ]
     member.receive([Message(.append, to: 1, from: 2, term: 1, entries: entries)])
     await cluster.settle()
     member.writeThread.async {

@@ -16,7 +16,8 @@ struct RaftProcessTests {
   @Test func whatIsAcknowledgedOutlivesEveryLeader() async throws {
     let directory = NSTemporaryDirectory() + "warren-raft-" + UUID().uuidString
     defer { try? FileManager.default.removeItem(atPath: directory) }
-    let group = try RaftGroup(binary: BuiltProgram.path("warren-bench"), directory: directory, ports: TemporaryPorts.free(6), hasUsers: false)
+    let group = try RaftGroup(
+      binary: BuiltProgram.path("warren-bench"), directory: directory, ports: TemporaryPorts.free(6), hasUsers: false)
     let acknowledged = NIOLockedValueBox<Set<[UInt8]>>([])
     do {
       for member in 0..<3 { try group.start(member) }
@@ -56,7 +57,8 @@ struct RaftProcessTests {
     // Each member has a majority's word: what one lacks of the newest, the two others have.
     var copies: [[UInt8]: Int] = [:]
     for member in 0..<3 {
-      let storage = try LogDatabase.open(dataDirectory: group.directory(of: member), logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+      let storage = try LogDatabase.open(
+        dataDirectory: group.directory(of: member), logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
       let puts = try storage.readEntries(after: storage.snapshot.index, byteLimit: .max).compactMap {
         ProposalEnvelope($0.data).flatMap { KeyValuePut($0.command)?.key }
       }

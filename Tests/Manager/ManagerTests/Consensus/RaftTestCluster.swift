@@ -15,7 +15,8 @@ final class RaftTestCluster {
   let directory = NSTemporaryDirectory() + "warren-raft-" + UUID().uuidString
   let network: MemoryNetwork
   var limits = RaftMember.Limits()
-  /// How much time goes by from tick to tick; more than a tick is meant to take: the machine is too busy for the others.
+  /// How much time goes by from tick to tick; more than a tick is meant to take: the machine is too busy for the
+  /// others.
   var tickTime = Duration.milliseconds(10)
   /// How long a proposal or read may take, by that clock.
   var requestTime = RaftTiming.lan.requestTime
@@ -49,10 +50,13 @@ final class RaftTestCluster {
         LogDatabase.exists(dataDirectory: path)
         ? try LogDatabase.open(dataDirectory: path, logger: logger)
         : try LogDatabase.create(
-          dataDirectory: path, identity: LogIdentity(clusterID: "c", nodeID: NodeID("n\(id.rawValue)"), memberID: id.rawValue), founders: founders,
+          dataDirectory: path,
+          identity: LogIdentity(clusterID: "c", nodeID: NodeID("n\(id.rawValue)"), memberID: id.rawValue),
+          founders: founders,
           logger: logger)
       let transport = network.transport(of: id)
-      transport.setPeers(Dictionary(uniqueKeysWithValues: (1...9).map { (MemberID(rawValue: $0), HostPort(host: "", port: 0)) }))
+      transport.setPeers(
+        Dictionary(uniqueKeysWithValues: (1...9).map { (MemberID(rawValue: $0), HostPort(host: "", port: 0)) }))
       var timing = RaftTiming.lan
       timing.tick = nil
       timing.requestTime = requestTime
@@ -72,7 +76,9 @@ final class RaftTestCluster {
 
   func close() async throws { for id in members.keys { try await kill(id) } }
 
-  var leader: RaftMember? { members.values.filter { $0.leadership.isLeader }.max { $0.leadership.term < $1.leadership.term } }
+  var leader: RaftMember? {
+    members.values.filter { $0.leadership.isLeader }.max { $0.leadership.term < $1.leadership.term }
+  }
   var leaderID: MemberID? { leader?.id }
 
   /// Lets time go by until something is so. Between two ticks everybody does what there is to do.
@@ -106,7 +112,9 @@ final class RaftTestCluster {
       await network.drained()
       let isBusy = members.values.contains { member in
         member.state.withLockedValue { state in
-          let isMoving = state.isWriting || state.isApplying || state.snapshots.running || !state.outgoing.isEmpty || !state.unplaced.isEmpty
+          let isMoving =
+            state.isWriting || state.isApplying || state.snapshots.running || !state.outgoing.isEmpty
+            || !state.unplaced.isEmpty
           return isMoving && state.end == nil && !state.isDiskFull && !stalled.contains(state.node.id)
         }
       }
@@ -124,7 +132,8 @@ final class RaftTestCluster {
   }
 }
 
-/// A state machine that keeps all commands in order, refuses those that begin with 0xff, and has those that begin with 0xfe told at once.
+/// A state machine that keeps all commands in order, refuses those that begin with 0xff, and has those that begin with
+/// 0xfe told at once.
 final class Journal: ReplicatedStateMachine {
   private let state = NIOLockedValueBox<[[UInt8]]>([])
   /// Called once, before the next commands are applied, by the thread that applies them.

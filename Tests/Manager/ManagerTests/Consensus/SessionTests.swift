@@ -22,22 +22,27 @@ private final class Recorder: ReplicatedStateMachine {
 }
 
 struct SessionTests {
-  private func entry(_ index: LogIndex, session: UInt64, sequence: UInt64, floor: UInt64 = 1, _ command: UInt8) -> Entry {
+  private func entry(_ index: LogIndex, session: UInt64, sequence: UInt64, floor: UInt64 = 1, _ command: UInt8) -> Entry
+  {
     Entry(
-      term: 1, index: index, data: ProposalEnvelope(session: session, sequence: sequence, floor: floor, command: [command]).bytes)
+      term: 1, index: index,
+      data: ProposalEnvelope(session: session, sequence: sequence, floor: floor, command: [command]).bytes)
   }
 
   @Test func aRepeatedProposalHappensOnce() throws {
     let recorder = Recorder()
     let machine = SessionStateMachine(recorder)
     let results = try machine.apply([
-      entry(1, session: 7, sequence: 1, 10), entry(2, session: 7, sequence: 2, 20), entry(3, session: 7, sequence: 1, 10),
+      entry(1, session: 7, sequence: 1, 10), entry(2, session: 7, sequence: 2, 20),
+      entry(3, session: 7, sequence: 1, 10),
       entry(4, session: 8, sequence: 1, 30),
     ]).results
     #expect(results.map(\.index) == [1, 2, 4])
     // Also when it comes much later, after the proposer has said that it waits for it no more.
     #expect(
-      try machine.apply([entry(5, session: 7, sequence: 4, floor: 3, 40), entry(6, session: 7, sequence: 2, floor: 2, 20)]).results.map(\.index) == [
+      try machine.apply([
+        entry(5, session: 7, sequence: 4, floor: 3, 40), entry(6, session: 7, sequence: 2, floor: 2, 20),
+      ]).results.map(\.index) == [
         5
       ])
     #expect(recorder.applied.withLockedValue { $0 } == [[10], [20], [30], [40]])
@@ -46,12 +51,15 @@ struct SessionTests {
   @Test func whatLeadersBeginWithAndChangesOfMembersAreNoCommands() throws {
     let recorder = Recorder()
     let applied = try SessionStateMachine(recorder).apply([
-      Entry(term: 1, index: 1), Entry(term: 1, index: 2, kind: .configurationChange, data: ConfigurationChange([.init(.addVoter, 2)]).encoded),
+      Entry(term: 1, index: 1),
+      Entry(term: 1, index: 2, kind: .configurationChange, data: ConfigurationChange([.init(.addVoter, 2)]).encoded),
       Entry(term: 1, index: 3, data: [9, 9]),
     ])
     #expect(applied.results.isEmpty)
     #expect(applied.changes.map(\.change.steps) == [[.init(.addVoter, 2)]])
-    #expect(recorder.applied.withLockedValue { $0 } == [[9, 9]], "a command without an envelope, from before there were sessions")
+    #expect(
+      recorder.applied.withLockedValue { $0 } == [[9, 9]],
+      "a command without an envelope, from before there were sessions")
   }
 
   @Test func snapshotsRememberSessions() throws {
@@ -73,7 +81,9 @@ struct SessionTests {
     _ = try machine.apply([entry(1, session: 7, sequence: 1, 10)])
     let picture = try machine.snapshot()()
     for length in 2..<(picture.count - 1) {
-      #expect(throws: WarrenError.self) { try SessionStateMachine(Recorder()).restore(Array(picture.prefix(length)), index: 1) }
+      #expect(throws: WarrenError.self) {
+        try SessionStateMachine(Recorder()).restore(Array(picture.prefix(length)), index: 1)
+      }
     }
   }
 
@@ -91,6 +101,8 @@ struct SessionTests {
     let envelope = ProposalEnvelope(session: .max, sequence: 1 << 40, floor: 3, command: [1, 2, 3])
     #expect(ProposalEnvelope(envelope.bytes) == envelope)
     #expect(envelope.bytes.count == ProposalEnvelope.overhead + 3)
-    for length in 0..<ProposalEnvelope.overhead { #expect(ProposalEnvelope(Array(envelope.bytes.prefix(length))) == nil) }
+    for length in 0..<ProposalEnvelope.overhead {
+      #expect(ProposalEnvelope(Array(envelope.bytes.prefix(length))) == nil)
+    }
   }
 }

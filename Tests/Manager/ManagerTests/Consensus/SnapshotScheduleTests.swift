@@ -4,14 +4,21 @@ import Testing
 @testable import Consensus
 
 @Suite struct SnapshotScheduleTests {
-  private func expect(_ schedule: inout SnapshotSchedule, _ isDue: Bool, _ comment: Comment? = nil, _ place: SourceLocation = #_sourceLocation) {
+  private func expect(
+    _ schedule: inout SnapshotSchedule, _ isDue: Bool, _ comment: Comment? = nil,
+    _ place: SourceLocation = #_sourceLocation
+  ) {
     let begins = schedule.begin()
     #expect(begins == isDue, comment, sourceLocation: place)
   }
 
-  private func schedule(size: Int = 0) -> SnapshotSchedule { SnapshotSchedule(entries: 100, bytes: 1000...4000, size: size) }
+  private func schedule(size: Int = 0) -> SnapshotSchedule {
+    SnapshotSchedule(entries: 100, bytes: 1000...4000, size: size)
+  }
 
-  @Test(arguments: [(0, 1000), (1000, 1000), (2500, 2500), (9000, 4000)]) func isDueAfterAsManyBytesAsTheNewestHas(_ size: Int, _ limit: Int) {
+  @Test(arguments: [(0, 1000), (1000, 1000), (2500, 2500), (9000, 4000)]) func isDueAfterAsManyBytesAsTheNewestHas(
+    _ size: Int, _ limit: Int
+  ) {
     var known = schedule(size: size)
     known.wrote(entries: 1, bytes: limit - 1)
     expect(&known, false)
@@ -29,7 +36,9 @@ import Testing
     expect(&taken, true)
   }
 
-  @Test(arguments: [(0, 1000), (2500, 2500), (9000, 4000)]) func asMuchOfTheLogIsKeptAsTheSnapshotHas(_ size: Int, _ trailing: Int) {
+  @Test(arguments: [(0, 1000), (2500, 2500), (9000, 4000)]) func asMuchOfTheLogIsKeptAsTheSnapshotHas(
+    _ size: Int, _ trailing: Int
+  ) {
     var limits = RaftMember.Limits()
     limits.trailingBytes = 1000...4000
     #expect(limits.trailing(snapshot: size) == trailing)

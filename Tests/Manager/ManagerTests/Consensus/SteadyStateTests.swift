@@ -44,7 +44,9 @@ struct SteadyStateTests {
 
 extension RaftMember {
   /// Numbers, bytes and other plain values that its state and its table of sessions are made of.
-  fileprivate var kept: Int { state.withLockedValue { Self.values(in: $0) } + Self.values(in: machine.table.withLockedValue { $0 }) }
+  fileprivate var kept: Int {
+    state.withLockedValue { Self.values(in: $0) } + Self.values(in: machine.table.withLockedValue { $0 })
+  }
 
   private static func values(in any: Any) -> Int {
     let mirror = Mirror(reflecting: any)

@@ -32,7 +32,8 @@ final class StoreWriterProcess {
   /// Takes in everything that is already acknowledged and not read yet.
   func readAvailable() {
     var count: Int32 = 0
-    while ioctl(process.output.descriptor, UInt(FIONREAD), &count) == 0, count > 0, read(until: acknowledged.count + 1) {}
+    while ioctl(process.output.descriptor, UInt(FIONREAD), &count) == 0, count > 0, read(until: acknowledged.count + 1)
+    {}
   }
 
   func killAndReadTheRest() {

@@ -65,7 +65,8 @@ import Testing
       #expect(stored.message.utf8.count < 5000)
       #expect(stored.lastExit?.reason.hasPrefix("xxx") == true)
       #expect(
-        try StoreCommand(changes: [.put(try #require(fixture.store.view.task("t1")), expected: 1)], proposedAt: .epoch).serialized().count < 16384)
+        try StoreCommand(changes: [.put(try #require(fixture.store.view.task("t1")), expected: 1)], proposedAt: .epoch)
+          .serialized().count < 16384)
     }
   }
 

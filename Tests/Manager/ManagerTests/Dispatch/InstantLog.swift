@@ -5,11 +5,15 @@ import Raft
 @testable import ClusterStore
 @testable import Consensus
 
-/// A log that keeps nothing: what is proposed is applied at once. A gate can hold commits back, to see what collects meanwhile.
+/// A log that keeps nothing: what is proposed is applied at once. A gate can hold commits back, to see what collects
+/// meanwhile.
 final class InstantLog: ReplicatedLog {
   private let store: ClusterStore
   private let state = NIOLockedValueBox(
-    (index: LogIndex(0), gate: [CheckedContinuation<Void, Never>](), isClosed: false, failure: (any Error)?.none, passes: 0))
+    (
+      index: LogIndex(0), gate: [CheckedContinuation<Void, Never>](), isClosed: false, failure: (any Error)?.none,
+      passes: 0
+    ))
   private let watchers = NIOLockedValueBox<[AsyncStream<Leadership>.Continuation]>([])
   private let longest = NIOLockedValueBox(Int.max)
   private let interlude = NIOLockedValueBox<(@Sendable () async throws -> Void)?>(nil)
@@ -59,7 +63,9 @@ final class InstantLog: ReplicatedLog {
       if let failure = state.failure, state.passes == 0 { throw failure }
       if state.passes > 0 { state.passes -= 1 }
       state.index += 1
-      if case .rejected(let error)? = try store.apply([CommittedEntry(index: state.index, command: command)]).first { throw error }
+      if case .rejected(let error)? = try store.apply([CommittedEntry(index: state.index, command: command)]).first {
+        throw error
+      }
       return state.index
     }
     let body = interlude.withLockedValue { body in

@@ -8,7 +8,9 @@ import Testing
 @testable import Orchestration
 
 @Suite struct LivenessTests {
-  private static func state(_ fixture: LoopsFixture, _ node: NodeID = "n1") -> ClusterNode.State? { fixture.store.view.node(node)?.state }
+  private static func state(_ fixture: LoopsFixture, _ node: NodeID = "n1") -> ClusterNode.State? {
+    fixture.store.view.node(node)?.state
+  }
 
   /// A worker is there and away again; its node's grace has begun.
   private static func comeAndGo(_ fixture: LoopsFixture) async throws {
@@ -61,7 +63,9 @@ import Testing
       try await fixture.createService("api", mode: .replicated(replicas: 1))
       try await fixture.eventually { $0.tasks.contains { $0.status.message == "1 node: containerd does not answer" } }
       #expect(fixture.store.view.node("n1")?.state == .ready)
-      #expect(Set(fixture.store.view.tasks.filter { $0.serviceName == "web" && $0.desiredState == .running }.map(\.id)) == placed)
+      #expect(
+        Set(fixture.store.view.tasks.filter { $0.serviceName == "web" && $0.desiredState == .running }.map(\.id))
+          == placed)
       node.runtimeProblem = ""
       try await fixture.dispatcher.update(node: node)
       try await fixture.eventually { $0.tasks.allSatisfy { $0.nodeID == "n1" } }
@@ -169,13 +173,16 @@ import Testing
     }
   }
 
-  /// It is this manager that was cut off: the first one that is back must not get the others' tasks while those are on their way.
+  /// It is this manager that was cut off: the first one that is back must not get the others' tasks while those are on
+  /// their way.
   @Test func whenAllWorkersWereSilentTheOthersAreExpectedWithTheFirst() async throws {
     try await LoopsFixture.run { fixture in
       let sessions = ["n1", "n2"].map { id in
         Task {
           var worker = try await FakeWorker(NodeID(id), fixture.dispatcher)
-          while try await worker.next() != nil { for task in worker.tasks.keys { try await worker.report(task, .running) } }
+          while try await worker.next() != nil {
+            for task in worker.tasks.keys { try await worker.report(task, .running) }
+          }
         }
       }
       // Not before: the first alone would get both tasks.
@@ -258,7 +265,8 @@ import Testing
       try await fixture.store.update { transaction in
         try transaction.put(PlanFixture.node("n1"))
         for number in 1...managers {
-          try transaction.put(ClusterNode(id: NodeID("m\(number)"), roles: [.manager], description: NodeDescription(hostname: "")))
+          try transaction.put(
+            ClusterNode(id: NodeID("m\(number)"), roles: [.manager], description: NodeDescription(hostname: "")))
         }
       }
     } _: { fixture in

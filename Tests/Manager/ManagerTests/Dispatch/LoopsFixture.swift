@@ -28,7 +28,8 @@ struct LoopsFixture: Sendable {
 
   /// - Parameter withLoops: whether the orchestrator and the scheduler run, too.
   static func run(
-    withLoops: Bool = true, prepare: @Sendable (LoopsFixture) async throws -> Void = { _ in }, _ body: @Sendable (LoopsFixture) async throws -> Void
+    withLoops: Bool = true, prepare: @Sendable (LoopsFixture) async throws -> Void = { _ in },
+    _ body: @Sendable (LoopsFixture) async throws -> Void
   ) async throws {
     let fixture = LoopsFixture()
     try await prepare(fixture)
@@ -48,7 +49,8 @@ struct LoopsFixture: Sendable {
     }
   }
 
-  func createService(_ name: String, mode: ServiceSpec.Mode, _ change: (inout TaskSpec) -> Void = { _ in }) async throws {
+  func createService(_ name: String, mode: ServiceSpec.Mode, _ change: (inout TaskSpec) -> Void = { _ in }) async throws
+  {
     var task = TaskSpec(container: ContainerSpec(image: "nginx"))
     change(&task)
     let spec = ServiceSpec(name: name, mode: mode, task: task)
@@ -66,14 +68,17 @@ struct LoopsFixture: Sendable {
   /// A task that is placed on a node already.
   func addTask(_ id: TaskID, on node: NodeID, _ state: TaskState = .assigned) async throws {
     var task = ClusterTask(
-      id: id, serviceID: "s", serviceName: "s", slot: 1, revision: 1, spec: TaskSpec(container: ContainerSpec(image: "nginx")))
+      id: id, serviceID: "s", serviceName: "s", slot: 1, revision: 1,
+      spec: TaskSpec(container: ContainerSpec(image: "nginx")))
     task.nodeID = node
     task.status = TaskStatus(state: state)
     try await store.update { try $0.put(task) }
   }
 
   /// Waits until the store's state satisfies the condition; every change is looked at.
-  func eventually(_ condition: @escaping @Sendable (StoreView) -> Bool, location: SourceLocation = #_sourceLocation) async throws {
+  func eventually(_ condition: @escaping @Sendable (StoreView) -> Bool, location: SourceLocation = #_sourceLocation)
+    async throws
+  {
     let (view, changes) = store.watch()
     if condition(view) { return }
     try await withThrowingTaskGroup(of: Bool.self) { group in
@@ -90,7 +95,8 @@ struct LoopsFixture: Sendable {
       group.cancelAll()
       if !met {
         Issue.record(
-          "the state was not reached: \(store.view.tasks.map { "\($0.displayName) \($0.desiredState) \($0.status)" })", sourceLocation: location)
+          "the state was not reached: \(store.view.tasks.map { "\($0.displayName) \($0.desiredState) \($0.status)" })",
+          sourceLocation: location)
       }
     }
   }
@@ -132,6 +138,7 @@ struct FakeWorker {
   }
 
   func report(_ task: TaskID, _ state: TaskState, attempt: Int = 0, since: Timestamp = .epoch) async throws {
-    try await dispatcher.report(node: id, [TaskStatusUpdate(taskID: task, status: TaskStatus(state: state, attempt: attempt, since: since))])
+    try await dispatcher.report(
+      node: id, [TaskStatusUpdate(taskID: task, status: TaskStatus(state: state, attempt: attempt, since: since))])
   }
 }

@@ -14,8 +14,14 @@ import Testing
   }
 
   @Test func aManagerStaysOneAndMayBeginToRunContainers() {
-    #expect(NodeRegistration.arrived(Self.node([.worker]), stored: Self.node([.manager, .worker])).roles == [.manager, .worker])
-    #expect(NodeRegistration.arrived(Self.node([.manager, .worker]), stored: Self.node([.manager])).roles == [.manager, .worker])
+    #expect(
+      NodeRegistration.arrived(Self.node([.worker]), stored: Self.node([.manager, .worker])).roles == [
+        .manager, .worker,
+      ])
+    #expect(
+      NodeRegistration.arrived(Self.node([.manager, .worker]), stored: Self.node([.manager])).roles == [
+        .manager, .worker,
+      ])
   }
 
   @Test func whatPeopleAndAdmissionDecidedIsKept() {
@@ -24,6 +30,8 @@ import Testing
     var announced = Self.node([.worker])
     announced.keys = ["another"]
     let node = NodeRegistration.arrived(announced, stored: stored)
-    #expect(node.availability == .drain && node.drainDeadline == Timestamp(seconds: 9) && node.keys == ["k"] && node.state == .ready)
+    #expect(
+      node.availability == .drain && node.drainDeadline == Timestamp(seconds: 9) && node.keys == ["k"]
+        && node.state == .ready)
   }
 }

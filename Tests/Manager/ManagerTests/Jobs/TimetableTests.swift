@@ -51,7 +51,8 @@ import Testing
   }
 
   /// These change at midnight, or by half an hour.
-  @Test(arguments: ["America/Santiago", "America/Nuuk", "Australia/Lord_Howe"], ["@daily", "15 2 * * *", "30 23 * * *"])
+  @Test(
+    arguments: ["America/Santiago", "America/Nuuk", "Australia/Lord_Howe"], ["@daily", "15 2 * * *", "30 23 * * *"])
   func aYearHas365DailyRuns(zone: String, expression: String) throws {
     let all = try times(expression, in: zone, after: "2027-01-01T00:00", 370)
     #expect(all.count { $0.hasPrefix("2027") } == 365)

@@ -31,10 +31,14 @@ import Testing
     }
     let own = try NetworkFixture.credentials(.manager, "m1", by: authority, now: now)
     let certificates = try TransportCertificates(own, book: book, store: store)
-    func shown(_ role: NodeIdentity.Role, _ node: NodeID) throws -> (certificate: NIOSSLCertificate, key: String, serial: String) {
+    func shown(_ role: NodeIdentity.Role, _ node: NodeID) throws -> (
+      certificate: NIOSSLCertificate, key: String, serial: String
+    ) {
       let credentials = try NetworkFixture.credentials(role, node, by: authority, now: now)
       let certificate = credentials.certificate
-      return (try NIOSSLCertificate(bytes: certificate.der, format: .der), certificate.keyFingerprint, certificate.serialText)
+      return (
+        try NIOSSLCertificate(bytes: certificate.der, format: .der), certificate.keyFingerprint, certificate.serialText
+      )
     }
     let renewed = try shown(.manager, "m2")
     #expect(certificates.member(renewed.certificate) == 2)
@@ -61,7 +65,9 @@ import Testing
     #expect(certificates.member(renewed.certificate) == 2)
     try await store.update { transaction in
       guard let cluster = transaction.view.cluster else { return }
-      try transaction.put(cluster.revoking(RevokedCertificate(serial: renewed.serial, subject: "m2", expiresAt: now + .seconds(60)), now: now))
+      try transaction.put(
+        cluster.revoking(
+          RevokedCertificate(serial: renewed.serial, subject: "m2", expiresAt: now + .seconds(60)), now: now))
     }
     #expect(certificates.member(renewed.certificate) == nil)
   }

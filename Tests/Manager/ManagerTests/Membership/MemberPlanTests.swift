@@ -6,9 +6,11 @@ import Testing
 @testable import NodeMembership
 
 @Suite struct MemberPlanTests {
-  /// Member 1 leads; all of `voters` and `learners` were heard of a moment ago and have everything, unless said otherwise.
+  /// Member 1 leads; all of `voters` and `learners` were heard of a moment ago and have everything, unless said
+  /// otherwise.
   private func overview(
-    voters: MemberSet, learners: MemberSet = [], away: [MemberID: Duration] = [:], behind: [MemberID: UInt64] = [:], isChanging: Bool = false
+    voters: MemberSet, learners: MemberSet = [], away: [MemberID: Duration] = [:], behind: [MemberID: UInt64] = [:],
+    isChanging: Bool = false
   ) -> RaftOverview {
     let others = voters.union(learners).filter { $0 != 1 }
     return RaftOverview(
@@ -65,8 +67,11 @@ import Testing
   }
 
   @Test func aLeaderThatGoesLetsAnotherLeadFirst() {
-    #expect(MemberPlan(wanted: [2, 3], overview: overview(voters: [1, 2, 3], behind: [2: 9])).next == .handOver(to: 3))
-    #expect(MemberPlan(wanted: [2, 3], overview: overview(voters: [1, 2, 3], away: [2: .seconds(9), 3: .seconds(9)])).next == nil)
+    #expect(
+      MemberPlan(wanted: [2, 3], overview: overview(voters: [1, 2, 3], behind: [2: 9])).next == .handOver(to: 3))
+    #expect(
+      MemberPlan(wanted: [2, 3], overview: overview(voters: [1, 2, 3], away: [2: .seconds(9), 3: .seconds(9)])).next
+        == nil)
   }
 
   @Test func oneStepAtATime() {
@@ -78,7 +83,9 @@ import Testing
   }
 
   @Test func aVoterThatIsAwayForLongGivesItsSeatUpWhenThatHelps() {
-    func next(_ voters: MemberSet, silentFor silence: Duration? = .seconds(300), leading: Duration = .seconds(300)) -> MemberPlan.Step? {
+    func next(_ voters: MemberSet, silentFor silence: Duration? = .seconds(300), leading: Duration = .seconds(300))
+      -> MemberPlan.Step?
+    {
       var overview = overview(voters: voters)
       overview.silence[2] = silence
       return MemberPlan(wanted: voters, overview: overview, leading: leading).next

@@ -18,7 +18,8 @@ import Testing
     for worker in workers { try transaction.put(worker) }
     if let tasksOn {
       var task = ClusterTask(
-        id: "t1", serviceID: "s1", serviceName: "web", slot: 1, revision: 1, spec: TaskSpec(container: ContainerSpec(image: "nginx")))
+        id: "t1", serviceID: "s1", serviceName: "web", slot: 1, revision: 1,
+        spec: TaskSpec(container: ContainerSpec(image: "nginx")))
       task.nodeID = tasksOn
       task.spec.ports = port.map { [$0] } ?? []
       task.status.state = .running
@@ -27,15 +28,18 @@ import Testing
     let members = (1...managers).map { MemberID(rawValue: UInt64($0)) }
     let overview = RaftOverview(
       own: 1, leader: 1, isLeader: true, term: 1,
-      configuration: ConfigurationState(voters: MemberSet(members.filter { !learners.contains(Int($0.rawValue)) })), isChangingMembers: false,
+      configuration: ConfigurationState(voters: MemberSet(members.filter { !learners.contains(Int($0.rawValue)) })),
+      isChangingMembers: false,
       commit: 9,
       matches: [:],
-      silence: Dictionary(uniqueKeysWithValues: members.map { ($0, away.contains(Int($0.rawValue)) ? .seconds(60) : .zero) }))
+      silence: Dictionary(
+        uniqueKeysWithValues: members.map { ($0, away.contains(Int($0.rawValue)) ? .seconds(60) : .zero) }))
     return MembershipRules(view: transaction.view, overview: overview)
   }
 
   private static func manager(_ number: Int) -> ClusterNode {
-    var node = ClusterNode(id: NodeID("m\(number)"), roles: [.manager], description: NodeDescription(hostname: "m\(number)"))
+    var node = ClusterNode(
+      id: NodeID("m\(number)"), roles: [.manager], description: NodeDescription(hostname: "m\(number)"))
     (node.memberID, node.state) = (UInt64(number), .ready)
     return node
   }
@@ -53,21 +57,27 @@ import Testing
       #expect(removal?.message.contains("only manager") == true)
       #expect(throws: WarrenError.self) { try rules.demotion(of: Self.manager(1), force: force) }
       // The other never came up.
-      #expect(throws: WarrenError.self) { try Self.rules(managers: 2, learners: [2]).removal(of: Self.manager(1), force: force) }
+      #expect(throws: WarrenError.self) {
+        try Self.rules(managers: 2, learners: [2]).removal(of: Self.manager(1), force: force)
+      }
     }
   }
 
   @Test func whoWouldTakeTheQuorumAlongStaysUnlessForced() throws {
     let rules = try Self.rules(managers: 3, away: [3])
     let refusal = #expect(throws: WarrenError.self) { try rules.removal(of: Self.manager(2), force: false) }
-    #expect(refusal?.message.contains("removing m2 leaves 2 managers that vote, of which 2 have to be there and 1 is") == true)
+    #expect(
+      refusal?.message.contains("removing m2 leaves 2 managers that vote, of which 2 have to be there and 1 is") == true
+    )
     #expect(refusal?.message.hasSuffix("remove it first: warren node remove m3") == true)
     #expect(throws: WarrenError.self) { try rules.demotion(of: Self.manager(2), force: false) }
     #expect(try rules.removal(of: Self.manager(2), force: true).first?.contains("it was forced") == true)
     // The one that is gone may go, and of five of which one is gone, anyone.
     #expect(try rules.removal(of: Self.manager(3), force: false).count == 1)
     #expect(try Self.rules(managers: 5, away: [5]).removal(of: Self.manager(2), force: false).count == 1)
-    #expect(throws: WarrenError.self) { try Self.rules(managers: 5, away: [4, 5]).removal(of: Self.manager(2), force: false) }
+    #expect(throws: WarrenError.self) {
+      try Self.rules(managers: 5, away: [4, 5]).removal(of: Self.manager(2), force: false)
+    }
   }
 
   @Test func anEvenNumberIsRemarkedOn() throws {
@@ -87,15 +97,20 @@ import Testing
     #expect(try idle.removal(of: Self.worker(), force: false, isOwnWish: true).isEmpty)
     #expect(try idle.removal(of: Self.worker(.down), force: false).isEmpty)
     let busy = try Self.rules(managers: 1, workers: [Self.worker()], tasksOn: "w1")
-    let refusal = #expect(throws: WarrenError.self) { try busy.removal(of: Self.worker(), force: false, isOwnWish: true) }
+    let refusal = #expect(throws: WarrenError.self) {
+      try busy.removal(of: Self.worker(), force: false, isOwnWish: true)
+    }
     #expect(refusal?.message.contains("runs 1 task;") == true)
     #expect(try busy.removal(of: Self.worker(.down), force: false).isEmpty, "its tasks run elsewhere by now, or will")
   }
 
   @Test func whereATaskHasAManagersPortNoManagerIsMade() throws {
-    for (host, port, isTaken) in [("", 8080, true), ("", 7946, true), ("", 8081, false), ("127.0.0.1", 8080, false)] as [(String, UInt16, Bool)] {
+    for (host, port, isTaken) in [("", 8080, true), ("", 7946, true), ("", 8081, false), ("127.0.0.1", 8080, false)]
+      as [(String, UInt16, Bool)]
+    {
       let rules = try Self.rules(
-        managers: 2, workers: [Self.worker()], tasksOn: "w1", publishing: PublishedPort(hostIP: host, hostPort: port, containerPort: 80))
+        managers: 2, workers: [Self.worker()], tasksOn: "w1",
+        publishing: PublishedPort(hostIP: host, hostPort: port, containerPort: 80))
       guard isTaken else {
         #expect(try rules.promotion(of: Self.worker()).isEmpty)
         continue

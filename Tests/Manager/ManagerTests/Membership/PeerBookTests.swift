@@ -62,7 +62,9 @@ import Testing
   @Test func workersAndAnEmptyStoreSayNothing() throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let book = try book()
-    book.update(from: [manager("m1", 1, at: "a:1"), ClusterNode(id: "w", roles: [.worker], description: NodeDescription(hostname: "h"))])
+    book.update(from: [
+      manager("m1", 1, at: "a:1"), ClusterNode(id: "w", roles: [.worker], description: NodeDescription(hostname: "h")),
+    ])
     book.update(from: [])
     #expect(book.entries.map(\.node) == ["m1"])
   }

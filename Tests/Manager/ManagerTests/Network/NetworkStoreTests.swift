@@ -17,8 +17,11 @@ import Testing
     transaction = StoreTransaction(base: view)
   }
 
-  private mutating func addNode(_ id: NodeID, _ role: ClusterNode.Role = .worker, routes: [String] = [], level: FeatureLevel = .current) throws {
-    var node = view.node(id) ?? ClusterNode(id: id, roles: [role, .worker], description: NodeDescription(hostname: id.rawValue))
+  private mutating func addNode(
+    _ id: NodeID, _ role: ClusterNode.Role = .worker, routes: [String] = [], level: FeatureLevel = .current
+  ) throws {
+    var node =
+      view.node(id) ?? ClusterNode(id: id, roles: [role, .worker], description: NodeDescription(hostname: id.rawValue))
     (node.state, node.description.featureLevel) = (.ready, level)
     node.description.underlay = Underlay(publicKey: Array(id.rawValue.utf8))
     node.description.underlay?.routes = try routes.map { try IPv4Subnet($0) }
@@ -27,14 +30,17 @@ import Testing
   }
 
   @discardableResult
-  private mutating func addService(_ name: String, replicas: Int = 1, _ change: (inout TaskSpec) -> Void = { _ in }) throws -> ClusterService {
+  private mutating func addService(_ name: String, replicas: Int = 1, _ change: (inout TaskSpec) -> Void = { _ in })
+    throws -> ClusterService
+  {
     var spec = APIFixture.spec(name, replicas: replicas)
     change(&spec.task)
     let service = try NetworkRules.newService(id: ServiceID(name), spec: spec, in: transaction.view)
     try NetworkRules.bindNetworks(of: spec.task, service: service.id, in: &transaction)
     try transaction.put(service)
     transaction = StoreTransaction(base: view)
-    _ = try Reconciler(now: .epoch, newID: { .random() }, budget: TransactionBudget()).run([service.id], placement: true, in: &transaction)
+    _ = try Reconciler(now: .epoch, newID: { .random() }, budget: TransactionBudget()).run(
+      [service.id], placement: true, in: &transaction)
     _ = try AddressRules.assignAddresses(services: [service.id], in: &transaction)
     return service
   }
@@ -43,11 +49,14 @@ import Testing
     try addNode("m1", .manager, level: .base)
     try addNode("w1")
     try addService("web", replicas: 2)
-    #expect(view.cluster?.range == nil && view.cluster?.featureLevel == .base && view.tasks.allSatisfy { $0.address == nil })
+    #expect(
+      view.cluster?.range == nil && view.cluster?.featureLevel == .base && view.tasks.allSatisfy { $0.address == nil })
     #expect(AddressRules.networkProblem(of: view.node("w1")!, in: view)?.contains("upgrade m1") == true)
     try addNode("m1", .manager)
     _ = try AddressRules.assignAddresses(services: ["web"], in: &transaction)
-    #expect(view.cluster?.featureLevel == .networks && view.tasks.allSatisfy { $0.address != nil } && view.service("web")?.virtualIP != nil)
+    #expect(
+      view.cluster?.featureLevel == .networks && view.tasks.allSatisfy { $0.address != nil }
+        && view.service("web")?.virtualIP != nil)
     #expect(view.node("m1")?.relayLane == 1 && view.node("w1")?.relayLane == nil)
   }
 
@@ -71,7 +80,10 @@ import Testing
     let blocks = try #require(view.node("m1")?.blocks)
     let addresses = Set(view.tasks(ofService: "web").compactMap(\.address))
     #expect(blocks.count == 2 && addresses.count == 300)
-    #expect(addresses.allSatisfy { address in blocks.contains { $0.contains(address) } && (2...254).contains(address.rawValue & 255) })
+    #expect(
+      addresses.allSatisfy { address in
+        blocks.contains { $0.contains(address) } && (2...254).contains(address.rawValue & 255)
+      })
     #expect(view.tasks(ofService: "agent").map(\.address) == [blocks[0].gateway])
     #expect(view.tasks(ofService: "alone").map(\.address) == [nil])
   }

@@ -1,9 +1,12 @@
 import ClusterModel
 import Testing
 
-/// Two sets of tasks side by side: whoever is killed, scaled or rolled back meanwhile, the slots that serve are never fewer.
+/// Two sets of tasks side by side: whoever is killed, scaled or rolled back meanwhile, the slots that serve are never
+/// fewer.
 @Suite struct BlueGreenTests {
-  private func web(replicas: Int = 3, keep: Duration = .seconds(60), _ change: (inout ServiceSpec) -> Void = { _ in }) throws -> RolloutFixture {
+  private func web(replicas: Int = 3, keep: Duration = .seconds(60), _ change: (inout ServiceSpec) -> Void = { _ in })
+    throws -> RolloutFixture
+  {
     try RolloutFixture(replicas: replicas) {
       $0.update.strategy = .blueGreen(keep: keep)
       change(&$0)
@@ -59,14 +62,18 @@ import Testing
     try web.obey()
     #expect(Set(web.serving).isSuperset(of: old))
     try web.settle()
-    #expect(web.serving == old && Set(web.wanted.map(\.id)) == first && web.rollout?.state == .completed && web.service.revision == 1)
+    #expect(
+      web.serving == old && Set(web.wanted.map(\.id)) == first && web.rollout?.state == .completed
+        && web.service.revision == 1)
   }
 
   @Test func goingBackBeforeThePromotionOnlyStopsTheNewOnes() throws {
     var web = try staged()
     let first = web.wanted.filter { $0.revision == 1 }.map(\.id)
     try web.change { try $0.rollBack(to: nil, at: $1) }
-    #expect(web.wanted.map(\.id) == first && web.tasks.filter { $0.revision == 2 }.allSatisfy(\.isStandby), "what stood by is never in a port")
+    #expect(
+      web.wanted.map(\.id) == first && web.tasks.filter { $0.revision == 2 }.allSatisfy(\.isStandby),
+      "what stood by is never in a port")
     try web.settle()
     #expect(web.serving == old && web.wanted.map(\.id) == first && web.rollout?.state == .completed)
   }

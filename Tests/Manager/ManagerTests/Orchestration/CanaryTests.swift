@@ -3,7 +3,9 @@ import Testing
 
 /// A share of the slots first, the next with each promotion.
 @Suite struct CanaryTests {
-  private func web(replicas: Int = 10, weights: [Int], _ change: (inout ServiceSpec) -> Void = { _ in }) throws -> RolloutFixture {
+  private func web(replicas: Int = 10, weights: [Int], _ change: (inout ServiceSpec) -> Void = { _ in }) throws
+    -> RolloutFixture
+  {
     try RolloutFixture(replicas: replicas) {
       $0.update.strategy = .canary(weights: weights)
       change(&$0)

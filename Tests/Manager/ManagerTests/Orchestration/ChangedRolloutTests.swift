@@ -3,7 +3,8 @@ import Testing
 
 @testable import Orchestration
 
-/// Rollouts that are overtaken by another change, or by the loss of a node. The simulator of rollouts has found each of these.
+/// Rollouts that are overtaken by another change, or by the loss of a node. The simulator of rollouts has found each of
+/// these.
 @Suite struct ChangedRolloutTests {
   @Test func otherConstraintsDoNotTakeAllTasksAtOnce() throws {
     var web = try RolloutFixture()
@@ -81,14 +82,17 @@ import Testing
     #expect(web.rollout?.state == .completed && web.serving.count == 4)
   }
 
-  /// The new tasks have lost their nodes, and find no room beside the old ones: these go first now, and no more of them than may.
+  /// The new tasks have lost their nodes, and find no room beside the old ones: these go first now, and no more of them
+  /// than may.
   @Test func anotherOrderMakesTheRoomThatNewTasksWaitFor() throws {
     var web = try RolloutFixture(replicas: 2, nodes: 4) {
       $0.task.reservations.memoryBytes = 700 << 20
       $0.update.parallelism = .slots(0)
     }
     try web.update()
-    for node in web.wanted.filter({ $0.revision == 2 }).compactMap(\.nodeID) { try web.cluster.loseNode(node, stored: true) }
+    for node in web.wanted.filter({ $0.revision == 2 }).compactMap(\.nodeID) {
+      try web.cluster.loseNode(node, stored: true)
+    }
     try web.cluster.work()
     #expect(web.wanted.filter { $0.status.state == .pending }.map(\.revision) == [2, 2])
     try web.change { service, _ in
@@ -145,7 +149,8 @@ import Testing
     #expect(web.serving == ["1@1"])
   }
 
-  /// A node that only the new constraints allow waits for its turn with a task that has no place there, and is not asked again and again.
+  /// A node that only the new constraints allow waits for its turn with a task that has no place there, and is not
+  /// asked again and again.
   @Test func aTaskWithoutAPlaceIsMadeOnce() throws {
     var web = try RolloutFixture {
       $0.mode = .global
@@ -194,7 +199,8 @@ import Testing
     #expect(web.wanted.filter { $0.slot == 3 }.map(\.revision) == [1])
   }
 
-  /// Also when others have their delay to wait by the time that its old task has stopped. A pause leads it back: nothing of the new one runs.
+  /// Also when others have their delay to wait by the time that its old task has stopped. A pause leads it back:
+  /// nothing of the new one runs.
   @Test(arguments: [true, false]) func aSlotThatWasStoppedForItsTurnHasIt(isPaused: Bool) throws {
     var web = try RolloutFixture(replicas: 3) {
       ($0.update.parallelism, $0.update.order) = (.slots(2), .stopFirst)
@@ -254,7 +260,8 @@ import Testing
     service.spec.mode = .replicated(replicas: 0)
     try web.cluster.update { try $0.put(service) }
     let plan = ServicePlanner.plan(
-      service: web.service, tasks: web.tasks, nodes: NodeDirectory(web.cluster.view.nodes), now: web.cluster.now, newID: { "new" })
+      service: web.service, tasks: web.tasks, nodes: NodeDirectory(web.cluster.view.nodes), now: web.cluster.now,
+      newID: { "new" })
     #expect(plan.service == nil && plan.puts.contains { $0.desiredState == .remove })
     try web.settle()
     #expect(web.rollout?.state == .completed && web.tasks.isEmpty)
@@ -309,7 +316,8 @@ import Testing
     try web.cluster.loseNode(failed, stored: true)
     try web.change { service, _ in try service.resumeRollout() }
     try web.finish()
-    #expect(web.wanted.filter { $0.nodeID != failed }.allSatisfy { $0.revision == 2 } && web.rollout?.state == .completed)
+    #expect(
+      web.wanted.filter { $0.nodeID != failed }.allSatisfy { $0.revision == 2 } && web.rollout?.state == .completed)
   }
 
   @Test(arguments: [3, 4]) func aTaskWithoutAPlaceDoesNotHoldUpTheOthers(_ replicas: Int) throws {

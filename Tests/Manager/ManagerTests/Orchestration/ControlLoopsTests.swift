@@ -79,7 +79,9 @@ import Testing
       try await fixture.createService("a", mode: .replicated(replicas: 1)) { $0.ports = [port] }
       try await Self.runAll(&worker, until: 1)
       try await fixture.createService("b", mode: .replicated(replicas: 1)) { $0.ports = [port] }
-      try await fixture.eventually { $0.tasks.contains { $0.status.message == "1 node: host port 80/tcp is taken by a.1" } }
+      try await fixture.eventually {
+        $0.tasks.contains { $0.status.message == "1 node: host port 80/tcp is taken by a.1" }
+      }
       try await fixture.change("a") { $0.deleting = true }
       while worker.tasks.values.contains(where: { $0.desiredState == .running }) { _ = try await worker.next() }
       for task in worker.tasks.keys { try await worker.report(task, .shutdown) }
@@ -98,7 +100,9 @@ import Testing
       try await fixture.settle { fixture.clock.sleepers == 1 }
       fixture.clock.advance(by: .seconds(1))
       try await fixture.eventually {
-        $0.tasks.contains { $0.status.state == .pending && $0.status.message == "1 node: image nginx is not for linux/amd64" }
+        $0.tasks.contains {
+          $0.status.state == .pending && $0.status.message == "1 node: image nginx is not for linux/amd64"
+        }
       }
       try await fixture.store.update {
         var node = PlanFixture.node("n2")

@@ -4,8 +4,8 @@ import Testing
 @testable import Orchestration
 @testable import Stacks
 
-/// Random scaling, updates, deletions, drains, lost and returning nodes and failing tasks: the rules hold at every step, and once the
-/// trouble ends the cluster comes to what was declared and then to rest.
+/// Random scaling, updates, deletions, drains, lost and returning nodes and failing tasks: the rules hold at every
+/// step, and once the trouble ends the cluster comes to what was declared and then to rest.
 @Suite struct ConvergenceTests {
   @Test(arguments: UInt64(1)...16)
   func convergesWhateverHappens(seed: UInt64) throws {
@@ -58,7 +58,9 @@ import Testing
 
   private func create(in cluster: inout SimulatedCluster, round: Int) throws {
     guard let name = cluster.pick(Self.names), cluster.view.service(named: name) == nil else { return }
-    var spec = ServiceSpec(name: name, mode: .replicated(replicas: cluster.number(0..<6)), task: TaskSpec(container: ContainerSpec(image: "nginx")))
+    var spec = ServiceSpec(
+      name: name, mode: .replicated(replicas: cluster.number(0..<6)),
+      task: TaskSpec(container: ContainerSpec(image: "nginx")))
     if name == "agent" { spec.mode = .global }
     if name == "api" { spec.task.placement.maxPerNode = 3 }
     if cluster.number(0..<2) == 0 { spec.startsAfter = Self.names.filter { $0 < name } }
@@ -78,7 +80,9 @@ import Testing
     try cluster.update { try $0.put(service) }
   }
 
-  private func change(in cluster: inout SimulatedCluster, _ body: (inout ServiceSpec, inout SimulatedCluster) -> Void) throws {
+  private func change(in cluster: inout SimulatedCluster, _ body: (inout ServiceSpec, inout SimulatedCluster) -> Void)
+    throws
+  {
     guard var service = cluster.pick(cluster.services.filter { !$0.deleting }) else { return }
     var spec = service.spec
     body(&spec, &cluster)
@@ -121,22 +125,30 @@ import Testing
         #expect(Set(wanted.map(\.slot)).count <= replicas, comment)
         // In a rollout the task that goes may run beside the one that comes.
         #expect(service.isRolling || Set(wanted.map(\.slot)).count == wanted.count, comment)
-        #expect(Dictionary(grouping: wanted, by: \.slot).values.allSatisfy { Set($0.map(\.revision)).count == $0.count }, comment)
+        #expect(
+          Dictionary(grouping: wanted, by: \.slot).values.allSatisfy { Set($0.map(\.revision)).count == $0.count },
+          comment)
       } else if !service.deleting {
         #expect(service.isRolling || Set(wanted.map(\.nodeID)).count == wanted.count, comment)
-        #expect(Dictionary(grouping: wanted, by: \.nodeID).values.allSatisfy { Set($0.map(\.revision)).count == $0.count }, comment)
+        #expect(
+          Dictionary(grouping: wanted, by: \.nodeID).values.allSatisfy { Set($0.map(\.revision)).count == $0.count },
+          comment)
       }
       let history = Dictionary(grouping: tasks.filter { $0.desiredState == .shutdown && $0.status.state.isTerminal }) {
         "\($0.slot) \($0.slot == 0 ? $0.nodeID?.rawValue ?? "" : "")"
       }
       #expect(history.values.allSatisfy { $0.count <= ServicePlanner.historyLimit + 1 }, comment)
     }
-    // No slot has two containers on machines that the cluster can reach; of two revisions only where the new one comes first.
-    let reachable = cluster.containers.filter { cluster.alive.contains($0.key) && cluster.view.node($0.key)?.state == .ready }
+    // No slot has two containers on machines that the cluster can reach; of two revisions only where the new one comes
+    // first.
+    let reachable = cluster.containers.filter {
+      cluster.alive.contains($0.key) && cluster.view.node($0.key)?.state == .ready
+    }
     let slots = reachable.values.joined().filter { !$0.value.slot.hasSuffix(".0") }.map { id, container in
       let task = cluster.view.task(id)
       let spec = task.flatMap { cluster.view.service($0.serviceID)?.spec }
-      let mayOverlap = spec.map { spec in [spec.update, spec.rollback].contains { spec.order(of: $0).order == .startFirst } } ?? false
+      let mayOverlap =
+        spec.map { spec in [spec.update, spec.rollback].contains { spec.order(of: $0).order == .startFirst } } ?? false
       return mayOverlap ? "\(container.slot)@\(task?.revision ?? 0)" : container.slot
     }
     #expect(Set(slots).count == slots.count, comment)
@@ -152,14 +164,18 @@ import Testing
         #expect(!StartGate.blockers(of: service, in: cluster.view).isEmpty, comment)
         continue
       }
-      #expect(wanted.allSatisfy { $0.revision == service.revision && ($0.status.state == .running || $0.hasGivenUp) }, comment)
+      #expect(
+        wanted.allSatisfy { $0.revision == service.revision && ($0.status.state == .running || $0.hasGivenUp) }, comment
+      )
       switch service.spec.mode {
       case .replicated(let replicas): #expect(wanted.count == replicas, comment)
       case .global: #expect(Set(wanted.compactMap(\.nodeID)) == ["n1", "n2", "n3"], comment)
       }
     }
     for (node, containers) in cluster.containers {
-      let running = cluster.view.tasks(onNode: node).filter { $0.desiredState == .running && $0.status.state == .running }
+      let running = cluster.view.tasks(onNode: node).filter {
+        $0.desiredState == .running && $0.status.state == .running
+      }
       #expect(Set(containers.keys) == Set(running.map(\.id)), comment)
     }
   }

@@ -48,15 +48,19 @@ import Testing
 
   @Test(arguments: ["at once", "starting", "outdated", "constraint", "global"])
   func whatCannotRunTwiceIsStoppedFirst(_ why: String) {
-    var cluster = Self.cluster(grace: why == "at once" ? nil : 60, mode: why == "global" ? .global : .replicated(replicas: 1))
-    let old = cluster.add(slot: why == "global" ? 0 : 1, why == "starting" ? .starting : .running, revision: why == "outdated" ? 0 : 1)
+    var cluster = Self.cluster(
+      grace: why == "at once" ? nil : 60, mode: why == "global" ? .global : .replicated(replicas: 1))
+    let old = cluster.add(
+      slot: why == "global" ? 0 : 1, why == "starting" ? .starting : .running, revision: why == "outdated" ? 0 : 1)
     if why == "constraint" {
       cluster.service.spec.task.placement.constraints = ["node.id==n2"]
       cluster.tasks[0].spec = cluster.service.spec.task
     }
     _ = cluster.plan()
     #expect(cluster.task(old)?.desiredState == .shutdown)
-    #expect(!cluster.tasks.contains { $0.slot == 1 && $0.desiredState == .running }, "the next one starts when this one has stopped")
+    #expect(
+      !cluster.tasks.contains { $0.slot == 1 && $0.desiredState == .running },
+      "the next one starts when this one has stopped")
   }
 
   @Test func activatingKeepsOneOfTheTwo() {
@@ -102,7 +106,11 @@ import Testing
       _ = cluster.plan()
       cluster.nodes[0].state = .down
       #expect(cluster.plan().isEmpty, "it may well run there, and nothing else does")
-      if isReplaced { Self.set("new1", .running, on: "n2", in: &cluster) } else { cluster.now = cluster.now + .seconds(60) }
+      if isReplaced {
+        Self.set("new1", .running, on: "n2", in: &cluster)
+      } else {
+        cluster.now = cluster.now + .seconds(60)
+      }
       _ = cluster.plan()
       #expect(cluster.task(old)?.status.state == .orphaned)
     }

@@ -28,7 +28,9 @@ import Testing
     var fixture = try pinned()
     let (kept, other) = (fixture.wanted[0], fixture.wanted[1])
     try resolve(other, to: second, in: &fixture)
-    #expect(fixture.wanted.map(\.imageDigest) == ["", first] && fixture.wanted[0].id == kept.id && fixture.serving == ["1@1", "2@1"])
+    #expect(
+      fixture.wanted.map(\.imageDigest) == ["", first] && fixture.wanted[0].id == kept.id
+        && fixture.serving == ["1@1", "2@1"])
   }
 
   @Test func onlyAnotherImageOrForceResolvesAgainAndARollbackReturns() throws {
@@ -46,7 +48,9 @@ import Testing
     try resolve(fixture.wanted[0], to: second, in: &fixture)
     try fixture.change { service, now in try service.rollBack(to: nil, at: now) }
     try fixture.finish()
-    #expect(fixture.wanted.map(\.imageDigest) == [first, first] && fixture.service.imageDigests == [1: first, 2: first, 3: second])
+    #expect(
+      fixture.wanted.map(\.imageDigest) == [first, first]
+        && fixture.service.imageDigests == [1: first, 2: first, 3: second])
   }
 
   @Test func whatIsNoDigestPinsNothing() throws {

@@ -12,13 +12,15 @@ struct PlanFixture {
 
   init(nodes count: Int = 1, mode: ServiceSpec.Mode = .replicated(replicas: 1)) {
     nodes = (1...count).map { Self.node(NodeID("n\($0)")) }
-    service = ClusterService(id: "s1", spec: ServiceSpec(name: "web", mode: mode, task: TaskSpec(container: ContainerSpec(image: "nginx"))))
+    service = ClusterService(
+      id: "s1", spec: ServiceSpec(name: "web", mode: mode, task: TaskSpec(container: ContainerSpec(image: "nginx"))))
   }
 
   static func node(_ id: NodeID, memory: Int64 = 1 << 30, nanoCPUs: Int64 = 2_000_000_000) -> ClusterNode {
     var node = ClusterNode(
       id: id, roles: [.worker],
-      description: NodeDescription(hostname: id.rawValue, resources: Resources(nanoCPUs: nanoCPUs, memoryBytes: memory)))
+      description: NodeDescription(hostname: id.rawValue, resources: Resources(nanoCPUs: nanoCPUs, memoryBytes: memory))
+    )
     node.state = .ready
     return node
   }
@@ -26,12 +28,14 @@ struct PlanFixture {
   /// Adds a task of the service; later ones are newer.
   @discardableResult
   mutating func add(
-    slot: Int, _ state: TaskState, on node: NodeID? = "n1", desired: ClusterTask.DesiredState = .running, revision: UInt64 = 1,
+    slot: Int, _ state: TaskState, on node: NodeID? = "n1", desired: ClusterTask.DesiredState = .running,
+    revision: UInt64 = 1,
     createdAt: Int64? = nil
   ) -> TaskID {
     serial += 1
     var task = ClusterTask(
-      id: TaskID("t\(serial)"), serviceID: service.id, serviceName: service.spec.name, slot: slot, revision: revision, spec: service.spec.task)
+      id: TaskID("t\(serial)"), serviceID: service.id, serviceName: service.spec.name, slot: slot, revision: revision,
+      spec: service.spec.task)
     task.nodeID = state == .pending && slot > 0 ? nil : node
     task.desiredState = desired
     task.status = TaskStatus(state: state, since: now)

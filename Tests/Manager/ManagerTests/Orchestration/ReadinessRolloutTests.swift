@@ -5,7 +5,9 @@ import Testing
 
 /// Rollouts of services whose tasks have to become ready.
 @Suite struct ReadinessRolloutTests {
-  private func fixture(replicas: Int = 3, startPeriod: Duration = .zero, _ change: (inout ServiceSpec) -> Void = { _ in }) throws -> RolloutFixture {
+  private func fixture(
+    replicas: Int = 3, startPeriod: Duration = .zero, _ change: (inout ServiceSpec) -> Void = { _ in }
+  ) throws -> RolloutFixture {
     try RolloutFixture(replicas: replicas) { spec in
       spec.task.readiness = HealthCheck(.http(port: 80, path: "/"))
       spec.task.readiness?.startPeriod = startPeriod

@@ -12,7 +12,10 @@ import Testing
     var cluster = Self.fixture(replicas: 3)
     let plan = cluster.plan()
     #expect(plan.puts.map(\.slot) == [1, 2, 3])
-    #expect(plan.puts.allSatisfy { $0.status.state == .pending && $0.nodeID == nil && $0.revision == 1 && $0.serviceName == "web" })
+    #expect(
+      plan.puts.allSatisfy {
+        $0.status.state == .pending && $0.nodeID == nil && $0.revision == 1 && $0.serviceName == "web"
+      })
     #expect(cluster.plan().isEmpty, "the plan is fulfilled")
   }
 
@@ -31,7 +34,8 @@ import Testing
   }
 
   @Test(arguments: [
-    (TaskState.pending, TaskState.running), (.failed, .pending), (.complete, .running), (.preparing, .running), (.rejected, .starting),
+    (TaskState.pending, TaskState.running), (.failed, .pending), (.complete, .running), (.preparing, .running),
+    (.rejected, .starting),
   ])
   func scalesDownWhatRunsLeastFirst(_ worse: TaskState, _ better: TaskState) {
     var cluster = Self.fixture(replicas: 1)

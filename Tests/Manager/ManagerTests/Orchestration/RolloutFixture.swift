@@ -12,17 +12,21 @@ struct RolloutFixture {
   /// With so many replicas that run.
   init(replicas: Int = 4, nodes: Int = 3, _ change: (inout ServiceSpec) -> Void = { _ in }) throws {
     for number in 1...nodes { try cluster.addNode(NodeID("m\(number)")) }
-    var spec = ServiceSpec(name: "web", mode: .replicated(replicas: replicas), task: TaskSpec(container: ContainerSpec(image: "web:1")))
+    var spec = ServiceSpec(
+      name: "web", mode: .replicated(replicas: replicas), task: TaskSpec(container: ContainerSpec(image: "web:1")))
     change(&spec)
     try cluster.update { try $0.put(ClusterService(id: id, spec: spec)) }
     try settle()
   }
 
   var service: ClusterService {
-    cluster.view.service(id) ?? ClusterService(id: id, spec: ServiceSpec(name: "", task: TaskSpec(container: ContainerSpec(image: ""))))
+    cluster.view.service(id)
+      ?? ClusterService(id: id, spec: ServiceSpec(name: "", task: TaskSpec(container: ContainerSpec(image: ""))))
   }
   var rollout: Rollout? { service.rollout }
-  var tasks: [ClusterTask] { cluster.view.tasks(ofService: id).sorted { ($0.slot, $0.revision, $0.id) < ($1.slot, $1.revision, $1.id) } }
+  var tasks: [ClusterTask] {
+    cluster.view.tasks(ofService: id).sorted { ($0.slot, $0.revision, $0.id) < ($1.slot, $1.revision, $1.id) }
+  }
   var wanted: [ClusterTask] { tasks.filter { $0.desiredState == .running } }
   /// `slot@revision` of each that is wanted and in its ports.
   var serving: [String] { wanted.filter(\.status.isServing).map { "\($0.slot)@\($0.revision)" } }
@@ -49,8 +53,9 @@ struct RolloutFixture {
     try cluster.work()
   }
 
-  /// Every worker does what it is told, except that tasks of images in `bad` end as they start, and those of images in `unready` never are.
-  /// Tasks with a readiness check become ready the time after they began to run; `slow` takes its time.
+  /// Every worker does what it is told, except that tasks of images in `bad` end as they start, and those of images in
+  /// `unready` never are. Tasks with a readiness check become ready the time after they began to run; `slow` takes its
+  /// time.
   mutating func obey(bad: Set<String> = [], unready: Set<String> = [], except slow: TaskID? = nil) throws {
     for task in tasks where !task.status.state.isTerminal && task.id != slow {
       guard let node = task.nodeID, task.isPlaced, cluster.alive.contains(node) else { continue }
@@ -66,7 +71,8 @@ struct RolloutFixture {
       } else if status.state != .running {
         status.state = .running
         status.isStandby = task.isStandby
-        status.health = task.readinessCheck.map { _ in TaskHealth(state: .starting, isReady: false, output: "HTTP 503") }
+        status.health = task.readinessCheck.map { _ in TaskHealth(state: .starting, isReady: false, output: "HTTP 503")
+        }
       } else if status.health?.isReady == false, !unready.contains(task.spec.container.image) {
         status.health = TaskHealth(state: .healthy, isReady: true)
       } else if status.isStandby != task.isStandby {

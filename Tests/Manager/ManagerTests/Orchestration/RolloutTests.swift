@@ -124,7 +124,9 @@ import Testing
     var web = try RolloutFixture()
     try web.update()
     try web.finish(bad: ["web:2"])
-    #expect(web.rollout?.state == .paused && web.rollout?.message == "web.1 failed: exited with 3" && web.rollout?.failures == 1)
+    #expect(
+      web.rollout?.state == .paused && web.rollout?.message == "web.1 failed: exited with 3"
+        && web.rollout?.failures == 1)
     for _ in 0..<50 {
       try web.obey(bad: ["web:2"])
       try web.advance(.seconds(1))
@@ -330,7 +332,9 @@ import Testing
     #expect(spec.order(of: spec.update).order == .stopFirst)
     let old = spec.task
     spec.task.network = .bridge
-    #expect(spec.order(of: spec.update).order == .startFirst && spec.order(of: spec.update, replacing: [old]).order == .stopFirst)
+    #expect(
+      spec.order(of: spec.update).order == .startFirst
+        && spec.order(of: spec.update, replacing: [old]).order == .stopFirst)
     spec = ServiceSpec(name: "web", mode: .global, task: TaskSpec(container: ContainerSpec(image: "web")))
     #expect(spec.order(of: spec.update).order == .startFirst)
     spec.task.reservations.memoryBytes = 1 << 28

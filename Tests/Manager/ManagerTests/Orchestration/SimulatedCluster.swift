@@ -7,7 +7,8 @@ import TestKit
 @testable import Orchestration
 @testable import Stacks
 
-/// The control loops and fake workers over a store without a log, in virtual time: every step is a function call, so a seed replays a run.
+/// The control loops and fake workers over a store without a log, in virtual time: every step is a function call, so a
+/// seed replays a run.
 struct SimulatedCluster {
   struct Container: Equatable {
     var slot: String
@@ -68,7 +69,8 @@ struct SimulatedCluster {
       let (services, placement) = agenda.take(now: now) { view.services.map(\.id) }
       if services.isEmpty, !placement { return }
       let first = serial
-      let reconciler = Reconciler(now: now, newID: { [box = Counter(first)] in TaskID("t\(box.next())") }, budget: TransactionBudget())
+      let reconciler = Reconciler(
+        now: now, newID: { [box = Counter(first)] in TaskID("t\(box.next())") }, budget: TransactionBudget())
       let outcome = try update { try reconciler.run(services, placement: placement, in: &$0) }
       serial += 10_000
       for (service, wakeAt) in outcome.done { agenda.wake(service, at: wakeAt) }
@@ -169,7 +171,8 @@ struct SimulatedCluster {
   /// What a worker does and says.
   mutating func report(_ task: ClusterTask, _ status: TaskStatus, from id: NodeID) throws {
     let runs = [.starting, .running, .stopping].contains(status.state)
-    containers[id, default: [:]][task.id] = runs ? Container(slot: "\(task.serviceName).\(task.slot)", state: status.state) : nil
+    containers[id, default: [:]][task.id] =
+      runs ? Container(slot: "\(task.serviceName).\(task.slot)", state: status.state) : nil
     let report = StatusReport(node: id, update: TaskStatusUpdate(taskID: task.id, status: status))
     let time = now
     try update { _ = try StatusReport.apply([report], to: &$0, now: time) }

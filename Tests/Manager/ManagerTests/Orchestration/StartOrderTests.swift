@@ -15,7 +15,8 @@ import Testing
   }
 
   private static func add(
-    _ name: String, after others: [String] = [], mode: ServiceSpec.Mode = .replicated(replicas: 2), to cluster: inout SimulatedCluster
+    _ name: String, after others: [String] = [], mode: ServiceSpec.Mode = .replicated(replicas: 2),
+    to cluster: inout SimulatedCluster
   ) throws {
     var spec = ServiceSpec(name: name, mode: mode, task: TaskSpec(container: ContainerSpec(image: "nginx")))
     spec.startsAfter = others
@@ -23,7 +24,9 @@ import Testing
     try cluster.work()
   }
 
-  private static func change(_ name: String, in cluster: inout SimulatedCluster, _ body: (inout ClusterService) -> Void) throws {
+  private static func change(_ name: String, in cluster: inout SimulatedCluster, _ body: (inout ClusterService) -> Void)
+    throws
+  {
     try cluster.update { transaction in
       guard var service = transaction.view.service(named: name) else { return }
       body(&service)
@@ -32,8 +35,12 @@ import Testing
     try cluster.work()
   }
 
-  private static func tasks(_ name: String, _ cluster: SimulatedCluster) -> [ClusterTask] { cluster.view.tasks(ofService: ServiceID(name)) }
-  private static func up(_ name: String, _ cluster: SimulatedCluster) -> Int { tasks(name, cluster).count { $0.status.isUp } }
+  private static func tasks(_ name: String, _ cluster: SimulatedCluster) -> [ClusterTask] {
+    cluster.view.tasks(ofService: ServiceID(name))
+  }
+  private static func up(_ name: String, _ cluster: SimulatedCluster) -> Int {
+    tasks(name, cluster).count { $0.status.isUp }
+  }
 
   /// Steps of the workers and of the loops until `condition` holds.
   private static func run(_ cluster: inout SimulatedCluster, until condition: (SimulatedCluster) -> Bool) throws {
@@ -134,7 +141,9 @@ import Testing
       spec.startsAfter = ["b"]
       try transaction.put(ClusterService(id: "a", spec: spec))
       try transaction.put(
-        ClusterService(id: "b", spec: ServiceSpec(name: "b", mode: .global, task: TaskSpec(container: ContainerSpec(image: "nginx")))))
+        ClusterService(
+          id: "b", spec: ServiceSpec(name: "b", mode: .global, task: TaskSpec(container: ContainerSpec(image: "nginx")))
+        ))
     }
     try cluster.work()
     #expect(Self.tasks("a", cluster).isEmpty && Self.tasks("b", cluster).count == 2)
@@ -190,9 +199,14 @@ import Testing
 
   @Test func ringsAreFound() throws {
     let after = ["a": ["b", "x"], "b": ["C"], "c": ["d", "A"], "d": [], "e": ["a"]]
-    func path(_ start: String, _ goal: String) -> [String]? { StartOrder.path(from: start, to: goal) { after[$0.lowercased()] ?? [] } }
-    #expect(path("a", "a") == ["a", "b", "C", "A"] && path("e", "e") == nil && path("e", "d") != nil && path("d", "a") == nil)
-    let error = #expect(throws: WarrenError.self) { try StartOrder.refuseCycle(from: "b") { after[$0.lowercased()] ?? [] } }
+    func path(_ start: String, _ goal: String) -> [String]? {
+      StartOrder.path(from: start, to: goal) { after[$0.lowercased()] ?? [] }
+    }
+    #expect(
+      path("a", "a") == ["a", "b", "C", "A"] && path("e", "e") == nil && path("e", "d") != nil && path("d", "a") == nil)
+    let error = #expect(throws: WarrenError.self) {
+      try StartOrder.refuseCycle(from: "b") { after[$0.lowercased()] ?? [] }
+    }
     #expect(error?.message.contains("b after C after A after b") == true)
   }
 }

@@ -19,7 +19,8 @@ import Testing
     }
   }
 
-  private mutating func add(_ name: String, _ volumes: String..., change: (inout ServiceSpec) -> Void = { _ in }) throws {
+  private mutating func add(_ name: String, _ volumes: String..., change: (inout ServiceSpec) -> Void = { _ in }) throws
+  {
     var spec = ServiceSpec(name: name, task: TaskSpec(container: ContainerSpec(image: "x")))
     spec.task.container.mounts = volumes.enumerated().map { Mount(kind: .volume, source: $1, target: "/m\($0)") }
     change(&spec)
@@ -55,7 +56,9 @@ import Testing
     try store.put(service)
   }
 
-  private func wanted(_ id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id).filter { $0.desiredState == .running } }
+  private func wanted(_ id: ServiceID) -> [ClusterTask] {
+    view.tasks(ofService: id).filter { $0.desiredState == .running }
+  }
   private func nodes(_ id: ServiceID) -> [NodeID] { wanted(id).compactMap(\.nodeID).sorted() }
 
   @Test mutating func servicesThatAreTiedThroughAThirdGoWhereThatMayRun() throws {
@@ -65,7 +68,9 @@ import Testing
     try settle()
     #expect(nodes("a") + nodes("b") + nodes("c") == ["n3", "n3", "n3"])
     #expect(view.volumes.allSatisfy { $0.hasData })
-    #expect(throws: WarrenError.self) { try VolumeMovePlan(moving: try view.findVolume("one"), to: view.node("n1"), in: view) }
+    #expect(throws: WarrenError.self) {
+      try VolumeMovePlan(moving: try view.findVolume("one"), to: view.node("n1"), in: view)
+    }
   }
 
   @Test mutating func anUpdateWaitsForTheNodeWithTheData() throws {
@@ -100,7 +105,10 @@ import Testing
       try settle()
       #expect(view.volumeUsers().count == replicas)
     }
-    #expect(wanted("db").map { "\($0.slot) \($0.volumes[0].name) \($0.nodeID ?? "")" }.sorted() == ["1 data-1 n1", "2 data-2 n2", "3 data-3 n3"])
+    #expect(
+      wanted("db").map { "\($0.slot) \($0.volumes[0].name) \($0.nodeID ?? "")" }.sorted() == [
+        "1 data-1 n1", "2 data-2 n2", "3 data-3 n3",
+      ])
   }
 
   @Test mutating func anAnonymousVolumeFollowsUpdatesButNoFailover() throws {
@@ -113,7 +121,10 @@ import Testing
     #expect(wanted("db").flatMap(\.volumes).map(\.volumeID) == [first.id])
     try change("n1") { $0.state = .down }
     try settle(imageVolumes: ["/data"])
-    #expect(wanted("db").map(\.volumeNote) == ["started without its earlier /data, which is kept in volume \(first.name) on node n1"])
+    #expect(
+      wanted("db").map(\.volumeNote) == [
+        "started without its earlier /data, which is kept in volume \(first.name) on node n1"
+      ])
     #expect(view.volume(first.id)?.owner?.isSuperseded == true)
   }
 

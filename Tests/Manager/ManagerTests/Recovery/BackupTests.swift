@@ -15,7 +15,9 @@ import Testing
     var cluster = Cluster(id: "c1")
     cluster.authority = try CertificateAuthority.create(cluster: "c1", now: Self.now).record(sealedWith: keys)
     view.set(cluster)
-    for number in 0..<20 { view.set(ClusterNode(id: NodeID("w\(number)"), roles: [.worker], description: NodeDescription(hostname: "h"))) }
+    for number in 0..<20 {
+      view.set(ClusterNode(id: NodeID("w\(number)"), roles: [.worker], description: NodeDescription(hostname: "h")))
+    }
     return view
   }
 
@@ -62,7 +64,9 @@ import Testing
     let bytes = try await file(backup())
     for count in 0..<bytes.count {
       let error = #expect(throws: WarrenError.self) { try read(Array(bytes.prefix(count))) }
-      #expect(error?.code == (count == 0 ? .invalidArgument : .dataLoss) && error?.message.hasPrefix("FILE is") == true, "\(count)")
+      #expect(
+        error?.code == (count == 0 ? .invalidArgument : .dataLoss) && error?.message.hasPrefix("FILE is") == true,
+        "\(count)")
     }
     #expect(#expect(throws: WarrenError.self) { try read(bytes + [0]) }?.code == .dataLoss)
   }
@@ -77,16 +81,21 @@ import Testing
   }
 
   @Test func whatIsNoBackupIsToldFromALaterVersions() throws {
-    for foreign in ["", "hello, this is a text and no backup", "warren", "warren-backup x and more"].map({ Array($0.utf8) }) + [
+    for foreign in ["", "hello, this is a text and no backup", "warren", "warren-backup x and more"].map({
+      Array($0.utf8)
+    }) + [
       [UInt8](repeating: 0, count: 100_000), [0x1f, 0x8b] + [UInt8](repeating: 7, count: 500),
     ] {
       #expect(throws: WarrenError.self) { try read(foreign) }
     }
-    #expect(#expect(throws: WarrenError.self) { try read(Array("hello, this is a text and no backup".utf8)) }?.code == .invalidArgument)
+    #expect(
+      #expect(throws: WarrenError.self) { try read(Array("hello, this is a text and no backup".utf8)) }?.code
+        == .invalidArgument)
     let later = #expect(throws: WarrenError.self) { try read(Array("warren-backup 2\nwhatever it has in it".utf8)) }
     #expect(later?.code == .failedPrecondition && later?.message.contains("later version") == true)
     // A header of four gigabytes is not waited for.
-    #expect(#expect(throws: WarrenError.self) { try read(Backup.magic + [0xff, 0xff, 0xff, 0xff, 1]) }?.code == .dataLoss)
+    #expect(
+      #expect(throws: WarrenError.self) { try read(Backup.magic + [0xff, 0xff, 0xff, 0xff, 1]) }?.code == .dataLoss)
   }
 
   @Test func keysThatDoNotOpenTheAuthorityAreNoticed() throws {

@@ -23,7 +23,8 @@ import Testing
     (cluster.lastMemberID, cluster.authority) = (7, AuthorityRecord(roots: [[1]], links: [], sealedKey: [2]))
     view.set(cluster)
     for node in [
-      node("m1", [.manager, .worker], member: 1), node("m2", [.manager], member: 2), node("m3", [.manager, .worker], member: 7),
+      node("m1", [.manager, .worker], member: 1), node("m2", [.manager], member: 2),
+      node("m3", [.manager, .worker], member: 7),
       node("w1", [.worker]),
     ] { view.set(node) }
     for (number, place) in ["m1", "m2", "m3", "w1", nil].enumerated() {
@@ -36,7 +37,9 @@ import Testing
     return view
   }
 
-  private func refounding(_ manager: NodeID = "m1", containers: Bool = true, backup: Timestamp? = nil, now: Timestamp = now) -> Refounding {
+  private func refounding(
+    _ manager: NodeID = "m1", containers: Bool = true, backup: Timestamp? = nil, now: Timestamp = now
+  ) -> Refounding {
     Refounding(manager: manager, runsContainers: containers, now: now, backup: backup)
   }
 
@@ -46,9 +49,13 @@ import Testing
     #expect(after.node("w1") == before.node("w1"))
     let cluster = try #require(after.cluster)
     #expect(cluster.id == "c1" && cluster.authority == before.cluster?.authority && cluster.restoration == nil)
-    #expect(cluster.founder == 1_800_000_000_000 && cluster.lastMemberID == cluster.founder && after.node("m1")?.memberID == cluster.founder)
+    #expect(
+      cluster.founder == 1_800_000_000_000 && cluster.lastMemberID == cluster.founder
+        && after.node("m1")?.memberID == cluster.founder)
     #expect(after.node("m1")?.keys == ["key of m1"], "its certificate holds")
-    #expect(cluster.formerManagers.map(\.node) == ["m2", "m3"] && cluster.formerManagers.map(\.raftAddress) == ["m2:7946", "m3:7946"])
+    #expect(
+      cluster.formerManagers.map(\.node) == ["m2", "m3"]
+        && cluster.formerManagers.map(\.raftAddress) == ["m2:7946", "m3:7946"])
     #expect(Set(after.tasks.map(\.id)) == ["t0", "t3"], "those of m2 and m3 are dropped, and so is the pending one")
     #expect(after.tasks(onNode: "m3").isEmpty)
     #expect(after.index > before.index && cluster.meta.version == after.index)
@@ -62,13 +69,15 @@ import Testing
 
   /// With the same number neither would fence the other.
   @Test func twoThatAreFoundedInTheSameSecondDiffer() {
-    #expect(refounding("m2", now: Self.now + .milliseconds(1)).founder(of: before) > refounding("m1").founder(of: before))
+    #expect(
+      refounding("m2", now: Self.now + .milliseconds(1)).founder(of: before) > refounding("m1").founder(of: before))
   }
 
   @Test func aMachineThatWasOfTheSameNameIsNotTheOneThatIsRestored() throws {
     let backup = Timestamp(seconds: 1_799_000_000)
     let after = try refounding(backup: backup)(before)
-    #expect(after.node("m1")?.keys == [] && after.cluster?.restoration == Cluster.Restoration(from: backup, at: Self.now))
+    #expect(
+      after.node("m1")?.keys == [] && after.cluster?.restoration == Cluster.Restoration(from: backup, at: Self.now))
     #expect(after.cluster?.formerManagers.map(\.node) == ["m2", "m3", "m1"])
     #expect(after.tasks(onNode: "m1").map(\.id) == ["t0"], "its containers may still be there")
     // The log has none of the new name: the manager announces itself.
@@ -84,7 +93,9 @@ import Testing
     back.keysSince = first + .seconds(60)
     once.set(back)
     let twice = try refounding(backup: first + .seconds(3600))(once)
-    #expect(twice.node("w1")?.keysSince == first + .seconds(3600), "the second backup has the keys that it used since the first restoration")
+    #expect(
+      twice.node("w1")?.keysSince == first + .seconds(3600),
+      "the second backup has the keys that it used since the first restoration")
     #expect(twice.cluster?.restoration == Cluster.Restoration(from: first, at: Self.now))
   }
 
@@ -102,7 +113,9 @@ import Testing
     var cluster = try #require(view.cluster)
     cluster.remember(removed: ["key of m4"])
     view.set(cluster)
-    #expect(try refounding()(view).cluster?.removedKeys == ["key of m4"], "those that are given up are not among them: what they have is kept")
+    #expect(
+      try refounding()(view).cluster?.removedKeys == ["key of m4"],
+      "those that are given up are not among them: what they have is kept")
   }
 
   @Test func aManagerWithoutContainersKeepsNoTasks() throws {
@@ -127,13 +140,16 @@ import Testing
     for name in ["a", "b", "c"] { try await store.update { try $0.put(makeService(name)) } }
     let committed = Int(log.storage.hardState.commit)
     #expect(committed >= 3, "all but the last, at least")
-    #expect(try StoredState.view(committedIn: log.storage).services.count == committed - 1, "the first entry began the term")
+    #expect(
+      try StoredState.view(committedIn: log.storage).services.count == committed - 1, "the first entry began the term")
     try await log.close()
   }
 
   @Test func workersHaveTenMinutesToFindTheNewGroup() throws {
     let after = try refounding()(before)
-    let graces = [-2000, -990, 0, 60, 600, 5000].map { Dispatcher.refoundedGrace(of: after, now: Self.now + .seconds($0)) }
+    let graces = [-2000, -990, 0, 60, 600, 5000].map {
+      Dispatcher.refoundedGrace(of: after, now: Self.now + .seconds($0))
+    }
     #expect(graces == [.zero, .seconds(600), .seconds(600), .seconds(540), .zero, .zero])
     #expect(Dispatcher.refoundedGrace(of: before, now: .epoch) == .zero)
   }

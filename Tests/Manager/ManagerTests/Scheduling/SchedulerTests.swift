@@ -9,7 +9,9 @@ import Testing
   ) -> [ClusterTask] {
     var spec = cluster.service.spec.task
     change(&spec)
-    return (1...count).map { ClusterTask(id: TaskID("p\($0)"), serviceID: service, serviceName: "api", slot: $0, revision: 1, spec: spec) }
+    return (1...count).map {
+      ClusterTask(id: TaskID("p\($0)"), serviceID: service, serviceName: "api", slot: $0, revision: 1, spec: spec)
+    }
   }
 
   private static func schedule(_ pending: [ClusterTask], in cluster: PlanFixture) -> [ClusterTask] {
@@ -44,7 +46,9 @@ import Testing
     var cluster = PlanFixture(nodes: 2)
     (cluster.nodes[0].apiAddress, cluster.nodes[0].raftAddress) = ("n1:8080", "n1:7946")
     func places(_ port: UInt16) -> [NodeID?] {
-      Self.schedule(Self.pending(1, in: cluster) { $0.ports = [PublishedPort(hostPort: port, containerPort: 80)] }, in: cluster).map(\.nodeID)
+      Self.schedule(
+        Self.pending(1, in: cluster) { $0.ports = [PublishedPort(hostPort: port, containerPort: 80)] }, in: cluster
+      ).map(\.nodeID)
     }
     #expect(places(8080) == ["n1"], "it is no manager any more")
     cluster.nodes[0].roles.insert(.manager)
@@ -65,7 +69,8 @@ import Testing
     cluster.add(slot: 1, .failed)
     #expect(Self.schedule(Self.pending(1, in: cluster), in: cluster).map(\.nodeID) == ["n1"])
     cluster.add(slot: 1, .stopping, desired: .shutdown)
-    #expect(Self.schedule(Self.pending(1, in: cluster), in: cluster).map(\.nodeID) == [nil], "one that is stopping does")
+    #expect(
+      Self.schedule(Self.pending(1, in: cluster), in: cluster).map(\.nodeID) == [nil], "one that is stopping does")
   }
 
   @Test func reservationsAddUpWithinABatch() {
@@ -89,7 +94,9 @@ import Testing
     #expect(Self.schedule(Self.pending(1, in: cluster), in: cluster).map(\.nodeID) == ["n1"], "last, but a choice")
     cluster.nodes[1].availability = .active
     cluster.now = cluster.now + .seconds(300)
-    #expect(Self.schedule(Self.pending(1, in: cluster), in: cluster).map(\.nodeID) == ["n1"], "five minutes later it is forgotten")
+    #expect(
+      Self.schedule(Self.pending(1, in: cluster), in: cluster).map(\.nodeID) == ["n1"],
+      "five minutes later it is forgotten")
   }
 
   @Test func tasksThatAreRestartedWhereTheyAreCountAsFailures() {
@@ -115,7 +122,9 @@ import Testing
     cluster.add(slot: 10, .running, on: "n2")
     #expect(Self.schedule(Self.pending(1, service: "s2", in: cluster), in: cluster).map(\.nodeID) == ["n1"])
     for position in 0..<5 { cluster.tasks[position].serviceID = ServiceID("other\(position)") }
-    #expect(Self.schedule(Self.pending(1, service: "s2", in: cluster), in: cluster).map(\.nodeID) == ["n2"], "of many services: it is the node")
+    #expect(
+      Self.schedule(Self.pending(1, service: "s2", in: cluster), in: cluster).map(\.nodeID) == ["n2"],
+      "of many services: it is the node")
   }
 
   @Test func anImageThatANodeRejectedIsForOtherPlatforms() {
@@ -125,10 +134,14 @@ import Testing
     for slot in 12...19 { cluster.add(slot: slot, .running, on: slot.isMultiple(of: 2) ? "n3" : "n4") }
     let two = Self.pending(2, in: cluster)
     #expect(Self.schedule(two, in: cluster).map(\.nodeID) == ["n3", "n4"], "n2 is empty, and of the platform of n1")
-    #expect(Self.schedule(Self.pending(1, service: "s2", in: cluster), in: cluster).map(\.nodeID) == ["n1"], "another service's image")
+    #expect(
+      Self.schedule(Self.pending(1, service: "s2", in: cluster), in: cluster).map(\.nodeID) == ["n1"],
+      "another service's image")
     var newer = two
     for position in newer.indices { newer[position].revision = 2 }
-    #expect(Self.schedule(newer, in: cluster).map(\.nodeID) == ["n1", "n2"], "of another revision, which may have another image")
+    #expect(
+      Self.schedule(newer, in: cluster).map(\.nodeID) == ["n1", "n2"],
+      "of another revision, which may have another image")
   }
 
   @Test func anImageForNoPlatformThatThereIsWaitsAndSaysSo() {
@@ -139,7 +152,8 @@ import Testing
     cluster.now = cluster.now + .seconds(10)
     cluster.add(slot: 2, .rejected, on: "n3", desired: .shutdown)
     let reason = "2 nodes: image nginx is not for linux/amd64, 1 node: image nginx is not for linux/arm64"
-    let waiting = Scheduler.placement(of: cluster.tasks + Self.pending(1, in: cluster), nodes: cluster.nodes, now: cluster.now)
+    let waiting = Scheduler.placement(
+      of: cluster.tasks + Self.pending(1, in: cluster), nodes: cluster.nodes, now: cluster.now)
     #expect(waiting.changed.map(\.status.message) == [reason] && waiting.changed.map(\.nodeID) == [nil])
     #expect(waiting.tryAgainAt == since + .seconds(300))
     cluster.now = since + .seconds(300)
@@ -152,7 +166,8 @@ import Testing
     cluster.nodes[1].description.resources.memoryBytes = 1 << 20
     var task = Self.pending(1, in: cluster) { $0.reservations.memoryBytes = 2 << 20 }[0]
     task.nodeID = "n2"
-    #expect(Self.schedule([task], in: cluster).map(\.status.message) == ["1 node: not enough memory (need 2MiB, 1MiB free)"])
+    #expect(
+      Self.schedule([task], in: cluster).map(\.status.message) == ["1 node: not enough memory (need 2MiB, 1MiB free)"])
   }
 
   @Test func explainsInTheWordsOfTheContract() {
@@ -173,7 +188,8 @@ import Testing
 
   @Test(arguments: [
     ("down", "1 node: down"), ("drain", "1 node: draining"), ("manager", "1 node: not a worker"),
-    ("port", "1 node: host port 8080/tcp is taken by web.1"), ("max", "1 node: already has 1 of the service (max per node)"),
+    ("port", "1 node: host port 8080/tcp is taken by web.1"),
+    ("max", "1 node: already has 1 of the service (max per node)"),
     ("none", "the cluster has no nodes"), ("stored", "1 node: constraint \"zone=a\" cannot be understood"),
   ])
   func explainsEachReason(_ what: String, _ reason: String) {
@@ -209,9 +225,18 @@ import Testing
     var cluster = PlanFixture()
     cluster.service.spec.task.ports = [PublishedPort(hostIP: "127.0.0.1", hostPort: 53, containerPort: 53)]
     cluster.add(slot: 1, .running)
-    let free = [PublishedPort(hostIP: "127.0.0.2", hostPort: 53, containerPort: 53), PublishedPort(hostPort: 53, containerPort: 53, transport: .udp)]
-    #expect(Self.schedule(Self.pending(1, service: "s2", in: cluster) { $0.ports = free }, in: cluster).map(\.nodeID) == ["n1"])
+    let free = [
+      PublishedPort(hostIP: "127.0.0.2", hostPort: 53, containerPort: 53),
+      PublishedPort(hostPort: 53, containerPort: 53, transport: .udp),
+    ]
+    #expect(
+      Self.schedule(Self.pending(1, service: "s2", in: cluster) { $0.ports = free }, in: cluster).map(\.nodeID) == [
+        "n1"
+      ])
     let taken = [PublishedPort(hostPort: 53, containerPort: 53)]
-    #expect(Self.schedule(Self.pending(1, service: "s2", in: cluster) { $0.ports = taken }, in: cluster).map(\.nodeID) == [nil])
+    #expect(
+      Self.schedule(Self.pending(1, service: "s2", in: cluster) { $0.ports = taken }, in: cluster).map(\.nodeID) == [
+        nil
+      ])
   }
 }

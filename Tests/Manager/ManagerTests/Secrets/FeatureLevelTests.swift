@@ -14,7 +14,9 @@ import WarrenProto
       let index = fixture.store.view.index
       #expect(await failure { try await fixture.create("db", "x") }?.message.contains("upgrade m2, m3, then") == true)
       // The same holds for what a leader writes by itself.
-      let task = ClusterTask(id: "t", serviceID: "s", serviceName: "s", slot: 1, revision: 1, spec: SecretFixture.spec("s", secret: "db").task)
+      let task = ClusterTask(
+        id: "t", serviceID: "s", serviceName: "s", slot: 1, revision: 1,
+        spec: SecretFixture.spec("s", secret: "db").task)
       #expect(await failure { try await fixture.store.update { try $0.put(task) } }?.code == .failedPrecondition)
       #expect(fixture.store.view.index == index)
 
@@ -54,7 +56,9 @@ import WarrenProto
 
   @Test func aSnapshotIsRefusedByVersionsBelowItsLevel() async throws {
     try await SecretFixture.run { fixture in
-      func snapshot() throws -> Warren_V1_StoreSnapshot { try .init(serializedBytes: fixture.store.view.encodeSnapshot()) }
+      func snapshot() throws -> Warren_V1_StoreSnapshot {
+        try .init(serializedBytes: fixture.store.view.encodeSnapshot())
+      }
       #expect(try snapshot().format == 1)
       try await fixture.store.update { try $0.put(ClusterSecret(id: "s", name: "db")) }
       var newer = try snapshot()
@@ -67,10 +71,13 @@ import WarrenProto
   @Test func aTaskIsPlacedOnlyOnAWorkerWithItsLevel() {
     var nodes = (["n1", "n2"] as [NodeID]).map { PlanFixture.node($0) }
     for index in nodes.indices { nodes[index].description.featureLevel = .base }
-    let task = ClusterTask(id: "t", serviceID: "s", serviceName: "s", slot: 1, revision: 1, spec: SecretFixture.spec("s", secret: "db").task)
+    let task = ClusterTask(
+      id: "t", serviceID: "s", serviceName: "s", slot: 1, revision: 1, spec: SecretFixture.spec("s", secret: "db").task)
     let pending = Scheduler.schedule([task], nodes: nodes, now: .epoch)
     #expect(pending.map(\.nodeID) == [nil])
-    #expect(pending.first?.status.message == "2 nodes: version too old for secrets, configs and registry logins (upgrade n1, n2)")
+    #expect(
+      pending.first?.status.message
+        == "2 nodes: version too old for secrets, configs and registry logins (upgrade n1, n2)")
     nodes[1].description.featureLevel = .secrets
     #expect(Scheduler.schedule(pending, nodes: nodes, now: .epoch).map(\.nodeID) == ["n2"])
   }

@@ -20,8 +20,11 @@ import WarrenProto
       let listed = try await fixture.client.call { try await $0.listSecrets(.init()) }
       #expect(found.secret.version == 2 && listed.secrets == [found.secret])
       let view = fixture.store.view
-      let answers = try [created.serializedData(), updated.serializedData(), found.serializedData(), listed.serializedData()]
-      for bytes in try answers + view.rememberedEvents.map({ try $0.serializedData() }) + [Data(view.encodeSnapshot())] {
+      let answers = try [
+        created.serializedData(), updated.serializedData(), found.serializedData(), listed.serializedData(),
+      ]
+      for bytes in try answers + view.rememberedEvents.map({ try $0.serializedData() }) + [Data(view.encodeSnapshot())]
+      {
         #expect(bytes.range(of: Data("hunter".utf8)) == nil)
       }
       #expect(try StoreView(snapshot: view.encodeSnapshot(), index: view.index) == view)
@@ -33,10 +36,14 @@ import WarrenProto
       let secret = try await fixture.create("site", "a")
       try await fixture.create("site", "b", kind: .config)
       #expect(await failure { try await fixture.create("SITE", "c") }?.code == .alreadyExists)
-      let config = try await fixture.client.call { try await $0.getSecretByName(.with { ($0.kind, $0.name) = (.config, "site") }) }
+      let config = try await fixture.client.call {
+        try await $0.getSecretByName(.with { ($0.kind, $0.name) = (.config, "site") })
+      }
       #expect(config.data == Data("b".utf8))
       let asConfig = await failure {
-        _ = try await fixture.client.call { try await $0.getSecretByName(.with { ($0.kind, $0.name) = (.config, secret.id) }) }
+        _ = try await fixture.client.call {
+          try await $0.getSecretByName(.with { ($0.kind, $0.name) = (.config, secret.id) })
+        }
       }
       #expect(asConfig?.code == .notFound)
     }
@@ -124,7 +131,9 @@ import WarrenProto
 
   @Test func aServiceNeedsItsSecretsToExist() async throws {
     try await SecretFixture.run { fixture in
-      let refusal = await failure { _ = try await fixture.client.createService(SecretFixture.spec("web", secret: "db")) }
+      let refusal = await failure {
+        _ = try await fixture.client.createService(SecretFixture.spec("web", secret: "db"))
+      }
       #expect(refusal?.code == .notFound && fixture.store.view.services.isEmpty)
     }
   }
@@ -142,7 +151,8 @@ import WarrenProto
       for name in ["binary", "memory"] { #expect(await failure { try await use(name) }?.code == .failedPrecondition) }
       try await use("text")
       #expect(await failure { try await fixture.update("text", "a\0b") }?.message.contains("service text") == true)
-      #expect(await failure { try await fixture.update("text", nil) { $0.noOffline = true } }?.code == .failedPrecondition)
+      #expect(
+        await failure { try await fixture.update("text", nil) { $0.noOffline = true } }?.code == .failedPrecondition)
       #expect(try fixture.value(of: "text") == "a")
     }
   }
@@ -173,7 +183,9 @@ import WarrenProto
   @Test(arguments: [("nginx", "u"), ("https://a.example", "u"), ("a.example", ""), ("a.example", "a:b")])
   func aLoginNeedsAHostAndAUser(_ host: String, _ user: String) async throws {
     try await SecretFixture.run { fixture in
-      #expect(await failure { try await fixture.create(host, "p", kind: .registry) { $0.username = user } }?.code == .invalidArgument)
+      #expect(
+        await failure { try await fixture.create(host, "p", kind: .registry) { $0.username = user } }?.code
+          == .invalidArgument)
     }
   }
 }

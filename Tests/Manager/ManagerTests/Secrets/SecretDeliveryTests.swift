@@ -56,7 +56,9 @@ import WarrenAPI
       _ = try await worker.next()
       try await Self.place("t", TaskSpec(container: ContainerSpec(image: "a.example/app")), on: "n1", fixture)
       _ = try await worker.next()
-      for host in ["b.example", "a.example"] { try await fixture.create(host, "p", kind: .registry) { $0.username = "u" } }
+      for host in ["b.example", "a.example"] {
+        try await fixture.create(host, "p", kind: .registry) { $0.username = "u" }
+      }
       let logins = try #require(try await worker.next()).secrets.updated
       #expect(logins.map(\.name) == ["a.example"] && logins.first?.login == RegistryLogin(username: "u", password: "p"))
       try await fixture.delete("a.example", kind: .registry)

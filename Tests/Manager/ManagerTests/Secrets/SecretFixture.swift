@@ -17,22 +17,28 @@ struct SecretFixture: Sendable {
 
   static func run(_ body: @Sendable (SecretFixture) async throws -> Void) async throws {
     try await NetworkFixture.run { network in
-      try await WarrenClient.connected(to: network.socketPath) { try await body(SecretFixture(network: network, client: $0)) }
+      try await WarrenClient.connected(to: network.socketPath) {
+        try await body(SecretFixture(network: network, client: $0))
+      }
     }
   }
 
   @discardableResult
   func create(
-    _ name: String, _ value: String, kind: ClusterSecret.Kind = .secret, _ change: (inout Warren_V1_CreateSecretRequest) -> Void = { _ in }
+    _ name: String, _ value: String, kind: ClusterSecret.Kind = .secret,
+    _ change: (inout Warren_V1_CreateSecretRequest) -> Void = { _ in }
   ) async throws -> Warren_V1_Secret {
-    var request = Warren_V1_CreateSecretRequest.with { ($0.kind, $0.name, $0.data) = (kind.wire, name, Data(value.utf8)) }
+    var request = Warren_V1_CreateSecretRequest.with {
+      ($0.kind, $0.name, $0.data) = (kind.wire, name, Data(value.utf8))
+    }
     change(&request)
     return try await client.call { [request] in try await $0.createSecret(request) }.secret
   }
 
   @discardableResult
   func update(
-    _ name: String, _ value: String?, kind: ClusterSecret.Kind = .secret, _ change: (inout Warren_V1_UpdateSecretRequest) -> Void = { _ in }
+    _ name: String, _ value: String?, kind: ClusterSecret.Kind = .secret,
+    _ change: (inout Warren_V1_UpdateSecretRequest) -> Void = { _ in }
   ) async throws -> Warren_V1_UpdateSecretResponse {
     var request = Warren_V1_UpdateSecretRequest.with { ($0.kind, $0.name) = (kind.wire, name) }
     if let value { request.data = Data(value.utf8) }
@@ -56,7 +62,8 @@ struct SecretFixture: Sendable {
 
   /// The value that the service's template gives to new tasks.
   func value(of service: String) throws -> String {
-    let reference = try #require(store.view.service(named: service)?.spec.task.container.secretReferences.first).reference
+    let reference = try #require(store.view.service(named: service)?.spec.task.container.secretReferences.first)
+      .reference
     return String(decoding: try sealer.open(reference.valueID, in: store.view).data ?? [], as: UTF8.self)
   }
 
@@ -70,7 +77,8 @@ struct SecretFixture: Sendable {
 
   func putNode(_ id: NodeID, _ role: ClusterNode.Role, level: FeatureLevel = .current) async throws {
     try await store.update { transaction in
-      var node = transaction.view.node(id) ?? ClusterNode(id: id, roles: [role], description: NodeDescription(hostname: "\(id)"))
+      var node =
+        transaction.view.node(id) ?? ClusterNode(id: id, roles: [role], description: NodeDescription(hostname: "\(id)"))
       (node.description.featureLevel, node.state) = (level, .ready)
       try transaction.put(node)
     }

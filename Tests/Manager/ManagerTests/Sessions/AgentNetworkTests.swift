@@ -27,13 +27,17 @@ import Worker
     #expect(await engine.violations.isEmpty)
   }
 
-  private static func state(_ fixture: SessionFixture, _ id: TaskID) -> TaskState? { fixture.store.view.task(id)?.status.state }
+  private static func state(_ fixture: SessionFixture, _ id: TaskID) -> TaskState? {
+    fixture.store.view.task(id)?.status.state
+  }
 
   @Test func tasksOutliveTheirManagerAndAreKnownToTheNext() async throws {
     try await SessionFixture.run(managers: 3) { fixture in
       try await Self.withAgent(fixture) { engine, session in
         for id in ["a", "b"] as [TaskID] { try await fixture.addTask(id) }
-        try await eventually("both run") { Self.state(fixture, "a") == .running && Self.state(fixture, "b") == .running }
+        try await eventually("both run") {
+          Self.state(fixture, "a") == .running && Self.state(fixture, "b") == .running
+        }
         let running = await engine.running
         for round in 0..<2 {
           let manager = try #require(await session.manager)
@@ -42,7 +46,8 @@ import Worker
           await engine.exit("b-\(round)", code: 1)
           try await fixture.addTask(TaskID("c\(round)"))
           try await fixture.passTime(everywhere: true, until: "the next manager knows all of it") {
-            Self.state(fixture, TaskID("c\(round)")) == .running && fixture.store.view.task("b")?.status.attempt == round + 1
+            Self.state(fixture, TaskID("c\(round)")) == .running
+              && fixture.store.view.task("b")?.status.attempt == round + 1
               && Self.state(fixture, "b") == .running
           }
           #expect(await session.manager != manager)

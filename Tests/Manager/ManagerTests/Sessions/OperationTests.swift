@@ -37,7 +37,9 @@ import Worker
     node.setLog(of: Self.task, (0..<1000).map { Self.line($0, "line \($0)") })
     try await Self.run(on: node) { _, remote in
       var lines: [LogLine] = []
-      for try await line in try await remote.logs(of: Self.task, LogQuery(tail: 900, since: Timestamp(seconds: 5))) { lines.append(line) }
+      for try await line in try await remote.logs(of: Self.task, LogQuery(tail: 900, since: Timestamp(seconds: 5))) {
+        lines.append(line)
+      }
       #expect(lines == (100..<1000).map { Self.line($0, "line \($0)") })
 
       let error = await failure { _ = try await remote.logs(of: "none", LogQuery()) }
@@ -73,7 +75,8 @@ import Worker
 
   @Test func images() async throws {
     let node = FakeNode()
-    let image = NodeImage(reference: "web", digest: "sha256:1", sizeBytes: 7, createdAt: Timestamp(seconds: 9), inUse: true)
+    let image = NodeImage(
+      reference: "web", digest: "sha256:1", sizeBytes: 7, createdAt: Timestamp(seconds: 9), inUse: true)
     node.state.withLockedValue { $0.images = [image] }
     try await Self.run(on: node) { _, remote in
       #expect(try await remote.listImages() == [image])
@@ -84,7 +87,9 @@ import Worker
       #expect(try await remote.loadImages(pieces).map(\.reference) == [FakeNode.image.name])
       #expect(node.state.withLockedValue { $0.loadedBytes } == 15 << 20)
       #expect(node.state.withLockedValue { $0.largestChunk } <= 1 << 20)
-      let broken = AsyncThrowingStream<[UInt8], any Error> { $0.finish(throwing: WarrenError(.invalidArgument, "the chunk is too large")) }
+      let broken = AsyncThrowingStream<[UInt8], any Error> {
+        $0.finish(throwing: WarrenError(.invalidArgument, "the chunk is too large"))
+      }
       #expect(await failure { _ = try await remote.loadImages(broken) }?.code == .invalidArgument)
 
       var progress: [PullProgress] = []
@@ -97,7 +102,10 @@ import Worker
       let pruned = try await remote.pruneImages(only: [])
       #expect(pruned.references == ["old"] && pruned.freedBytes == 42)
       #expect(try await remote.listPeers() == [MeshPeerStatus(peer: "edge-2", path: .relayed)])
-      #expect(try await remote.usage().map { "\($0.owner?.stack ?? "machine") \($0.memoryBytes)" } == ["machine 0", "shop 4096"])
+      #expect(
+        try await remote.usage().map { "\($0.owner?.stack ?? "machine") \($0.memoryBytes)" } == [
+          "machine 0", "shop 4096",
+        ])
     }
   }
 
@@ -172,7 +180,9 @@ import Worker
     let messages = table.connect("n1", session: table.newSession())
     let asking = Task {
       await withDiscardingTaskGroup { group in
-        for _ in 0..<ConnectedWorkers.mostOperations { group.addTask { _ = try? await table.begin(.listImages(.init()), on: "n1") } }
+        for _ in 0..<ConnectedWorkers.mostOperations {
+          group.addTask { _ = try? await table.begin(.listImages(.init()), on: "n1") }
+        }
       }
     }
     var iterator = messages.makeAsyncIterator()
@@ -220,13 +230,17 @@ private final class EndlessNode: NodeOperations, WithoutVolumes, WithoutContaine
   }
 
   func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error> { endless() }
-  func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<ExecOutput, any Error> {
+  func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<
+    ExecOutput, any Error
+  > {
     endless()
   }
   func listImages() async throws -> [NodeImage] { [] }
   func hasLayer(_ digest: String) -> Bool { false }
   func loadImages(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [NodeImage] { [] }
-  func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<PullProgress, any Error> { endless() }
+  func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<
+    PullProgress, any Error
+  > { endless() }
   func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64) { ([], 0) }
   func probePorts(_ probes: [PortProbe]) -> [PortProbe] { [] }
   func probeAddress(_ ip: IPv4Address) -> AddressProbe { AddressProbe() }

@@ -44,7 +44,9 @@ struct SessionFixture: Sendable {
   /// - Parameters:
   ///   - seeds: the first manager, when nothing is said; of several the first is tried first.
   ///   - dialled: told of each address that is tried.
-  func session(seeds: [String]? = nil, dialled: @escaping @Sendable (String) -> Void = { _ in }) throws -> NetworkSession {
+  func session(seeds: [String]? = nil, dialled: @escaping @Sendable (String) -> Void = { _ in }) throws
+    -> NetworkSession
+  {
     NetworkSession(
       seeds: seeds ?? [managers[0].address], journal: journal, clock: clock, random: { 0 },
       logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
@@ -61,7 +63,8 @@ struct SessionFixture: Sendable {
 
   func addTask(_ id: TaskID, on node: NodeID = "n1", _ change: (inout ClusterTask) -> Void = { _ in }) async throws {
     var task = ClusterTask(
-      id: id, serviceID: "s", serviceName: "s", slot: 1, revision: 1, spec: TaskSpec(container: ContainerSpec(image: "nginx")))
+      id: id, serviceID: "s", serviceName: "s", slot: 1, revision: 1,
+      spec: TaskSpec(container: ContainerSpec(image: "nginx")))
     task.nodeID = node
     task.status = TaskStatus(state: .assigned)
     change(&task)
@@ -72,7 +75,9 @@ struct SessionFixture: Sendable {
   /// Lets the worker's time pass in its own steps until the condition holds. Returns how much passed.
   /// - Parameter everywhere: whether the managers' passes too; if not, they are silent.
   @discardableResult
-  func passTime(everywhere: Bool = false, until what: String, _ condition: @Sendable () async throws -> Bool) async throws -> Duration {
+  func passTime(everywhere: Bool = false, until what: String, _ condition: @Sendable () async throws -> Bool)
+    async throws -> Duration
+  {
     var passed = Duration.zero
     try await eventually(what) {
       if try await condition() { return true }

@@ -44,7 +44,9 @@ import Worker
       let reports = (1...100).map { number in
         Warren_V1_WorkerMessage.with {
           $0.report.number = UInt64(number)
-          $0.report.updates = [TaskStatusUpdate(taskID: "t1", status: TaskStatus(state: .running, attempt: number)).wire]
+          $0.report.updates = [
+            TaskStatusUpdate(taskID: "t1", status: TaskStatus(state: .running, attempt: number)).wire
+          ]
         }
       }
       // Nothing is stored while they come in, so that they pile up.
@@ -107,7 +109,9 @@ import Worker
       _ = try await assignments.next()
       var generator = SeededGenerator(seed: 4)
       for _ in 0..<50 {
-        let bytes = (0..<Int.random(in: 1..<2000, using: &generator)).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
+        let bytes = (0..<Int.random(in: 1..<2000, using: &generator)).map { _ in
+          UInt8.random(in: .min ... .max, using: &generator)
+        }
         try RawConnection.send(bytes, to: fixture.addresses[0])
         try RawConnection.send(Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8) + bytes, to: fixture.addresses[0])
       }
@@ -164,7 +168,9 @@ enum RawConnection {
     name.sin_port = (UInt16(address.split(separator: ":")[1]) ?? 0).bigEndian
     name.sin_addr.s_addr = INADDR_LOOPBACK.bigEndian
     let connected = withUnsafePointer(to: &name) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) }
+      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+        connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
+      }
     }
     guard connected == 0 else { throw WarrenError(.internalError, "cannot connect to \(address)") }
     _ = bytes.withUnsafeBytes { Glibc.send(descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }

@@ -14,7 +14,8 @@ import WarrenProto
 @testable import ManagerAPI
 @testable import ManagerCore
 
-/// A manager as far as workers see it, on a loopback port, with a clock of its own: while that stands still, it is silent.
+/// A manager as far as workers see it, on a loopback port, with a clock of its own: while that stands still, it is
+/// silent.
 final class TestManager: Sendable {
   let clock = ManualClock()
   let dispatcher: Dispatcher
@@ -35,7 +36,9 @@ final class TestManager: Sendable {
       store: store, clock: clock,
       reportBackups: { [backups] records, node in backups.withLockedValue { $0[node] = records } }, logger: logger)
     let feed = ManagerListFeed(store: store)
-    let service = WorkerSessionService(dispatcher: { dispatcher }, workers: workers, managers: feed, clock: clock) { _ in peer }
+    let service = WorkerSessionService(dispatcher: { dispatcher }, workers: workers, managers: feed, clock: clock) {
+      _ in peer
+    }
     let transport = HTTP2ServerTransport.Posix(
       address: .ipv4(host: "127.0.0.1", port: 0), transportSecurity: .plaintext,
       config: .defaults { [connections] config in
@@ -48,7 +51,8 @@ final class TestManager: Sendable {
         }
       })
     let observer = CallObserver(logger: logger, isStopping: { false })
-    let server = GRPCServer(transport: transport, services: [service], interceptors: [observer, Refusal(refuses: refuses)])
+    let server = GRPCServer(
+      transport: transport, services: [service], interceptors: [observer, Refusal(refuses: refuses)])
     self.dispatcher = dispatcher
     life = Task {
       try await withThrowingTaskGroup(of: Void.self) { group in
@@ -86,16 +90,19 @@ private struct Refusal: ServerInterceptor {
 
 /// A client that may break every rule.
 func withStub(
-  _ address: String, _ body: @Sendable (Warren_V1_WorkerSessions.Client<HTTP2ClientTransport.Posix>) async throws -> Void
+  _ address: String,
+  _ body: @Sendable (Warren_V1_WorkerSessions.Client<HTTP2ClientTransport.Posix>) async throws -> Void
 ) async throws {
   let port = Int(address.split(separator: ":")[1]) ?? 0
-  let transport = try HTTP2ClientTransport.Posix(target: .dns(host: "127.0.0.1", port: port), transportSecurity: .plaintext)
+  let transport = try HTTP2ClientTransport.Posix(
+    target: .dns(host: "127.0.0.1", port: port), transportSecurity: .plaintext)
   try await withGRPCClient(transport: transport) { try await body(Warren_V1_WorkerSessions.Client(wrapping: $0)) }
 }
 
 /// What a session with these messages ends with; `body` goes on with it, once it is open.
 func ending(
-  of address: String, _ messages: [Warren_V1_WorkerMessage], whenOpen body: @escaping @Sendable () async throws -> Void = {}
+  of address: String, _ messages: [Warren_V1_WorkerMessage],
+  whenOpen body: @escaping @Sendable () async throws -> Void = {}
 ) async throws -> RPCError? {
   let error = NIOLockedValueBox<RPCError?>(nil)
   try await withStub(address) { stub in

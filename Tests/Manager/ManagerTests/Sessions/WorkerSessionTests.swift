@@ -57,10 +57,15 @@ import Worker
 
   @Test func aSetThatFitsIntoNoMessageArrivesWhole() async throws {
     try await SessionFixture.run { fixture in
-      for number in 0..<8 { try await fixture.addTask(TaskID("t\(number)")) { $0.spec.container.args = [String(repeating: "x", count: 700_000)] } }
+      for number in 0..<8 {
+        try await fixture.addTask(TaskID("t\(number)")) {
+          $0.spec.container.args = [String(repeating: "x", count: 700_000)]
+        }
+      }
       let session = try fixture.session()
       var assignments = try await session.open(SessionFixture.node).makeAsyncIterator()
-      #expect(try await assignments.next() == .complete(fixture.store.view.tasks(onNode: "n1").sorted { $0.id < $1.id }))
+      #expect(
+        try await assignments.next() == .complete(fixture.store.view.tasks(onNode: "n1").sorted { $0.id < $1.id }))
     }
   }
 
@@ -71,7 +76,10 @@ import Worker
       var assignments = try await session.open(SessionFixture.node).makeAsyncIterator()
       _ = try await assignments.next()
       let text = String(repeating: "x", count: 100_000)
-      try await session.report("n1", (0..<500).map { TaskStatusUpdate(taskID: TaskID("t\($0)"), status: TaskStatus(state: .running, message: text)) })
+      try await session.report(
+        "n1",
+        (0..<500).map { TaskStatusUpdate(taskID: TaskID("t\($0)"), status: TaskStatus(state: .running, message: text)) }
+      )
       #expect(fixture.store.view.tasks.allSatisfy { $0.status.state == .running })
     }
   }
@@ -140,10 +148,13 @@ import Worker
         fixture.clock.advance(by: .milliseconds(500))
         manager.clock.advance(by: .milliseconds(500))
         try await eventually("the manager is heard") { await session.silence == .zero }
-        try await eventually("the worker is heard") { await manager.dispatcher.sessions["n1"].map { $0.silence() < .seconds(2) } ?? false }
+        try await eventually("the worker is heard") {
+          await manager.dispatcher.sessions["n1"].map { $0.silence() < .seconds(2) } ?? false
+        }
       }
       #expect(await !session.isOver)
-      #expect(fixture.store.view.node("n1")?.state == .ready && fixture.store.view.index == index, "heartbeats are in no log")
+      #expect(
+        fixture.store.view.node("n1")?.state == .ready && fixture.store.view.index == index, "heartbeats are in no log")
       try await session.report("n1", [])
       try await fixture.addTask("t1")
       #expect(try await assignments.nextTasks() == ["t1"])
@@ -160,7 +171,9 @@ import Worker
       let addresses = [silent.address, dead, fixture.managers[0].address]
       let session = try fixture.session(seeds: addresses) { address in dialled.withLockedValue { $0.append(address) } }
       let opening = Task { try await session.open(SessionFixture.node) }
-      let passed = try await fixture.passTime(until: "the silent one is given up") { dialled.withLockedValue { $0.count > 1 } }
+      let passed = try await fixture.passTime(until: "the silent one is given up") {
+        dialled.withLockedValue { $0.count > 1 }
+      }
       #expect(passed <= .seconds(2))
       // Who refuses is known at once: no time has to pass.
       _ = try await opening.value
@@ -193,7 +206,9 @@ import Worker
       let journal = fixture.journal
       try await eventually("it knows the one") { try await journal.managers().map(\.address) == [fixture.addresses[0]] }
       try await put("m2", fixture.addresses[1])
-      try await eventually("it knows the other, too") { try await journal.managers().map(\.address) == fixture.addresses }
+      try await eventually("it knows the other, too") {
+        try await journal.managers().map(\.address) == fixture.addresses
+      }
       await fixture.managers[0].kill()
       withExtendedLifetime(assignments) {}
 
@@ -218,9 +233,13 @@ struct SilentListener {
     name.sin_port = UInt16(port).bigEndian
     name.sin_addr.s_addr = INADDR_LOOPBACK.bigEndian
     let bound = withUnsafePointer(to: &name) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) }
+      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+        bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
+      }
     }
-    guard bound == 0, listen(descriptor, backlog) == 0 else { throw WarrenError(.internalError, "cannot listen on \(address)") }
+    guard bound == 0, listen(descriptor, backlog) == 0 else {
+      throw WarrenError(.internalError, "cannot listen on \(address)")
+    }
   }
 
   func close() { _ = Glibc.close(descriptor) }

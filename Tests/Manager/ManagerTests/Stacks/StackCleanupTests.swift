@@ -61,7 +61,8 @@ import Testing
     file.networks = []
     file.volumes = []
     file.secrets = [:]
-    #expect(try fixture.deploy(file, prunes: true).findings.map(\.kind) == [.dataKept, .disowned, .disowned, .disowned])
+    #expect(
+      try fixture.deploy(file, prunes: true).findings.map(\.kind) == [.dataKept, .disowned, .disowned, .disowned])
     #expect(try fixture.stack().borrowed == file.externals)
     try fixture.delete(withVolumes: true)
     #expect(view.services.isEmpty && view.networks.count == 1 && view.secrets.count == 1 && view.volumes.count == 1)

@@ -22,7 +22,9 @@ struct ClusterStoreTests {
     #expect(service.meta == Meta(version: 1, createdAt: Timestamp(seconds: 1), updatedAt: Timestamp(seconds: 1)))
     service.revision = 2
     try await store.update { [service] in try $0.put(service) }
-    #expect(store.view.service("a")?.meta == Meta(version: 3, createdAt: Timestamp(seconds: 1), updatedAt: Timestamp(seconds: 3)))
+    #expect(
+      store.view.service("a")?.meta
+        == Meta(version: 3, createdAt: Timestamp(seconds: 1), updatedAt: Timestamp(seconds: 3)))
     #expect(store.view.service("a")?.revision == 2)
     #expect(store.view.index == 3)
   }
@@ -33,7 +35,9 @@ struct ClusterStoreTests {
     var service = makeService("a")
     service.unknown = UnknownFields((0..<99).flatMap { _ in [0xC3, 0x3E] } + (0..<99).flatMap { _ in [0xC4, 0x3E] })
     let unreadable = service
-    let error = await #expect(throws: WarrenError.self) { try await store.update { transaction in try transaction.put(unreadable) } }
+    let error = await #expect(throws: WarrenError.self) {
+      try await store.update { transaction in try transaction.put(unreadable) }
+    }
     #expect(error?.code == .invalidArgument && log.commands.isEmpty)
   }
 
@@ -69,7 +73,9 @@ struct ClusterStoreTests {
     let (store, _) = makeStore()
     try await store.update { try $0.put(makeService("a", name: "web")) }
     #expect(store.view.service(named: "WEB")?.id == "a")
-    let error = await #expect(throws: WarrenError.self) { try await store.update { try $0.put(makeService("b", name: "Web")) } }
+    let error = await #expect(throws: WarrenError.self) {
+      try await store.update { try $0.put(makeService("b", name: "Web")) }
+    }
     #expect(error?.code == .alreadyExists)
     // A removed or renamed object gives its name free, in the same transaction too.
     let old = try #require(store.view.service("a"))
@@ -86,7 +92,8 @@ struct ClusterStoreTests {
     #expect(store.view.service(named: "web")?.id == "c")
   }
 
-  /// Decided on a view in which the name was free. Commands are applied in place: what came before the refusal could not be taken back.
+  /// Decided on a view in which the name was free. Commands are applied in place: what came before the refusal could
+  /// not be taken back.
   @Test(arguments: [["new", "web"], ["new", "NEW"], ["web", "new"]])
   func aCommandWithANameThatIsTakenChangesNothing(names: [String]) throws {
     var view = StoreView()
@@ -137,14 +144,19 @@ struct ClusterStoreTests {
     #expect(runs.withLockedValue { $0 } == 3)
     let removed = try #require(store.view.service("a"))
     try await store.update { try $0.remove(removed) }
-    #expect(await #expect(throws: WarrenError.self) { try await store.update { try $0.put(removed) } }?.code == .conflict)
-    #expect(await #expect(throws: WarrenError.self) { try await store.update { try $0.remove(makeNode("x")) } }?.code == .notFound)
+    #expect(
+      await #expect(throws: WarrenError.self) { try await store.update { try $0.put(removed) } }?.code == .conflict)
+    #expect(
+      await #expect(throws: WarrenError.self) { try await store.update { try $0.remove(makeNode("x")) } }?.code
+        == .notFound)
   }
 
   @Test func idTwiceAlreadyExists() async throws {
     let (store, _) = makeStore()
     try await store.update { try $0.put(makeNode("n")) }
-    #expect(await #expect(throws: WarrenError.self) { try await store.update { try $0.put(makeNode("n")) } }?.code == .alreadyExists)
+    #expect(
+      await #expect(throws: WarrenError.self) { try await store.update { try $0.put(makeNode("n")) } }?.code
+        == .alreadyExists)
   }
 
   /// Two transactions on one base: the one that loses runs again and sees the other's result.
@@ -199,7 +211,9 @@ struct ClusterStoreTests {
 
   @Test func givesUpWhenItAlwaysLoses() async throws {
     let store = ClusterStore { .epoch }
-    let losing = OvertakenLog(MemoryLog(store)) { throw StoreRejection.nameTaken(StoreObjectKey(kind: .service, id: "x"), by: "y") }
+    let losing = OvertakenLog(MemoryLog(store)) {
+      throw StoreRejection.nameTaken(StoreObjectKey(kind: .service, id: "x"), by: "y")
+    }
     store.attach(to: losing)
     let error = await #expect(throws: WarrenError.self) { try await store.update { try $0.put(makeService("a")) } }
     #expect(error?.code == .conflict)
@@ -271,7 +285,8 @@ struct ClusterStoreTests {
     for batch in 0..<50 {
       try await store.update { transaction in
         for number in 0..<100 {
-          try transaction.put(RequestRecord(id: Identifier("r\(batch * 100 + number)"), method: "CreateService", objectID: "x"))
+          try transaction.put(
+            RequestRecord(id: Identifier("r\(batch * 100 + number)"), method: "CreateService", objectID: "x"))
         }
       }
     }
@@ -292,7 +307,9 @@ struct ClusterStoreTests {
     var view = StoreView()
     func remember(_ numbers: Range<Int>, at now: Timestamp) throws {
       var transaction = StoreTransaction(base: view)
-      for number in numbers { try transaction.put(RequestRecord(id: Identifier("r\(number)"), method: "CreateService", objectID: "x")) }
+      for number in numbers {
+        try transaction.put(RequestRecord(id: Identifier("r\(number)"), method: "CreateService", objectID: "x"))
+      }
       _ = try view.apply(transaction.command(at: now), index: view.index + 1)
     }
     try remember(0..<5_000, at: .epoch)

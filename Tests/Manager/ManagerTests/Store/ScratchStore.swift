@@ -18,7 +18,8 @@ final class ScratchStore {
   deinit { try? FileManager.default.removeItem(atPath: directory) }
 
   func create(founders: MemberSet? = nil) throws -> LogDatabase {
-    try LogDatabase.create(dataDirectory: directory, identity: LogIdentity(clusterID: "c", nodeID: "n"), founders: founders, logger: logger)
+    try LogDatabase.create(
+      dataDirectory: directory, identity: LogIdentity(clusterID: "c", nodeID: "n"), founders: founders, logger: logger)
   }
 
   /// The clock ticks a second with each transaction.
@@ -75,7 +76,8 @@ final class MemoryLog: ReplicatedLog {
 }
 
 func makeService(_ id: String, name: String? = nil) -> ClusterService {
-  ClusterService(id: ServiceID(id), spec: ServiceSpec(name: name ?? id, task: TaskSpec(container: ContainerSpec(image: "nginx"))))
+  ClusterService(
+    id: ServiceID(id), spec: ServiceSpec(name: name ?? id, task: TaskSpec(container: ContainerSpec(image: "nginx"))))
 }
 
 func makeTask(_ id: String, service: String, node: String? = nil) -> ClusterTask {
@@ -86,4 +88,6 @@ func makeTask(_ id: String, service: String, node: String? = nil) -> ClusterTask
   return task
 }
 
-func makeNode(_ id: String) -> ClusterNode { ClusterNode(id: NodeID(id), roles: [.worker], description: NodeDescription(hostname: id)) }
+func makeNode(_ id: String) -> ClusterNode {
+  ClusterNode(id: NodeID(id), roles: [.worker], description: NodeDescription(hostname: id))
+}

@@ -46,7 +46,10 @@ import Testing
     try await change { $0.status.health?.isReady = true }
     #expect(gauge("warren_tasks_not_ready") == 0)
     try await change { ($0.status.state, $0.status.attempt) = (.waiting, 2) }
-    #expect([gauge("warren_tasks", "pending"), gauge("warren_tasks", "running"), gauge("warren_tasks", "waiting")] == [0, 0, 1])
+    #expect(
+      [gauge("warren_tasks", "pending"), gauge("warren_tasks", "running"), gauge("warren_tasks", "waiting")] == [
+        0, 0, 1,
+      ])
     try await change { $0.status.state = .failed }
     #expect(counter("warren_scheduling_failures_total") == 1)
     #expect(counter("warren_task_placements_total") == 1)

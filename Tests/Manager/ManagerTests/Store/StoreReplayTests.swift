@@ -11,8 +11,8 @@ import WarrenProto
 @testable import Consensus
 
 struct StoreReplayTests {
-  /// Random transactions on a real log, with restarts and snapshots in between. The model is a dictionary; and the state after a restart
-  /// is the one before it, whether it came from entries, a snapshot, or both.
+  /// Random transactions on a real log, with restarts and snapshots in between. The model is a dictionary; and the
+  /// state after a restart is the one before it, whether it came from entries, a snapshot, or both.
   @Test(arguments: 1...10) func behavesLikeADictionaryAcrossRestarts(seed: UInt64) async throws {
     var generator = SeededGenerator(seed: seed)
     let scratch = ScratchStore()
@@ -21,7 +21,9 @@ struct StoreReplayTests {
     var model: [StoreObjectKey: String] = [:]
     for step in 0..<150 {
       try await store.update { transaction in
-        for _ in 0..<Int.random(in: 1...4, using: &generator) { try Self.change(&transaction, &model, step, &generator) }
+        for _ in 0..<Int.random(in: 1...4, using: &generator) {
+          try Self.change(&transaction, &model, step, &generator)
+        }
       }
       #expect(Self.content(store.view) == model)
       if Int.random(in: 0..<30, using: &generator) == 0 {
@@ -35,7 +37,8 @@ struct StoreReplayTests {
   }
 
   private static func change(
-    _ transaction: inout StoreTransaction, _ model: inout [StoreObjectKey: String], _ step: Int, _ generator: inout SeededGenerator
+    _ transaction: inout StoreTransaction, _ model: inout [StoreObjectKey: String], _ step: Int,
+    _ generator: inout SeededGenerator
   ) throws {
     let id = "\(Int.random(in: 0..<12, using: &generator))"
     let text = "\(step)-\(generator.next() % 1000)"

@@ -7,7 +7,8 @@ import Testing
 @testable import Consensus
 
 struct StoreWatchTests {
-  /// Watches that start at any moment while others write: the view they begin with and the changes they are told add up to the state at each index.
+  /// Watches that start at any moment while others write: the view they begin with and the changes they are told add up
+  /// to the state at each index.
   @Test func nothingIsMissedOrRepeated() async throws {
     let ticks = TestTicks()
     let store = ClusterStore { ticks.next() }
@@ -99,7 +100,9 @@ struct StoreWatchTests {
   }
 
   /// The log of a store to which so many services were added.
-  private static func replayed(_ count: Int, _ ticks: TestTicks) async throws -> (store: ClusterStore, entries: [CommittedEntry]) {
+  private static func replayed(_ count: Int, _ ticks: TestTicks) async throws -> (
+    store: ClusterStore, entries: [CommittedEntry]
+  ) {
     let store = ClusterStore { ticks.next() }
     let log = MemoryLog(store)
     for number in 0..<count { try await store.update { try $0.put(makeService("s\(number)")) } }

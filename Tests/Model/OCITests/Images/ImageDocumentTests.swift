@@ -16,20 +16,27 @@ import Testing
     let config = try JSONDecoder().decode(ImageConfig.self, from: Data(text.utf8))
     #expect(config.platform == Platform(os: "linux", architecture: "arm", variant: "v7"))
     #expect(config.env == ["PATH=/bin", "A=b=c"])
-    #expect(config.entrypoint == ["/e"] && config.command.isEmpty && config.user == "web" && config.workingDirectory == "/srv")
-    #expect(config.stopSignal == "SIGQUIT" && config.exposedPorts == ["53/udp", "80/tcp"] && config.volumes == ["/data"])
+    #expect(
+      config.entrypoint == ["/e"] && config.command.isEmpty && config.user == "web" && config.workingDirectory == "/srv"
+    )
+    #expect(
+      config.stopSignal == "SIGQUIT" && config.exposedPorts == ["53/udp", "80/tcp"] && config.volumes == ["/data"])
     #expect(config.labels == ["x": "y"] && config.diffIDs.map(\.description) == [Self.digest])
-    #expect(config.healthcheck?.test == ["CMD-SHELL", "true"] && config.healthcheck?.interval == 1_000_000_000 && config.healthcheck?.retries == 3)
+    #expect(
+      config.healthcheck?.test == ["CMD-SHELL", "true"] && config.healthcheck?.interval == 1_000_000_000
+        && config.healthcheck?.retries == 3)
   }
 
   @Test func checksRunInTheImagesShell() throws {
-    let text = #"{"architecture":"amd64","os":"linux","config":{"Shell":["/bin/bash","-ec"],"Healthcheck":{"Test":["CMD-SHELL","[[ a ]]"]}}}"#
+    let text =
+      #"{"architecture":"amd64","os":"linux","config":{"Shell":["/bin/bash","-ec"],"Healthcheck":{"Test":["CMD-SHELL","[[ a ]]"]}}}"#
     let config = try JSONDecoder().decode(ImageConfig.self, from: Data(text.utf8))
     #expect(config.healthcheck?.test == ["CMD", "/bin/bash", "-ec", "[[ a ]]"])
   }
 
   @Test func readsTheSmallestConfiguration() throws {
-    let config = try JSONDecoder().decode(ImageConfig.self, from: Data(#"{"architecture":"amd64","os":"linux","config":null}"#.utf8))
+    let config = try JSONDecoder().decode(
+      ImageConfig.self, from: Data(#"{"architecture":"amd64","os":"linux","config":null}"#.utf8))
     #expect(config == ImageConfig(platform: Platform(os: "linux", architecture: "amd64")))
   }
 
@@ -44,7 +51,9 @@ import Testing
     func manifest(layer: String, size: Int64 = 1, config: Descriptor = config) -> Manifest {
       Manifest(mediaType: nil, config: config, layers: [Descriptor(mediaType: layer, digest: digest, size: size)])
     }
-    for type in [MediaType.ociLayer, MediaType.ociLayer + "+gzip", MediaType.ociLayer + "+zstd", MediaType.dockerLayer + ".gzip"] {
+    for type in [
+      MediaType.ociLayer, MediaType.ociLayer + "+gzip", MediaType.ociLayer + "+zstd", MediaType.dockerLayer + ".gzip",
+    ] {
       try manifest(layer: type).validate()
     }
     #expect(throws: OCIError.self) { try manifest(layer: "application/vnd.wasm").validate() }
@@ -53,8 +62,11 @@ import Testing
     tooMuch.layers += tooMuch.layers
     #expect(throws: OCIError.self) { try tooMuch.validate() }
     #expect(throws: OCIError.self) {
-      try manifest(layer: MediaType.ociLayer, config: Descriptor(mediaType: "application/vnd.cncf.helm.config.v1+json", digest: digest, size: 1))
-        .validate()
+      try manifest(
+        layer: MediaType.ociLayer,
+        config: Descriptor(mediaType: "application/vnd.cncf.helm.config.v1+json", digest: digest, size: 1)
+      )
+      .validate()
     }
   }
 }

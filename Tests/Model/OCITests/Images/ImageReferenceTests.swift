@@ -69,6 +69,8 @@ import Testing
   @Test func asksTheRegistryForTheDigestFirst() throws {
     #expect(try ImageReference("nginx:1").identifier == "1")
     #expect(try ImageReference("nginx:1@\(Self.digest)").identifier == Self.digest)
-    #expect(try ImageReference("nginx:1").pinned(to: Digest(Self.digest)).description == "docker.io/library/nginx:1@\(Self.digest)")
+    #expect(
+      try ImageReference("nginx:1").pinned(to: Digest(Self.digest)).description
+        == "docker.io/library/nginx:1@\(Self.digest)")
   }
 }

@@ -10,7 +10,8 @@ import WarrenProto
 
 @Suite struct ApplyPlanTests {
   private func spec(_ name: String = "web", _ change: (inout ServiceSpec) -> Void = { _ in }) -> ServiceSpec {
-    var spec = ServiceSpec(name: name, mode: .replicated(replicas: 2), task: TaskSpec(container: ContainerSpec(image: "web:1")))
+    var spec = ServiceSpec(
+      name: name, mode: .replicated(replicas: 2), task: TaskSpec(container: ContainerSpec(image: "web:1")))
     change(&spec)
     return spec
   }
@@ -23,7 +24,8 @@ import WarrenProto
 
   private var tasks: [ClusterTask] {
     [1, 2].map { slot in
-      var task = ClusterTask(id: TaskID("t\(slot)"), serviceID: "s1", serviceName: "web", slot: slot, revision: 1, spec: spec().task)
+      var task = ClusterTask(
+        id: TaskID("t\(slot)"), serviceID: "s1", serviceName: "web", slot: slot, revision: 1, spec: spec().task)
       task.nodeID = "n1"
       return task
     }
@@ -35,7 +37,10 @@ import WarrenProto
         $0.task.container.env = ["A=b"]; $0.startsAfter = ["db"]
       }, from: nil
     )
-    #expect(text == "web is new:\n  replicated.replicas: 2\n  startsAfter: db\n  task.container.env: A=b\n  task.container.image: web:1\n")
+    #expect(
+      text
+        == "web is new:\n  replicated.replicas: 2\n  startsAfter: db\n  task.container.env: A=b\n  task.container.image: web:1\n"
+    )
   }
 
   @Test func noTextDisturbsTheTerminal() throws {
@@ -50,7 +55,8 @@ import WarrenProto
       }, from: spec(), tasks: tasks)
     #expect(
       text.hasPrefix(
-        "web changes:\n  replicated.replicas: 2 → 3\n  task.container.image: web:1 → web:2\n  2 tasks would be replaced, 1 at a time, start-first:\n")
+        "web changes:\n  replicated.replicas: 2 → 3\n  task.container.image: web:1 → web:2\n  2 tasks would be replaced, 1 at a time, start-first:\n"
+      )
     )
     #expect(text.hasSuffix("  1 would be added.\n"))
   }
@@ -90,8 +96,9 @@ import WarrenProto
     // What a terminal shows at the end.
     var screen = [""]
     var row = 0
-    for line in written.withLockedValue({ $0 }).replacing("\r\u{1B}[K", with: "").replacing("\u{1B}[2A", with: "\u{1}").split(
-      separator: "\n", omittingEmptySubsequences: false)
+    for line in written.withLockedValue({ $0 }).replacing("\r\u{1B}[K", with: "").replacing("\u{1B}[2A", with: "\u{1}")
+      .split(
+        separator: "\n", omittingEmptySubsequences: false)
     {
       var line = line
       if line.first == "\u{1}" {

@@ -6,10 +6,13 @@ import Testing
 @Suite struct ComposeTests {
   /// A service `web` with these lines, four blanks in.
   private func compose(_ lines: String) -> String {
-    "services:\n  web:\n    image: nginx\n" + lines.split(separator: "\n", omittingEmptySubsequences: false).map { "    \($0)\n" }.joined()
+    "services:\n  web:\n    image: nginx\n"
+      + lines.split(separator: "\n", omittingEmptySubsequences: false).map { "    \($0)\n" }.joined()
   }
 
-  private func spec(_ lines: String, _ documents: Documents = Documents()) throws -> ServiceSpec { try documents.spec(compose(lines)) }
+  private func spec(_ lines: String, _ documents: Documents = Documents()) throws -> ServiceSpec {
+    try documents.spec(compose(lines))
+  }
 
   @Test func `Everything that maps`() throws {
     let spec = try spec(
@@ -48,30 +51,43 @@ import Testing
     (container.args, container.entrypoint) = (["run", "--it", "with blanks", "and $more"], ["/e", "-x"])
     container.env = ["A=b", "N=5", "T=true", "Q="]
     container.mounts = [
-      Mount(kind: .bind, source: "/data", target: "/var/data", readOnly: true), Mount(kind: .bind, source: "/a", target: "/b", readOnly: true),
-      Mount(kind: .tmpfs, target: "/c", tmpfsSizeBytes: 1 << 20), Mount(kind: .tmpfs, target: "/run", tmpfsSizeBytes: 64 << 20),
+      Mount(kind: .bind, source: "/data", target: "/var/data", readOnly: true),
+      Mount(kind: .bind, source: "/a", target: "/b", readOnly: true),
+      Mount(kind: .tmpfs, target: "/c", tmpfsSizeBytes: 1 << 20),
+      Mount(kind: .tmpfs, target: "/run", tmpfsSizeBytes: 64 << 20),
       Mount(kind: .tmpfs, target: "/tmp"),
     ]
     container.mounts[0].createsSource = true
-    (container.stopGrace, container.stopSignal, container.user, container.workingDirectory) = (.seconds(90), "SIGINT", "1000:1000", "/w")
-    (container.hostname, container.readOnly, container.initProcess, container.allowNewPrivileges) = ("h", true, true, true)
+    (container.stopGrace, container.stopSignal, container.user, container.workingDirectory) = (
+      .seconds(90), "SIGINT", "1000:1000", "/w"
+    )
+    (container.hostname, container.readOnly, container.initProcess, container.allowNewPrivileges) = (
+      "h", true, true, true
+    )
     (container.capAdd, container.capDrop, container.devices) = (["NET_ADMIN"], ["ALL"], ["/dev/null:/dev/x:rw"])
     container.ulimits = [Ulimit(name: "nofile", soft: 10, hard: 20), Ulimit(name: "nproc", soft: 5, hard: 5)]
     var task = TaskSpec(container: container)
     task.ports = [
-      PublishedPort(hostPort: 8080, containerPort: 80), PublishedPort(hostIP: "127.0.0.1", hostPort: 53, containerPort: 53, transport: .udp),
+      PublishedPort(hostPort: 8080, containerPort: 80),
+      PublishedPort(hostIP: "127.0.0.1", hostPort: 53, containerPort: 53, transport: .udp),
       PublishedPort(hostPort: 3000, containerPort: 4000), PublishedPort(hostPort: 3001, containerPort: 4001),
       PublishedPort(hostIP: "127.0.0.1", hostPort: 9090, containerPort: 90),
     ]
     (task.limits, task.pidsLimit) = (Resources(nanoCPUs: 500_000_000, memoryBytes: 50 << 20), 9)
     task.reservations = Resources(nanoCPUs: 250_000_000, memoryBytes: 20 << 20)
     (task.placement.constraints, task.placement.maxPerNode) = (["node.labels.zone==a", "node.role!=manager"], 2)
-    (task.restart.condition, task.restart.delay, task.restart.maxAttempts, task.restart.window) = (.onFailure, .seconds(5), 3, .seconds(120))
+    (task.restart.condition, task.restart.delay, task.restart.maxAttempts, task.restart.window) = (
+      .onFailure, .seconds(5), 3, .seconds(120)
+    )
     var expected = ServiceSpec(name: "web", mode: .replicated(replicas: 3), task: task)
     expected.labels = ["a": "b", "c": "", "d": "e"]
-    (expected.update.parallelism, expected.update.delay, expected.update.failureAction) = (.slots(2), .seconds(10), .rollback)
+    (expected.update.parallelism, expected.update.delay, expected.update.failureAction) = (
+      .slots(2), .seconds(10), .rollback
+    )
     (expected.update.monitor, expected.update.maxFailureRatio, expected.update.order) = (.seconds(5), 0.3, .startFirst)
-    (expected.rollback.parallelism, expected.rollback.failureAction, expected.rollback.order) = (.slots(0), .proceed, .stopFirst)
+    (expected.rollback.parallelism, expected.rollback.failureAction, expected.rollback.order) = (
+      .slots(0), .proceed, .stopFirst
+    )
     #expect(spec == expected)
   }
 
@@ -89,7 +105,9 @@ import Testing
       .seconds(60), .seconds(10), 5, .seconds(40), .seconds(2)
     )
     #expect(timed == check)
-    for lines in ["healthcheck: {disable: true}", "healthcheck: {test: [NONE]}", "healthcheck: {test: x, disable: true}"] {
+    for lines in [
+      "healthcheck: {disable: true}", "healthcheck: {test: [NONE]}", "healthcheck: {test: x, disable: true}",
+    ] {
       let task = try spec(lines).task
       #expect(task.ignoresImageHealth && task.readiness == nil && task.liveness == nil)
     }
@@ -99,7 +117,8 @@ import Testing
   }
 
   @Test(arguments: [
-    ("no", RestartPolicy.Condition.none, 0), ("\"no\"", .none, 0), ("always", .any, 0), ("unless-stopped", .any, 0), ("on-failure", .onFailure, 0),
+    ("no", RestartPolicy.Condition.none, 0), ("\"no\"", .none, 0), ("always", .any, 0), ("unless-stopped", .any, 0),
+    ("on-failure", .onFailure, 0),
     ("on-failure:4", .onFailure, 4),
   ]) func `restart`(_ text: String, _ condition: RestartPolicy.Condition, _ attempts: Int) throws {
     let policy = try spec("restart: \(text)").task.restart
@@ -115,7 +134,8 @@ import Testing
     #expect(try Documents().refusal(compose("deploy: {mode: global, replicas: 2}")).contains("global and has replicas"))
     let task = try spec("cpus: 1.5\nmem_limit: 64m\nmem_reservation: 32m\npids_limit: 5").task
     #expect(
-      task.limits == Resources(nanoCPUs: 1_500_000_000, memoryBytes: 64 << 20) && task.reservations.memoryBytes == 32 << 20 && task.pidsLimit == 5)
+      task.limits == Resources(nanoCPUs: 1_500_000_000, memoryBytes: 64 << 20)
+        && task.reservations.memoryBytes == 32 << 20 && task.pidsLimit == 5)
   }
 
   @Test func `What one depends on comes first`() throws {
@@ -139,7 +159,9 @@ import Testing
     #expect(set.unsupported.isEmpty && set.services.map(\.spec.name) == ["web", "api", "db"])
     #expect(set.services.map(\.spec.startsAfter) == [["api", "db"], ["db", "nothing"], []])
     #expect(set.services[1].spec.task.container.env == ["A=b"] && set.services.map(\.place.line) == [5, 6, 11])
-    #expect(try Documents().refusal(compose("depends_on: [db]")).contains("f.yaml:4:18: service web depends on 'db', which is not in this file"))
+    #expect(
+      try Documents().refusal(compose("depends_on: [db]")).contains(
+        "f.yaml:4:18: service web depends on 'db', which is not in this file"))
     #expect(try Documents().refusal(compose("depends_on: [web]")).contains("cannot wait for itself"))
     #expect(try Documents().refusal(compose("depends_on: {web: {condition: x}}")).contains("'x' is invalid for"))
   }
@@ -147,16 +169,21 @@ import Testing
   @Test func `Environments come from files, and what the service says wins`() throws {
     var documents = Documents(environment: ["HOST": "h", "EMPTY": ""])
     documents.files = [
-      "dir/a.env": "A=1\nB=2 # two\nexport C='x y'\nHOST\nGONE\nD=\"a\\nb $HOST\"\nE='$HOST'\nF=${B}3\n", "/etc/b.env": "A=9\n",
+      "dir/a.env": "A=1\nB=2 # two\nexport C='x y'\nHOST\nGONE\nD=\"a\\nb $HOST\"\nE='$HOST'\nF=${B}3\n",
+      "/etc/b.env": "A=9\n",
       "dir/.env": "DOT=d\nHOST=no\n",
     ]
     let spec = try documents.spec(
       compose(
         "env_file: [a.env, /etc/b.env, {path: missing.env, required: false}]\nenvironment: [B=7, HOST, GONE, DOT, \"N=${DOT}${EMPTY:-e}\", EMPTY]\nuser: ${USER_ID-5}"
       ))
-    #expect(spec.task.container.env == ["A=9", "B=7", "C=x y", "HOST=h", "D=a\nb h", "E=$HOST", "F=23", "DOT=d", "N=de", "EMPTY="])
+    #expect(
+      spec.task.container.env == [
+        "A=9", "B=7", "C=x y", "HOST=h", "D=a\nb h", "E=$HOST", "F=23", "DOT=d", "N=de", "EMPTY=",
+      ])
     #expect(spec.task.container.user == "5")
-    #expect(try documents.refusal(compose("env_file: none.env")).contains("f.yaml:4:15: the file none.env does not exist"))
+    #expect(
+      try documents.refusal(compose("env_file: none.env")).contains("f.yaml:4:15: the file none.env does not exist"))
     documents.files["dir/a.env"] = "A=1\nB C=2\n"
     #expect(try documents.refusal(compose("env_file: a.env")).contains("dir/a.env:2:1: this is not a variable"))
   }
@@ -164,14 +191,19 @@ import Testing
   @Test func `What is not set is told once, and what is required stops it`() throws {
     let set = try Documents().read(("f.yaml", compose("user: ${WHO}\nhostname: a$WHO")))
     #expect(set.warnings.map(\.description) == ["f.yaml:4:11: the variable WHO is not set; it is taken as empty"])
-    #expect(try Documents().refusal(compose("user: ${WHO?who are you}")).contains("f.yaml:4:11: variable WHO is required: who are you"))
+    #expect(
+      try Documents().refusal(compose("user: ${WHO?who are you}")).contains(
+        "f.yaml:4:11: variable WHO is required: who are you"))
   }
 
   @Test(arguments: [
-    "gpus: all", "cpuset: 0-1", "mac_address: 02:00:00:00:00:01", "logging: {driver: gelf}", "security_opt: ['seccomp:profile.json']",
+    "gpus: all", "cpuset: 0-1", "mac_address: 02:00:00:00:00:01", "logging: {driver: gelf}",
+    "security_opt: ['seccomp:profile.json']",
     "pid: service:db", "ports: ['80:80/sctp']", "ports: ['1-20000:1-20000/udp']", "platform: wasi/wasm",
-    "networks: {default: {ipv4_address: 10.0.0.5}}", "deploy: {resources: {reservations: {devices: [{capabilities: [gpu]}]}}}",
-    "deploy: {placement: {constraints: [engine.labels.x==y]}}", "devices: [nvidia.com/gpu=all]", "external_links: ['a:b']",
+    "networks: {default: {ipv4_address: 10.0.0.5}}",
+    "deploy: {resources: {reservations: {devices: [{capabilities: [gpu]}]}}}",
+    "deploy: {placement: {constraints: [engine.labels.x==y]}}", "devices: [nvidia.com/gpu=all]",
+    "external_links: ['a:b']",
   ]) func `What would change behaviour is listed with its place and an alternative`(_ line: String) throws {
     let unsupported = try Documents().read(("f.yaml", compose(line))).unsupported
     #expect(unsupported.map(\.place.line) == [4] && unsupported[0].message.contains("has no counterpart in Warren; "))
@@ -215,14 +247,18 @@ import Testing
       placement-pref: spread=node.labels.zone}
       """)
     #expect(compose == native)
-    #expect(compose.task.container.options.extraHosts == ["a=10.0.0.1", "b=::1"] && compose.task.ports.map(\.isAssigned) == [true])
+    #expect(
+      compose.task.container.options.extraHosts == ["a=10.0.0.1", "b=::1"]
+        && compose.task.ports.map(\.isAssigned) == [true])
   }
 
   @Test(arguments: [
     ("services:\n  web:\n    image:\u{A0}nginx\n    user: a\n", "line 3 has a no-break space"),
     ("services:\n  web:\n\u{A0}\u{A0}\u{A0}\u{A0}image: nginx\n", "line 3 has a no-break space"),
     ("services:\n  web:\n\timage: nginx\n", "line 3 has a tab"),
-  ]) func `An invisible character is named`(_ text: String, _ words: String) throws { #expect(try Documents().refusal(text).contains(words)) }
+  ]) func `An invisible character is named`(_ text: String, _ words: String) throws {
+    #expect(try Documents().refusal(text).contains(words))
+  }
 
   @Test(arguments: [
     ("imag: x", "f.yaml:4:5: unknown key 'imag'; did you mean image?"),
@@ -231,28 +267,37 @@ import Testing
       "deploy: {update_config: {order: sideways}}",
       "'sideways' is invalid for 'services.web.deploy.update_config.order'"
     ),
-    ("deploy: {placement: {constraints: [node.color==red]}}", "f.yaml:4:40: constraint \"node.color==red\" is not valid"),
-    ("ports: ['1-3:5-6']", "are not two ranges"), ("ports: ['99999:80']", "port 99999"), ("ports: 80", "must be a list"),
+    (
+      "deploy: {placement: {constraints: [node.color==red]}}",
+      "f.yaml:4:40: constraint \"node.color==red\" is not valid"
+    ),
+    ("ports: ['1-3:5-6']", "are not two ranges"), ("ports: ['99999:80']", "port 99999"),
+    ("ports: 80", "must be a list"),
     ("ports: [{published: 80}]", "has no target"),
     ("restart: often", "'often' is invalid for"), ("restart: on-failure:x", "'x' is not a restart count"),
     ("image: ''", "service web has no image"),
     ("command: run 'x", "has no second '"),
-    ("ulimits: {nofile: {soft: 5}}", "needs both"), ("environment: {A: {b: c}}", "is a mapping"), ("env_file: {required: true}", "has no path"),
+    ("ulimits: {nofile: {soft: 5}}", "needs both"), ("environment: {A: {b: c}}", "is a mapping"),
+    ("env_file: {required: true}", "has no path"),
     ("healthcheck: {tset: x}", "did you mean test?"),
     ("volumes: ['data:/d']", "the volume 'data' is not declared"), ("volumes: ['C:\\a:/a']", "a path of Windows"),
     ("volumes_from: [a]", "named volume"),
     ("volumes: [{type: nfs}]", "'nfs' is invalid for"), ("tmpfs: relative", "must be an absolute path"),
     ("privileged: true\nimage: nginx", "given twice"),
   ]) func `What is wrong is named with where it is`(_ lines: String, _ words: String) throws {
-    let text = lines.contains("image") ? compose(lines).replacing("    image: nginx\n    image", with: "    image") : compose(lines)
+    let text =
+      lines.contains("image")
+      ? compose(lines).replacing("    image: nginx\n    image", with: "    image") : compose(lines)
     let said = try Documents().refusal(text)
     #expect(said.contains(words), "\(said)")
   }
 
   @Test(arguments: [
-    ("services:\n", "'services' names no service"), ("services: {web: }\n", "service web is empty"), ("services: [a]\n", "'services' is a list"),
+    ("services:\n", "'services' names no service"), ("services: {web: }\n", "service web is empty"),
+    ("services: [a]\n", "'services' is a list"),
     ("services: {web: {image: x}}\nservice: 1\n", "f.yaml:2:1: unknown key 'service'; did you mean services?"),
-    ("services: {'a b': {image: x}}\n", "service name \"a b\" is not valid"), ("services: {web: {user: a}}\n", "service web has no image"),
+    ("services: {'a b': {image: x}}\n", "service name \"a b\" is not valid"),
+    ("services: {web: {user: a}}\n", "service web has no image"),
   ]) func `The file as a whole`(_ text: String, _ words: String) throws {
     let said = try Documents().refusal(text)
     #expect(said.contains(words), "\(said)")

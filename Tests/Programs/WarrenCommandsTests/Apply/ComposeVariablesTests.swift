@@ -11,11 +11,14 @@ import Testing
   }
 
   @Test(arguments: [
-    ("", ""), ("plain", "plain"), ("$A", "a"), ("${A}b$A", "aba"), ("$N1_x-", "n-"), ("$$A", "$A"), ("$$$A", "$a"), ("$${A}", "${A}"),
+    ("", ""), ("plain", "plain"), ("$A", "a"), ("${A}b$A", "aba"), ("$N1_x-", "n-"), ("$$A", "$A"), ("$$$A", "$a"),
+    ("$${A}", "${A}"),
     ("${EMPTY}", ""),
-    ("${A:-d}", "a"), ("${EMPTY:-d}", "d"), ("${EMPTY-d}", ""), ("${X:-d}", "d"), ("${X-d}", "d"), ("${X-}", ""), ("${X:-${Y:-${A}}}", "a"),
+    ("${A:-d}", "a"), ("${EMPTY:-d}", "d"), ("${EMPTY-d}", ""), ("${X:-d}", "d"), ("${X-d}", "d"), ("${X-}", ""),
+    ("${X:-${Y:-${A}}}", "a"),
     ("${X:-a}b}", "ab}"),
-    ("$", "$"), ("a$", "a$"), ("$ x", "$ x"), ("$2y$10", "$2y$10"), ("${X:-{a}b}", "{a}b"), ("${X:-{b}}", "{b}"), ("${A:+yes}", "yes"),
+    ("$", "$"), ("a$", "a$"), ("$ x", "$ x"), ("$2y$10", "$2y$10"), ("${X:-{a}b}", "{a}b"), ("${X:-{b}}", "{b}"),
+    ("${A:+yes}", "yes"),
     ("${EMPTY:+yes}", ""), ("${EMPTY+yes}", "yes"), ("${X+yes}", ""), ("${A?m}", "a"), ("${A:?m}", "a"),
     ("${EMPTY?m}", ""), ("${X:-a:b?c}", "a:b?c"), ("${X:-$$x}", "$x"), ("$B", "${A}"), ("ü${A}日", "üa日"),
   ]) func isExpanded(_ text: String, _ result: String) throws {
@@ -41,25 +44,37 @@ import Testing
 
 @Suite struct ShellWordsTests {
   @Test(arguments: [
-    ("", []), ("a b", ["a", "b"]), ("  a\t b\n", ["a", "b"]), ("'a b' \"c d\"", ["a b", "c d"]), ("a\\ b", ["a b"]), ("'' \"\"", ["", ""]),
+    ("", []), ("a b", ["a", "b"]), ("  a\t b\n", ["a", "b"]), ("'a b' \"c d\"", ["a b", "c d"]), ("a\\ b", ["a b"]),
+    ("'' \"\"", ["", ""]),
     ("a'b'\"c\"", ["abc"]),
     ("\"a\\\"b\\x\"", ["a\"b\\x"]), ("'a\\'", ["a\\"]), ("sh -c 'echo \"$HOME\"'", ["sh", "-c", "echo \"$HOME\""]),
   ]) func areSplit(_ line: String, _ words: [String]) throws { #expect(try ShellWords.split(line) == words) }
 
-  @Test(arguments: ["'a", "\"a", "a\\"]) func areRefused(_ line: String) { #expect(throws: ValueError.self) { try ShellWords.split(line) } }
+  @Test(arguments: ["'a", "\"a", "a\\"]) func areRefused(_ line: String) {
+    #expect(throws: ValueError.self) { try ShellWords.split(line) }
+  }
 }
 
 @Suite struct EnvironmentFileTests {
   private func parse(_ text: String) throws -> [String] {
-    try EnvironmentFile.parse(text, file: "e") { value, _, _ in "<\(value)>" }.map { "\($0.key)\($0.value.map { "=\($0)" } ?? "")" }
+    try EnvironmentFile.parse(text, file: "e") { value, _, _ in "<\(value)>" }.map {
+      "\($0.key)\($0.value.map { "=\($0)" } ?? "")"
+    }
   }
 
   @Test func linesAreRead() throws {
-    let text = "# comment\n\nA=1\r\n  export B = two words # not this\nC='lit $x\n second' # c\nD=\"q\\\"\\t\\$x\"\nE\nF=\nG=a#b\nH=x=y"
-    #expect(try parse(text) == ["A=<1>", "B=<two words>", "C=lit $x\n second", "D=<q\"\t$$x>", "E", "F=<>", "G=<a#b>", "H=<x=y>"])
+    let text =
+      "# comment\n\nA=1\r\n  export B = two words # not this\nC='lit $x\n second' # c\nD=\"q\\\"\\t\\$x\"\nE\nF=\nG=a#b\nH=x=y"
+    #expect(
+      try parse(text) == [
+        "A=<1>", "B=<two words>", "C=lit $x\n second", "D=<q\"\t$$x>", "E", "F=<>", "G=<a#b>", "H=<x=y>",
+      ])
   }
 
-  @Test(arguments: ["A=#b\nC=d", "A=#b\rC=d\r", "A=#b\r\n\r\nC=d\u{A0}\r\n", "A\t= #b # c\nexport\tC: d", "# a: b\nA\u{A0}=#b\nC=\"d\" # e"])
+  @Test(arguments: [
+    "A=#b\nC=d", "A=#b\rC=d\r", "A=#b\r\n\r\nC=d\u{A0}\r\n", "A\t= #b # c\nexport\tC: d",
+    "# a: b\nA\u{A0}=#b\nC=\"d\" # e",
+  ])
   func `However it was saved`(_ text: String) throws { #expect(try parse(text) == ["A=<#b>", "C=<d>"]) }
 
   @Test func `Raw values are the rest of the line`() throws {

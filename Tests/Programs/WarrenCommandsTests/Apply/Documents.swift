@@ -11,7 +11,8 @@ struct Documents {
 
   var reader: DocumentReader {
     DocumentReader(
-      environment: { [environment] in environment[$0] }, readFile: { [files] path throws(WarrenError) in files[path].map { Array($0.utf8) } })
+      environment: { [environment] in environment[$0] },
+      readFile: { [files] path throws(WarrenError) in files[path].map { Array($0.utf8) } })
   }
 
   func read(_ texts: (name: String, text: String)...) throws -> DocumentSet {
@@ -19,10 +20,13 @@ struct Documents {
   }
 
   /// The texts as the files of the stack `shop`.
-  func stack(_ texts: String..., name: String? = "shop", directory: String = "dir", profiles: [String] = []) throws -> DocumentSet {
+  func stack(_ texts: String..., name: String? = "shop", directory: String = "dir", profiles: [String] = []) throws
+    -> DocumentSet
+  {
     var reader = reader
     reader.profiles = profiles
-    return try reader.readStack(name, from: texts.enumerated().map { DocumentSource(name: "f\($0).yaml", directory: directory, text: $1) })
+    return try reader.readStack(
+      name, from: texts.enumerated().map { DocumentSource(name: "f\($0).yaml", directory: directory, text: $1) })
   }
 
   /// The only service.

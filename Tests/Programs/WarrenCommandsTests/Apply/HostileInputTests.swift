@@ -13,8 +13,10 @@ import Testing
   @Test func aliasesCountAsWhatTheyStandFor() throws {
     let nested = chain(40) { "[\($0), \($0), \($0)]" } + "*a40 : 1\n"
     #expect(try Documents().refusal(nested).hasPrefix("f.yaml:11:"))
-    #expect(try Documents().refusal(chain(100_000) { "[\($0)]" }).hasPrefix("f.yaml:64:13: values are nested too deeply"))
-    let large = "x-s: &s \(String(repeating: "a", count: 1 << 20))\ncommand: [\(String(repeating: "*s, ", count: 5000))]\n"
+    #expect(
+      try Documents().refusal(chain(100_000) { "[\($0)]" }).hasPrefix("f.yaml:64:13: values are nested too deeply"))
+    let large =
+      "x-s: &s \(String(repeating: "a", count: 1 << 20))\ncommand: [\(String(repeating: "*s, ", count: 5000))]\n"
     #expect(try Documents().refusal(large).hasPrefix("f.yaml:2:67: the file is too large"))
     #expect(try Documents().refusal("x: &l [a]\n*l : 1\n").hasPrefix("f.yaml:2:1: a key must be a string"))
     #expect(
@@ -53,9 +55,10 @@ import Testing
 
   @Test func fuzzedImageReferencesSurviveARoundTrip() throws {
     let digest = "sha256:" + String(repeating: "ab", count: 32)
-    let references = Fuzzer.texts("nginx", "a.b:5000/c-d/e__f:1.2", "[::1]:5000/a@\(digest)", "localhost/a:b@\(digest)").compactMap {
-      try? ImageReference($0)
-    }
+    let references = Fuzzer.texts("nginx", "a.b:5000/c-d/e__f:1.2", "[::1]:5000/a@\(digest)", "localhost/a:b@\(digest)")
+      .compactMap {
+        try? ImageReference($0)
+      }
     #expect(references.count > 100)
     for reference in references { #expect(try ImageReference(reference.description) == reference) }
   }

@@ -29,20 +29,32 @@ import Testing
   @Test func `Names follow Swarm`() throws {
     let set = try documents.stack(Self.shop)
     let (web, migrate, db) = (set.services[0].spec, set.services[1].spec, set.services[2].spec)
-    #expect(set.services.map(\.spec.name) == ["shop_web", "shop_migrate", "shop_db"] && set.disabledServices == ["shop_debug"])
-    #expect(web.labels == ["com.docker.stack.namespace": "shop"] && set.volumes.map(\.labels) == [web.labels] && set.unsupported.isEmpty)
+    #expect(
+      set.services.map(\.spec.name) == ["shop_web", "shop_migrate", "shop_db"] && set.disabledServices == ["shop_debug"]
+    )
+    #expect(
+      web.labels == ["com.docker.stack.namespace": "shop"] && set.volumes.map(\.labels) == [web.labels]
+        && set.unsupported.isEmpty)
     #expect(set.networks.map(\.name) == ["shop_default"] && set.externals.map(\.name) == ["proxy", "legacy"])
-    #expect(db.task.networkAliases == ["db", "store", "database"] && db.task.container.mounts.map(\.source) == ["shop_data", "legacy", ""])
-    #expect(web.task.container.env == ["DB=shop_db", "PROJECT=shop"] && web.task.ports.map(\.isMesh) == [true, false, false])
+    #expect(
+      db.task.networkAliases == ["db", "store", "database"]
+        && db.task.container.mounts.map(\.source) == ["shop_data", "legacy", ""])
+    #expect(
+      web.task.container.env == ["DB=shop_db", "PROJECT=shop"] && web.task.ports.map(\.isMesh) == [true, false, false])
     #expect(web.startsAfterCompletion == ["shop_migrate"] && migrate.task.restart.condition == .none)
-    #expect(set.secrets.map { "\($0.name)=\(String(decoding: $0.data, as: UTF8.self))" } == ["shop_key=k", "page-1=a $ k"])
+    #expect(
+      set.secrets.map { "\($0.name)=\(String(decoding: $0.data, as: UTF8.self))" } == ["shop_key=k", "page-1=a $ k"])
     let references = web.task.container.secrets + web.task.container.configs
-    #expect(references.map { "\($0.target) \($0.uid) \(String($0.mode, radix: 8))" } == ["/run/secrets/k 5 400", "/page 0 444"])
+    #expect(
+      references.map { "\($0.target) \($0.uid) \(String($0.mode, radix: 8))" } == [
+        "/run/secrets/k 5 400", "/page 0 444",
+      ])
   }
 
   @Test func `A volume plugin is refused, and its volume is not dropped`() throws {
     let set = try documents.stack(Self.shop, profiles: ["debug"])
-    #expect(set.unsupported.count == 1 && set.services.last?.spec.task.container.mounts.map(\.source) == ["shop_unused"])
+    #expect(
+      set.unsupported.count == 1 && set.services.last?.spec.task.container.mounts.map(\.source) == ["shop_unused"])
   }
 
   @Test func `A stack gets Warren's Docker socket, unless it asks for the node's`() throws {
@@ -50,8 +62,13 @@ import Testing
     let container = try Documents().stack(text).services[0].spec.task.container
     #expect(container.mounts.isEmpty && container.options.dockerAPIPaths == ["/tmp/docker.sock"])
     #expect(container.options.exposedPorts == ["80/tcp", "90/udp"])
-    for set in [try Documents().stack(text, "services: {a: {x-warren-host-socket: true}}"), try Documents().read(("f.yaml", text))] {
-      #expect(set.services[0].spec.task.container.mounts.map(\.source) == ["/run/docker.sock"] && !set.services[0].spec.task.usesDockerAPI)
+    for set in [
+      try Documents().stack(text, "services: {a: {x-warren-host-socket: true}}"),
+      try Documents().read(("f.yaml", text)),
+    ] {
+      #expect(
+        set.services[0].spec.task.container.mounts.map(\.source) == ["/run/docker.sock"]
+          && !set.services[0].spec.task.usesDockerAPI)
     }
   }
 
@@ -59,7 +76,9 @@ import Testing
     let text = "services: {a: {image: a}}\n"
     #expect(try Documents().stack(text, name: nil, directory: "/srv/_My App.2").stack == "myapp2")
     #expect(try Documents().stack(text + "name: ${X:-file}", name: nil).stack == "file")
-    #expect(try Documents(files: ["dir/.env": "COMPOSE_PROJECT_NAME=env"]).stack(text + "name: file", name: nil).stack == "env")
+    #expect(
+      try Documents(files: ["dir/.env": "COMPOSE_PROJECT_NAME=env"]).stack(text + "name: file", name: nil).stack
+        == "env")
     #expect(throws: WarrenError.self) { try Documents().stack(text, name: "a b") }
   }
 
@@ -83,18 +102,27 @@ import Testing
       """
     let set = try Documents().stack(base, over)
     let task = set.services[0].spec.task
-    #expect(set.services.count == 1 && task.container.args == ["z"] && task.container.env == ["A=1", "B=2", "C=2"] && task.container.user == "")
-    #expect(task.ports.map(\.hostPort) == [2] && task.container.mounts.map(\.source) == ["/b", "/a"] && task.container.capAdd == ["CHOWN"])
+    #expect(
+      set.services.count == 1 && task.container.args == ["z"] && task.container.env == ["A=1", "B=2", "C=2"]
+        && task.container.user == "")
+    #expect(
+      task.ports.map(\.hostPort) == [2] && task.container.mounts.map(\.source) == ["/b", "/a"]
+        && task.container.capAdd == ["CHOWN"])
     #expect(task.container.options.dns == ["10.0.0.1", "10.0.0.2"])
   }
 
   @Test func `Included and extended files have their own paths and variables`() throws {
     let documents = Documents(files: [
-      "dir/common/base.yaml": "services: {root: {image: base, volumes: ['./a:/a']}, base: {extends: root, env_file: e}}", "dir/common/e": "E=1",
-      "dir/db/compose.yaml": "name: no\nservices: {db: {image: 'db:$TAG', volumes: ['../b:/b']}}", "dir/db/.env": "TAG=2",
+      "dir/common/base.yaml":
+        "services: {root: {image: base, volumes: ['./a:/a']}, base: {extends: root, env_file: e}}",
+      "dir/common/e": "E=1",
+      "dir/db/compose.yaml": "name: no\nservices: {db: {image: 'db:$TAG', volumes: ['../b:/b']}}",
+      "dir/db/.env": "TAG=2",
       "dir/loop.yaml": "include: [loop.yaml]",
     ])
-    let set = try documents.stack("include: [db/compose.yaml]\nservices: {web: {extends: {file: common/base.yaml, service: base}, depends_on: [db]}}")
+    let set = try documents.stack(
+      "include: [db/compose.yaml]\nservices: {web: {extends: {file: common/base.yaml, service: base}, depends_on: [db]}}"
+    )
     let containers = set.services.map(\.spec.task.container)
     #expect(containers.map(\.image) == ["db:2", "base"] && containers[1].env == ["E=1"])
     #expect(containers.flatMap(\.mounts).map(\.source) == ["/dir/b", "/dir/common/a"])
@@ -104,29 +132,40 @@ import Testing
   }
 
   /// A service with some of these keys, each in one of its forms, and the variables and mounts that it says.
-  private func randomFile(_ random: inout SeededGenerator) -> (text: String, env: [String: String], mounts: [String: String]) {
+  private func randomFile(_ random: inout SeededGenerator) -> (
+    text: String, env: [String: String], mounts: [String: String]
+  ) {
     func pairs(_ keys: [String], _ values: [String]) -> [(String, String)] {
-      keys.shuffled(using: &random).prefix(Int.random(in: 0...3, using: &random)).map { ($0, values.randomElement(using: &random) ?? "") }
+      keys.shuffled(using: &random).prefix(Int.random(in: 0...3, using: &random)).map {
+        ($0, values.randomElement(using: &random) ?? "")
+      }
     }
-    let (env, mounts) = (pairs(["A", "B", "C", "D"], ["1", "a=b", "$$x", "#", ""]), pairs(["/x", "/y", "/z"], ["/a", "/b"]))
+    let (env, mounts) = (
+      pairs(["A", "B", "C", "D"], ["1", "a=b", "$$x", "#", ""]), pairs(["/x", "/y", "/z"], ["/a", "/b"])
+    )
     let list = "[\(env.map { "'\($0)=\($1)'" }.joined(separator: ","))]"
     let mapping = "{\(env.map { "\($0): '\($1)'" }.joined(separator: ","))}"
     let volumes = mounts.map { "'\($1):\($0)'" }.joined(separator: ",")
     return (
       "services: {a: {image: a, environment: \(Bool.random(using: &random) ? list : mapping), volumes: [\(volumes)]}}",
-      Dictionary(uniqueKeysWithValues: env).mapValues { $0.replacing("$$", with: "$") }, Dictionary(uniqueKeysWithValues: mounts)
+      Dictionary(uniqueKeysWithValues: env).mapValues { $0.replacing("$$", with: "$") },
+      Dictionary(uniqueKeysWithValues: mounts)
     )
   }
 
-  @Test(arguments: 1...100 as ClosedRange<UInt64>) func `Merging keeps the last value of each key, and its output means the same`(seed: UInt64) throws
-  {
+  @Test(arguments: 1...100 as ClosedRange<UInt64>)
+  func `Merging keeps the last value of each key, and its output means the same`(seed: UInt64) throws {
     var random = SeededGenerator(seed: seed)
     let files = (1...3).map { _ in randomFile(&random) }
     let sources = files.map { DocumentSource(name: "f.yaml", directory: "dir", text: $0.text) }
     let spec = try Documents().reader.readStack("shop", from: sources).services[0].spec
     let container = spec.task.container
-    #expect(Dictionary(uniqueKeysWithValues: container.env.map(\.keyAndValue)) == files.reduce([:]) { $0.merging($1.env) { $1 } })
-    #expect(Dictionary(uniqueKeysWithValues: container.mounts.map { ($0.target, $0.source) }) == files.reduce([:]) { $0.merging($1.mounts) { $1 } })
+    #expect(
+      Dictionary(uniqueKeysWithValues: container.env.map(\.keyAndValue))
+        == files.reduce([:]) { $0.merging($1.env) { $1 } })
+    #expect(
+      Dictionary(uniqueKeysWithValues: container.mounts.map { ($0.target, $0.source) })
+        == files.reduce([:]) { $0.merging($1.mounts) { $1 } })
     #expect(try Documents().reader.readStack("shop", from: sources + sources).services[0].spec == spec)
     #expect(try Documents().stack(try Documents().reader.mergedJSON("shop", from: sources)).services[0].spec == spec)
   }
@@ -144,7 +183,10 @@ import Testing
       let (left, right) = (try expression(depth - 1), try expression(depth - 1))
       let isSet = values[name].map { !op.hasPrefix(":") || !$0.isEmpty } ?? false
       let word = left.value + right.value
-      return ("${\(name)\(op)\(left.text)\(right.text)}", op.hasSuffix("+") ? (isSet ? word : "") : isSet ? values[name] ?? "" : word)
+      return (
+        "${\(name)\(op)\(left.text)\(right.text)}",
+        op.hasSuffix("+") ? (isSet ? word : "") : isSet ? values[name] ?? "" : word
+      )
     }
     let (text, value) = try expression(4)
     #expect(try ComposeVariables { values[$0] }.expand(text) { _ in } == value, "\(text)")

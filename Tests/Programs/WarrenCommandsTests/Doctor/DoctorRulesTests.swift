@@ -11,11 +11,13 @@ import Testing
     isRoot: true, kernel: "6.1.0", overlay: .works(), links: .works(), packetRules: .works(),
     namespaces: ["ipc", "mnt", "net", "pid", "uts", "user"],
     hasSeccomp: true, cgroups: .init(version: 2, controllers: ["cpu", "memory", "pids", "io"]),
-    containerd: .init(binary: "/usr/bin/containerd", socket: "/run/c.sock", answer: .works("1.6.20~ds1")), runtimes: ["runc"],
+    containerd: .init(binary: "/usr/bin/containerd", socket: "/run/c.sock", answer: .works("1.6.20~ds1")),
+    runtimes: ["runc"],
     tools: ["ip", "nft", "iptables", "conntrack", "nsenter", "setsid", "restic", "rsync", "lego", "keepalived"],
     forwards: true, hasBridge: true,
     subnetProblem: nil, sharesSubnetWithPodman: false, forwardFilters: [], hasNameServer: true,
-    ports: [.init(number: 9090, use: "metrics and health", holder: nil)], disk: .init(path: "/var/lib", freeBytes: 10 << 30, freeFiles: 1 << 20),
+    ports: [.init(number: 9090, use: "metrics and health", holder: nil)],
+    disk: .init(path: "/var/lib", freeBytes: 10 << 30, freeFiles: 1 << 20),
     clock: .init(now: 1_800_000_000, isSynchronised: true), kernelWireGuard: .works())
 
   @Test func aClosedSecondPortIsAHintAndNoWarning() {
@@ -35,7 +37,8 @@ import Testing
     facts.tools.insert("wireguard-go")
     facts.clock.isSynchronised = false
     let problems = DoctorRules.checks(facts).filter { $0.outcome != .ok }
-    #expect(problems.map(\.name) == ["nesting", "WireGuard", "time"] && problems.allSatisfy { $0.fix.contains("host") })
+    #expect(
+      problems.map(\.name) == ["nesting", "WireGuard", "time"] && problems.allSatisfy { $0.fix.contains("host") })
   }
 
   @Test func aHealthyMachinePasses() {
@@ -49,7 +52,10 @@ import Testing
     let change: @Sendable (inout DoctorFacts) -> Void
     var testDescription: String { "\(check): \(fix)" }
 
-    init(_ check: String, _ outcome: DoctorCheck.Outcome, _ fix: String, _ change: @escaping @Sendable (inout DoctorFacts) -> Void) {
+    init(
+      _ check: String, _ outcome: DoctorCheck.Outcome, _ fix: String,
+      _ change: @escaping @Sendable (inout DoctorFacts) -> Void
+    ) {
       (self.check, self.outcome, self.fix, self.change) = (check, outcome, fix, change)
     }
   }
@@ -65,7 +71,9 @@ import Testing
     Case("cgroups", .failure, "cgroup_enable=memory") { $0.cgroups.controllers = ["cpu", "pids"] },
     Case("cgroups", .failure, "controllers") { $0.cgroups.controllers = ["cpu", "memory"] },
     Case("cgroups", .failure, "mount") { $0.cgroups = .init(version: 0, controllers: []) },
-    Case("containerd", .failure, "apt-get install containerd") { $0.containerd = .init(binary: nil, socket: "/s", answer: .fails("does not exist")) },
+    Case("containerd", .failure, "apt-get install containerd") {
+      $0.containerd = .init(binary: nil, socket: "/s", answer: .fails("does not exist"))
+    },
     Case("containerd", .warning, "systemctl start") { $0.containerd.answer = .fails("does not exist") },
     Case("containerd", .failure, "1.6 or newer") { $0.containerd.answer = .works("1.4.13") },
     Case("runtime", .failure, "apt-get install runc") { $0.runtimes = [] },
@@ -94,7 +102,9 @@ import Testing
       facts.network?.range = "10.72.0.0/13"
       facts.routes = ["10.75.0.0/24"].compactMap { try? IPv4Subnet($0) }
     },
-    Case("cluster range", .warning, "--cluster-range") { $0.routes = ["10.0.0.0/8", "198.18.0.0/24"].compactMap { try? IPv4Subnet($0) } },
+    Case("cluster range", .warning, "--cluster-range") {
+      $0.routes = ["10.0.0.0/8", "198.18.0.0/24"].compactMap { try? IPv4Subnet($0) }
+    },
     Case("programs", .failure, "apt-get install iproute2 nftables") { $0.tools.subtract(["ip", "nft"]) },
     Case("programs", .warning, "apt-get install conntrack") { $0.tools.subtract(["iptables", "conntrack"]) },
     Case("forwarding", .failure, "ip_forward=1") { $0.forwards = false },
@@ -104,7 +114,8 @@ import Testing
     },
     Case("container subnet", .failure, "--cni-subnet") { $0.subnetProblem = "overlaps" },
     Case("containerd", .warning, "systemctl start warren") {
-      $0.containerd = .init(binary: "/usr/bin/containerd", socket: "/own.sock", answer: .fails("does not exist"), isOwn: true)
+      $0.containerd = .init(
+        binary: "/usr/bin/containerd", socket: "/own.sock", answer: .fails("does not exist"), isOwn: true)
     },
     Case("cluster ports", .warning, "ufw allow 7946/tcp") {
       $0.inputFilters = [InputFilter(table: "ip filter", chain: "INPUT", isUFW: true, closedPorts: [7946])]
@@ -151,7 +162,9 @@ import Testing
   func versions(_ version: String, _ expected: Bool) { #expect(DoctorRules.isAtLeast(1, 6, version) == expected) }
 
   @Test func forPeopleAndForScripts() throws {
-    let checks = [DoctorCheck.ok("root", "runs as root"), .warning("time", "the clock is not synchronised", fix: "install chrony")]
+    let checks = [
+      DoctorCheck.ok("root", "runs as root"), .warning("time", "the clock is not synchronised", fix: "install chrony"),
+    ]
     #expect(
       try DoctorReport.render(checks, format: .table, quiet: false)
         == "CHECK   STATUS    DETAIL\nroot    ok        runs as root\ntime    warning   the clock is not synchronised\n"

@@ -32,7 +32,10 @@ import Testing
   @Test func metricsTellOfTheProcess() async {
     let answer = await pages([]).answer(method: .get, uri: "/metrics")
     #expect(answer.contentType == "text/plain; version=0.0.4; charset=utf-8")
-    for name in ["process_resident_memory_bytes", "process_cpu_seconds_total", "process_open_fds", "process_max_fds", "process_start_time_seconds"] {
+    for name in [
+      "process_resident_memory_bytes", "process_cpu_seconds_total", "process_open_fds", "process_max_fds",
+      "process_start_time_seconds",
+    ] {
       #expect(answer.body.contains("\n\(name) ") || answer.body.hasPrefix("\(name) "))
     }
   }

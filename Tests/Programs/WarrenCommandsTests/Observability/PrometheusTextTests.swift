@@ -63,7 +63,8 @@ import Testing
 
   @Test func aProcessNameMayHaveAnything() throws {
     let stat = "42 (a b) c) S 1 1 1 0 -1 4194304 1 0 0 0 150 50 0 0 20 0 7 0 1000 9 256 0"
-    let own = try #require(ProcessMetrics(stat: stat, systemStat: "cpu 1\nbtime 5000\n", ticksPerSecond: 100, pageSize: 4096))
+    let own = try #require(
+      ProcessMetrics(stat: stat, systemStat: "cpu 1\nbtime 5000\n", ticksPerSecond: 100, pageSize: 4096))
     #expect(own.cpuSeconds == 2)
     #expect(own.threads == 7)
     #expect(own.startTime == 5010)

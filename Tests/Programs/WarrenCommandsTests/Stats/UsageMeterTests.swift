@@ -4,7 +4,9 @@ import WarrenAPI
 import WarrenProto
 
 @Suite struct UsageMeterTests {
-  private func row(_ container: String, of service: String = "", at second: Int64, cpu: Double, limit: Int64 = 0) -> Warren_V1_Usage {
+  private func row(_ container: String, of service: String = "", at second: Int64, cpu: Double, limit: Int64 = 0)
+    -> Warren_V1_Usage
+  {
     .with {
       ($0.nodeID, $0.taskID, $0.containerID, $0.service) = ("n1", container, container, service)
       ($0.at.seconds, $0.cpuSeconds, $0.memoryBytes, $0.memoryLimitBytes) = (second, cpu, 10, limit)
@@ -15,7 +17,8 @@ import WarrenProto
     var meter = UsageMeter()
     meter.add([row("", at: 0, cpu: 50), row("a", of: "web", at: 0, cpu: 1), row("b", of: "web", at: 0, cpu: 1)])
     meter.add([
-      row("", at: 2, cpu: 54, limit: 1000), row("a", of: "web", at: 2, cpu: 2, limit: 64), row("b", of: "web", at: 2, cpu: 1.5),
+      row("", at: 2, cpu: 54, limit: 1000), row("a", of: "web", at: 2, cpu: 2, limit: 64),
+      row("b", of: "web", at: 2, cpu: 1.5),
       row("c", of: "db", at: 2, cpu: 9, limit: 32),
     ])
     return meter
@@ -27,7 +30,9 @@ import WarrenProto
 
   @Test func aServiceHasALimitOnlyIfAllItsTasksDo() {
     #expect(
-      meter.rows(by: .service).map { "\($0.name) \($0.cpuPercent) \($0.memoryBytes)/\($0.memoryLimitBytes)" } == ["db 0.0 10/32", "web 75.0 20/0"])
+      meter.rows(by: .service).map { "\($0.name) \($0.cpuPercent) \($0.memoryBytes)/\($0.memoryLimitBytes)" } == [
+        "db 0.0 10/32", "web 75.0 20/0",
+      ])
   }
 
   @Test func aNodeIsTheWholeMachineUnlessServicesAreChosen() {

@@ -17,7 +17,9 @@ struct LogModel: Equatable {
   }
 
   mutating func take(_ write: LogWrite) {
-    if let state = write.hardState { hardState = HardState(term: state.term, vote: state.vote, commit: max(state.commit, hardState.commit)) }
+    if let state = write.hardState {
+      hardState = HardState(term: state.term, vote: state.vote, commit: max(state.commit, hardState.commit))
+    }
     for entry in write.entries { take(entry) }
   }
 
@@ -50,7 +52,8 @@ struct LogModel: Equatable {
 
   /// The commit index is left out: after a crash it may be from before, and is learned again.
   func equals(_ other: LogModel, withCommit: Bool = true) -> Bool {
-    (hardState.term, hardState.vote) == (other.hardState.term, other.hardState.vote) && (!withCommit || hardState.commit == other.hardState.commit)
+    (hardState.term, hardState.vote) == (other.hardState.term, other.hardState.vote)
+      && (!withCommit || hardState.commit == other.hardState.commit)
       && snapshotIndex == other.snapshotIndex && snapshotData == other.snapshotData && entries == other.entries
   }
 }

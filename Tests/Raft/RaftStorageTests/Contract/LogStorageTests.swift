@@ -10,9 +10,13 @@ import Testing
   private func entry(_ index: LogIndex, term: Term = 1) -> Entry {
     Entry(term: term, index: index, data: [UInt8(term), UInt8(truncatingIfNeeded: index)])
   }
-  private func entries(_ range: ClosedRange<LogIndex>, term: Term = 1) -> [Entry] { range.map { entry($0, term: term) } }
+  private func entries(_ range: ClosedRange<LogIndex>, term: Term = 1) -> [Entry] {
+    range.map { entry($0, term: term) }
+  }
 
-  private func expect(_ storage: any LogStorage, holds model: LogModel, _ place: SourceLocation = #_sourceLocation) throws {
+  private func expect(_ storage: any LogStorage, holds model: LogModel, _ place: SourceLocation = #_sourceLocation)
+    throws
+  {
     let found = try LogModel(reading: storage)
     #expect(found.equals(model), "\(found) instead of \(model)", sourceLocation: place)
     #expect(storage.lastIndex == model.lastIndex, sourceLocation: place)
@@ -34,7 +38,8 @@ import Testing
     try expect(machine.storage, holds: before, place)
   }
 
-  /// Random writes, compactions, snapshots from a leader, restarts and power failures, each followed by a look at all of it.
+  /// Random writes, compactions, snapshots from a leader, restarts and power failures, each followed by a look at all
+  /// of it.
   @Test(arguments: StorageKind.allCases, seeds) func holdsWhatWasWritten(_ kind: StorageKind, seed: UInt64) throws {
     var dice = SeededGenerator(seed: seed)
     let machine = try kind.machine()
@@ -47,12 +52,15 @@ import Testing
         for write in batch { model.take(write) }
       case 5 where model.lastIndex > model.snapshotIndex:
         let index = LogIndex.random(in: model.snapshotIndex + 1...model.lastIndex, using: &dice)
-        model.snapshotData = try store(at: index, term: model.log[index]?.term ?? 1, machine.storage, &dice) { try $0.adoptSnapshot($1) }
+        model.snapshotData = try store(at: index, term: model.log[index]?.term ?? 1, machine.storage, &dice) {
+          try $0.adoptSnapshot($1)
+        }
         model.snapshotIndex = index
       case 6:
         let index = max(model.snapshotIndex, model.hardState.commit) + LogIndex.random(in: 1...20, using: &dice)
         model.hardState.commit = index
-        model.snapshotData = try store(at: index, term: model.hardState.term, machine.storage, &dice) { [state = model.hardState] in
+        model.snapshotData = try store(at: index, term: model.hardState.term, machine.storage, &dice) {
+          [state = model.hardState] in
           let next = try $0.receiveSnapshot($1)
           #expect(next == 0)
           try self.write(Self.data(of: $1), as: $1, $0)
@@ -85,14 +93,16 @@ import Testing
       var term = max(1, model.hardState.term)
       if model.hardState.term == 0 || Int.random(in: 0..<3, using: &dice) == 0 {
         term = model.hardState.term + .random(in: 1...2, using: &dice)
-        write.hardState = HardState(term: term, vote: MemberID(rawValue: .random(in: 0...3, using: &dice)), commit: committed)
+        write.hardState = HardState(
+          term: term, vote: MemberID(rawValue: .random(in: 0...3, using: &dice)), commit: committed)
       } else if Bool.random(using: &dice) {
         write.hardState = model.hardState
         write.hardState?.commit = .random(in: committed...max(committed, model.lastIndex), using: &dice)
       }
       let lowest = max(committed, model.hardState.commit, write.hardState?.commit ?? 0, model.snapshotIndex) + 1
       if lowest <= model.lastIndex + 1 {
-        let first = LogIndex.random(in: max(lowest, model.lastIndex > 3 ? model.lastIndex - 3 : 1)...model.lastIndex + 1, using: &dice)
+        let first = LogIndex.random(
+          in: max(lowest, model.lastIndex > 3 ? model.lastIndex - 3 : 1)...model.lastIndex + 1, using: &dice)
         let count = Int.random(in: 0...6, using: &dice)
         write.entries = (0..<count).map {
           Entry(term: term, index: first + UInt64($0), data: .random(.random(in: 0...300, using: &dice), using: &dice))
@@ -103,17 +113,23 @@ import Testing
     }
   }
 
-  private static func data(of info: LogSnapshotInfo) -> [UInt8] { (0..<info.size).map { UInt8(truncatingIfNeeded: $0 &* 7 &+ Int(info.index)) } }
+  private static func data(of info: LogSnapshotInfo) -> [UInt8] {
+    (0..<info.size).map { UInt8(truncatingIfNeeded: $0 &* 7 &+ Int(info.index)) }
+  }
 
   private func write(_ data: [UInt8], as info: LogSnapshotInfo, _ storage: any LogStorage) throws {
-    for number in 0..<info.chunks { try storage.writeSnapshotChunk(number, Array(data[info.range(ofChunk: number)]), of: info) }
+    for number in 0..<info.chunks {
+      try storage.writeSnapshotChunk(number, Array(data[info.range(ofChunk: number)]), of: info)
+    }
   }
 
   private func store(
     at index: LogIndex, term: Term, _ storage: any LogStorage, _ dice: inout SeededGenerator,
     _ finish: (any LogStorage, LogSnapshotInfo) throws -> Void
   ) throws -> [UInt8] {
-    let size = Int.random(in: 0..<3, using: &dice) == 0 ? LogSnapshotInfo.chunkSize + 100 : Int.random(in: 1...5000, using: &dice)
+    let size =
+      Int.random(in: 0..<3, using: &dice) == 0
+      ? LogSnapshotInfo.chunkSize + 100 : Int.random(in: 1...5000, using: &dice)
     let info = LogSnapshotInfo(index: index, term: term, configuration: founders, size: size)
     let data = Self.data(of: info)
     try write(data, as: info, storage)
@@ -126,12 +142,16 @@ import Testing
   @Test(arguments: StorageKind.allCases) func refusesEntriesThatDoNotFitTheLog(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(hardState: HardState(term: 2, vote: 7, commit: 4), entries: entries(1...6))])
-    for wrong in [entries(8...8), entries(4...4, term: 2), entries(1...7), [entry(7), entry(9)], [entry(7), entry(7)], [entry(0)]] {
+    for wrong in [
+      entries(8...8), entries(4...4, term: 2), entries(1...7), [entry(7), entry(9)], [entry(7), entry(7)], [entry(0)],
+    ] {
       try expectRefusal(by: machine) { try $0.write([LogWrite(entries: wrong)]) }
     }
     // The whole batch, whatever else is in it.
     try expectRefusal(by: machine) {
-      try $0.write([LogWrite(hardState: HardState(term: 3), entries: entries(7...8)), LogWrite(entries: entries(10...10))])
+      try $0.write([
+        LogWrite(hardState: HardState(term: 3), entries: entries(7...8)), LogWrite(entries: entries(10...10)),
+      ])
     }
     try machine.storage.write([LogWrite(entries: entries(5...5, term: 2))])
     try machine.restart()
@@ -144,9 +164,14 @@ import Testing
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(hardState: HardState(term: 3, vote: 0, commit: 0), entries: entries(1...5))])
     try machine.storage.write([LogWrite(hardState: HardState(term: 3, vote: 7, commit: 4))])
-    for wrong in [HardState(term: 2, vote: 7, commit: 4), HardState(term: 3, vote: 8, commit: 4), HardState(term: 3, vote: 0, commit: 4)] {
+    for wrong in [
+      HardState(term: 2, vote: 7, commit: 4), HardState(term: 3, vote: 8, commit: 4),
+      HardState(term: 3, vote: 0, commit: 4),
+    ] {
       try expectRefusal(by: machine) { try $0.write([LogWrite(hardState: wrong)]) }
-      try expectRefusal(by: machine) { try $0.write([LogWrite(hardState: HardState(term: 3, vote: 7, commit: 5)), LogWrite(hardState: wrong)]) }
+      try expectRefusal(by: machine) {
+        try $0.write([LogWrite(hardState: HardState(term: 3, vote: 7, commit: 5)), LogWrite(hardState: wrong)])
+      }
     }
     // What was queued before may know of fewer committed entries.
     try machine.storage.write([LogWrite(hardState: HardState(term: 3, vote: 7, commit: 1))])

@@ -70,7 +70,9 @@ final class DatabaseMachine: StorageMachine {
   }
 
   func flipABit() throws {
-    try log.queue.write { try $0.execute(sql: "UPDATE entries SET term = term + 1 WHERE rowid = (SELECT max(rowid) FROM entries)") }
+    try log.queue.write {
+      try $0.execute(sql: "UPDATE entries SET term = term + 1 WHERE rowid = (SELECT max(rowid) FROM entries)")
+    }
   }
 
   func meaning(of error: any Error) -> StorageTrouble {

@@ -5,14 +5,16 @@ import Testing
 @Suite struct ConfigurationChangeTests {
   static func randomSteps(_ random: inout SeededRandom) -> [ConfigurationChange.Step] {
     (0..<Int.random(in: 0...4, using: &random)).map { _ in
-      .init(random.pick([.addVoter, .addLearner, .remove, .update]), MemberID(rawValue: .random(in: 0...6, using: &random)))
+      .init(
+        random.pick([.addVoter, .addLearner, .remove, .update]), MemberID(rawValue: .random(in: 0...6, using: &random)))
     }
   }
 
   @Test func survivesTheWayThroughTheLog() throws {
     var random = SeededRandom(1)
     for _ in 0..<2_000 {
-      var change = ConfigurationChange(Self.randomSteps(&random), transition: random.pick([.auto, .jointImplicit, .jointExplicit]))
+      var change = ConfigurationChange(
+        Self.randomSteps(&random), transition: random.pick([.auto, .jointImplicit, .jointExplicit]))
       if random.chance(50) { change.context = (0..<5).map { _ in .random(in: 0...255, using: &random) } }
       #expect(try ConfigurationChange(encoded: change.encoded) == change)
     }
@@ -22,7 +24,9 @@ import Testing
     var random = SeededRandom(2)
     for _ in 0..<5_000 {
       let bytes = (0..<Int.random(in: 1...30, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random) }
-      if let change = try? ConfigurationChange(encoded: bytes) { #expect(change.encoded == bytes || change == ConfigurationChange()) }
+      if let change = try? ConfigurationChange(encoded: bytes) {
+        #expect(change.encoded == bytes || change == ConfigurationChange())
+      }
     }
     #expect(throws: RaftError.malformed) { try ConfigurationChange(encoded: [0]) }
     #expect(throws: RaftError.malformed) { try ConfigurationChange(encoded: [9, 0]) }
@@ -59,7 +63,8 @@ import Testing
     let voters = configuration.voters
     #expect(!voters.incoming.isEmpty, comment)
     #expect(Set(voters.members).isDisjoint(with: configuration.learners), comment)
-    #expect(configuration.learnersNext.allSatisfy { voters.outgoing.contains($0) && !voters.incoming.contains($0) }, comment)
+    #expect(
+      configuration.learnersNext.allSatisfy { voters.outgoing.contains($0) && !voters.incoming.contains($0) }, comment)
     #expect(configuration.isJoint || (configuration.learnersNext.isEmpty && !configuration.autoLeave), comment)
     #expect(tracker.ids == Array(voters.members.union(configuration.learners)), comment)
     for id in tracker.ids { #expect(tracker[id]?.isLearner == configuration.learners.contains(id), comment) }
@@ -104,8 +109,12 @@ import Testing
         return error
       }
     }
-    #expect(refusal { changer throws(RaftError) in try changer.leaveJoint() } == .invalidChange("can't leave a non-joint config"))
-    #expect(refusal { changer throws(RaftError) in try changer.simple([.init(.addLearner, 1)]) } == .invalidChange("removed all voters"))
+    #expect(
+      refusal { changer throws(RaftError) in try changer.leaveJoint() }
+        == .invalidChange("can't leave a non-joint config"))
+    #expect(
+      refusal { changer throws(RaftError) in try changer.simple([.init(.addLearner, 1)]) }
+        == .invalidChange("removed all voters"))
     let twice = refusal { changer throws(RaftError) in try changer.simple([.init(.addVoter, 1), .init(.addVoter, 2)]) }
     #expect(twice == .invalidChange("more than one voter changed without entering joint config"))
   }

@@ -8,7 +8,8 @@ import Testing
   static func committed(_ members: MemberSet, _ acknowledged: [MemberID: LogIndex]) -> LogIndex {
     if members.isEmpty { return .max }
     let candidates = [0] + members.compactMap { acknowledged[$0] }
-    return candidates.filter { index in members.count { (acknowledged[$0] ?? 0) >= index } * 2 > members.count }.max() ?? 0
+    return candidates.filter { index in members.count { (acknowledged[$0] ?? 0) >= index } * 2 > members.count }.max()
+      ?? 0
   }
 
   /// Won or lost when however the others vote, the outcome is the same: all ways tried.
@@ -28,9 +29,13 @@ import Testing
 
   static func randomQuorum(_ random: inout SeededRandom) -> JointQuorum {
     func members(_ random: inout SeededRandom, atLeast least: Int) -> MemberSet {
-      MemberSet((0..<Int.random(in: least...7, using: &random)).map { _ in MemberID(rawValue: .random(in: 1...9, using: &random)) })
+      MemberSet(
+        (0..<Int.random(in: least...7, using: &random)).map { _ in
+          MemberID(rawValue: .random(in: 1...9, using: &random))
+        })
     }
-    return JointQuorum(incoming: members(&random, atLeast: 0), outgoing: random.chance(50) ? members(&random, atLeast: 1) : [])
+    return JointQuorum(
+      incoming: members(&random, atLeast: 0), outgoing: random.chance(50) ? members(&random, atLeast: 1) : [])
   }
 
   @Test func committedIndexIsWhatMoreThanHalfHave() {
@@ -51,8 +56,8 @@ import Testing
       var votes: [MemberID: Bool] = [:]
       for member in quorum.members where random.chance(60) { votes[member] = random.chance(50) }
       let result = quorum.result { votes[$0] }
-      // A joint quorum may call an election pending whose halves cannot both be won any more only if neither half is lost: that
-      // cannot be, since a half is lost as soon as it cannot be won.
+      // A joint quorum may call an election pending whose halves cannot both be won any more only if neither half is
+      // lost: that cannot be, since a half is lost as soon as it cannot be won.
       #expect(result == Self.result(quorum, votes), "\(quorum) \(votes)")
     }
   }

@@ -2,7 +2,8 @@ import Foundation
 import Testing
 import raft_script
 
-/// Every recorded directive goes through the code of `raft-script --json`, and every node's whole state is compared after each.
+/// Every recorded directive goes through the code of `raft-script --json`, and every node's whole state is compared
+/// after each.
 @Suite struct ConformanceTests {
   /// One scenario of a vector file.
   struct Scenario: Sendable, CustomTestStringConvertible {
@@ -12,7 +13,8 @@ import raft_script
   }
 
   static func scenarios(_ file: String) -> [Scenario] {
-    let url = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../Vectors/\(file)").standardizedFileURL
+    let url = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../Vectors/\(file)")
+      .standardizedFileURL
     guard let data = try? Data(contentsOf: url), let json = try? JSONReader.read(Array(data)) else { return [] }
     return (json.array ?? []).map {
       Scenario(name: $0["scenario"]?.string ?? "", directives: $0["directives"]?.array ?? [])

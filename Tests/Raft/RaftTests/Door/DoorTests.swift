@@ -5,7 +5,8 @@ import raft_script
 @Suite struct DoorTests {
   @Test func aRefusedDirectiveIsAnsweredWithTheReasonAndTheState() {
     var door = JSONDoor()
-    _ = door.answer(#"{"cmd":"add-nodes","args":[{"key":"1"},{"key":"voters","vals":["1"]},{"key":"index","vals":["5"]}]}"#)
+    _ = door.answer(
+      #"{"cmd":"add-nodes","args":[{"key":"1"},{"key":"voters","vals":["1"]},{"key":"index","vals":["5"]}]}"#)
     let answer = door.answer(#"{"cmd":"propose","args":[{"key":"1"},{"key":"x"}]}"#)
     #expect(answer["error"] == "the proposal was dropped")
     #expect(answer["nodes"]?["1"]?["role"] == "Follower")
@@ -26,11 +27,14 @@ import raft_script
     #"{"cmd":"add-nodes","args":[{"key":"1"},{"key":"voters","vals":["1"]}]}"#,
     #"{"cmd":"add-nodes","args":[{"key":"1"},{"key":"inflight","vals":["0"]}]}"#,
     #"{"cmd":"campaign"}"#, #"{"cmd":"campaign","args":[{"key":"9"}]}"#, #"{"cmd":"campaign","args":[{"key":"0"}]}"#,
-    #"{"cmd":"deliver-msgs","args":[{"key":"1"},{"key":"drop","vals":["1"]}]}"#, #"{"cmd":"deliver-msgs","args":[{"key":"type","vals":["MsgX"]}]}"#,
+    #"{"cmd":"deliver-msgs","args":[{"key":"1"},{"key":"drop","vals":["1"]}]}"#,
+    #"{"cmd":"deliver-msgs","args":[{"key":"type","vals":["MsgX"]}]}"#,
     #"{"cmd":"compact","args":[{"key":"1"},{"key":"9"}]}"#, #"{"cmd":"transfer-leadership","args":[]}"#,
     #"{"cmd":"vote","args":[{"key":"cfg","vals":["1"]}]}"#,
-    #"{"cmd":"committed","args":[{"key":"cfg","vals":["1"]},{"key":"idx","vals":["x"]}]}"#, #"{"cmd":"simple","input":"x1"}"#,
-    #"{"cmd":"propose-conf-change","args":[{"key":"1"},{"key":"v1","vals":["true"]}],"input":"v1 v2"}"#, #"{"cmd":"status","args":[{"key":"3"}]}"#,
+    #"{"cmd":"committed","args":[{"key":"cfg","vals":["1"]},{"key":"idx","vals":["x"]}]}"#,
+    #"{"cmd":"simple","input":"x1"}"#,
+    #"{"cmd":"propose-conf-change","args":[{"key":"1"},{"key":"v1","vals":["true"]}],"input":"v1 v2"}"#,
+    #"{"cmd":"status","args":[{"key":"3"}]}"#,
   ])
   func nonsenseIsRefused(_ line: String) {
     var door = JSONDoor()

@@ -4,7 +4,8 @@ import raft_script
 @Suite struct JSONTests {
   @Test func readsWhatItWrites() throws {
     let value: JSONValue = [
-      "text": "quote \" backslash \\ newline \n tab \t bell \u{07} ü 🚢", "nothing": .null, "yes": true, "list": [.number(1), .number(UInt64.max)],
+      "text": "quote \" backslash \\ newline \n tab \t bell \u{07} ü 🚢", "nothing": .null, "yes": true,
+      "list": [.number(1), .number(UInt64.max)],
       "empty": [:],
     ]
     #expect(try JSONReader.read(value.description) == value)
@@ -22,7 +23,9 @@ import raft_script
     #expect(JSONValue.object(["10": .null, "9": .null, "a": .null]).description == #"{"9":null,"10":null,"a":null}"#)
   }
 
-  @Test(arguments: ["", "{", "[1,", "\"", "tru", "nul", "{\"a\" 1}", "[1] 2", "\"\\x\"", "\"\\ud83d\"", "+", "\u{01}", "[1 2]", "{1:2}"])
+  @Test(arguments: [
+    "", "{", "[1,", "\"", "tru", "nul", "{\"a\" 1}", "[1] 2", "\"\\x\"", "\"\\ud83d\"", "+", "\u{01}", "[1 2]", "{1:2}",
+  ])
   func refuses(_ text: String) {
     #expect(throws: JSONReader.SyntaxError.self) { try JSONReader.read(text) }
   }

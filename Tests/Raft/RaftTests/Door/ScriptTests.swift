@@ -4,7 +4,8 @@ import raft_script
 
 /// The scripts are the documentation of behaviour: each holds its commands and, indented below them, what happened.
 @Suite struct ScriptTests {
-  static let directory = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../Scripts").standardizedFileURL
+  static let directory = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../Scripts")
+    .standardizedFileURL
 
   static let names: [String] = {
     let files = (try? FileManager.default.contentsOfDirectory(atPath: directory.path())) ?? []

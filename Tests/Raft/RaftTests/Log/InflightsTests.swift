@@ -10,7 +10,9 @@ import Testing
       var model: [(last: LogIndex, bytes: Int)] = []
       var next: LogIndex = 1
       for _ in 0..<300 {
-        let isFull = model.count >= window.messageLimit || (window.byteLimit > 0 && model.map(\.bytes).reduce(0, +) >= window.byteLimit)
+        let isFull =
+          model.count >= window.messageLimit
+          || (window.byteLimit > 0 && model.map(\.bytes).reduce(0, +) >= window.byteLimit)
         #expect(window.isFull == isFull)
         #expect(window.count == model.count)
         if random.chance(60), !isFull {

@@ -3,7 +3,9 @@ import Testing
 @testable import Raft
 
 @Suite struct ProgressTests {
-  static func progress(match: LogIndex = 3, next: LogIndex = 5, _ change: (inout Progress) -> Void = { _ in }) -> Progress {
+  static func progress(match: LogIndex = 3, next: LogIndex = 5, _ change: (inout Progress) -> Void = { _ in })
+    -> Progress
+  {
     var progress = Progress(match: match, next: next, inflights: Inflights(messageLimit: 2))
     change(&progress)
     return progress
@@ -56,7 +58,8 @@ import Testing
   /// State, refused index, hint, and the next index then; nil when the refusal is an old one.
   @Test(
     arguments: [
-      (false, 4, 4, 4), (false, 4, 2, 4), (false, 3, 3, nil), (false, 9, 9, nil), (true, 5, 5, 4), (true, 4, 4, 4), (true, 3, 3, nil),
+      (false, 4, 4, 4), (false, 4, 2, 4), (false, 3, 3, nil), (false, 9, 9, nil), (true, 5, 5, 4), (true, 4, 4, 4),
+      (true, 3, 3, nil),
       (true, 2, 2, nil), (false, 4, LogIndex.max, 4),
     ] as [(Bool, LogIndex, LogIndex, LogIndex?)])
   func aRefusalGoesBack(_ isReplicating: Bool, _ rejected: LogIndex, _ hint: LogIndex, _ next: LogIndex?) {

@@ -56,12 +56,15 @@ import Testing
         index == model.base.index || (index <= leaderLast && leader[index]?.term == model.term(index))
       }
       let previous = random.pick(candidates)
-      let new = (previous..<max(previous, leaderLast)).compactMap { leader[$0 + 1] }.prefix(.random(in: 0...5, using: &random))
+      let new = (previous..<max(previous, leaderLast)).compactMap { leader[$0 + 1] }.prefix(
+        .random(in: 0...5, using: &random))
       let commit = LogIndex.random(in: 0...model.last + 3, using: &random)
       let position = LogPosition(term: model.term(previous) ?? 0, index: previous)
       let last = try #require(try log.append(Array(new), after: position, commit: commit))
       #expect(last == previous + LogIndex(new.count))
-      if let conflict = new.first(where: { model.term($0.index) != $0.term }) { model.replace(new.filter { $0.index >= conflict.index }) }
+      if let conflict = new.first(where: { model.term($0.index) != $0.term }) {
+        model.replace(new.filter { $0.index >= conflict.index })
+      }
       model.committed = max(model.committed, min(commit, last))
     }
 
@@ -116,7 +119,9 @@ import Testing
       #expect(log.firstIndex == model.base.index + 1)
       #expect(log.lastIndex == model.last)
       #expect(log.committed == model.committed)
-      for index in max(1, model.base.index)...(model.last + 2) { #expect(log.term(index) == model.term(index), "term of \(index)") }
+      for index in max(1, model.base.index)...(model.last + 2) {
+        #expect(log.term(index) == model.term(index), "term of \(index)")
+      }
       try #require(log.slice(log.firstIndex..<(log.lastIndex + 1)) == model.entries)
       try compareSlices(log, model, &random)
     }

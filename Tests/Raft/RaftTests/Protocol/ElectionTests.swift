@@ -20,11 +20,15 @@ import Testing
   /// Voters, those who grant, those who refuse, and what becomes of the candidate.
   @Test(
     arguments: [
-      ([1], [], [], Role.leader), ([1, 2, 3], [], [], .candidate), ([1, 2, 3], [2], [], .leader), ([1, 2, 3], [], [2], .candidate),
-      ([1, 2, 3], [], [2, 3], .follower), ([1, 2, 3, 4, 5], [2], [], .candidate), ([1, 2, 3, 4, 5], [2, 3], [], .leader),
-      ([1, 2, 3, 4, 5], [2], [3, 4, 5], .follower), ([1, 2, 3, 4], [2], [], .candidate), ([1, 2, 3, 4], [2, 3], [4], .leader),
+      ([1], [], [], Role.leader), ([1, 2, 3], [], [], .candidate), ([1, 2, 3], [2], [], .leader),
+      ([1, 2, 3], [], [2], .candidate),
+      ([1, 2, 3], [], [2, 3], .follower), ([1, 2, 3, 4, 5], [2], [], .candidate),
+      ([1, 2, 3, 4, 5], [2, 3], [], .leader),
+      ([1, 2, 3, 4, 5], [2], [3, 4, 5], .follower), ([1, 2, 3, 4], [2], [], .candidate),
+      ([1, 2, 3, 4], [2, 3], [4], .leader),
     ] as [([MemberID], [MemberID], [MemberID], Role)])
-  func aMajorityOfVotesElects(_ voters: [MemberID], _ granting: [MemberID], _ refusing: [MemberID], _ role: Role) throws {
+  func aMajorityOfVotesElects(_ voters: [MemberID], _ granting: [MemberID], _ refusing: [MemberID], _ role: Role) throws
+  {
     var subject = try LoneNode(voters: MemberSet(voters))
     subject.node.campaign()
     subject.rest()
@@ -56,7 +60,8 @@ import Testing
     var subject = try LoneNode()
     #expect(try subject.hear(Message(.vote, from: 2, term: 1)).map(\.isRejection) == [false])
     #expect(try subject.hear(Message(.vote, from: 3, term: 1)).map(\.isRejection) == [true])
-    #expect(try subject.hear(Message(.vote, from: 2, term: 1)).map(\.isRejection) == [false], "asked again, it says the same")
+    #expect(
+      try subject.hear(Message(.vote, from: 2, term: 1)).map(\.isRejection) == [false], "asked again, it says the same")
     #expect(try subject.hear(Message(.vote, from: 3, term: 2)).map(\.isRejection) == [false])
     #expect(subject.node.hardState == HardState(term: 2, vote: 3))
   }
@@ -64,7 +69,8 @@ import Testing
   /// The voter's terms, the candidate's last position, and whether it gets the vote.
   @Test(
     arguments: [
-      ([], 0, 0, true), ([1], 1, 1, true), ([1], 1, 2, true), ([1, 1], 1, 1, false), ([1], 2, 1, true), ([1, 1, 1], 2, 1, true), ([2], 1, 9, false),
+      ([], 0, 0, true), ([1], 1, 1, true), ([1], 1, 2, true), ([1, 1], 1, 1, false), ([1], 2, 1, true),
+      ([1, 1, 1], 2, 1, true), ([2], 1, 9, false),
       ([1, 2], 2, 1, false),
     ] as [([Term], Term, LogIndex, Bool)])
   func onlyAnUpToDateLogGetsAVote(_ terms: [Term], _ lastTerm: Term, _ lastIndex: LogIndex, _ isGranted: Bool) throws {
@@ -161,11 +167,13 @@ import Testing
   }
 
   @Test func aCommittedChangeOfMembersIsAppliedBeforeAnElection() throws {
-    let change = Entry(term: 1, index: 1, kind: .configurationChange, data: ConfigurationChange([.init(.addVoter, 4)]).encoded)
+    let change = Entry(
+      term: 1, index: 1, kind: .configurationChange, data: ConfigurationChange([.init(.addVoter, 4)]).encoded)
     var options = RaftOptions(id: 1, electionTicks: 10, heartbeatTicks: 1)
     options.preVote = false
     var node = try RawNode(
-      options: options, hardState: HardState(term: 1, vote: .none, commit: 1), configuration: ConfigurationState(voters: [1, 2, 3]),
+      options: options, hardState: HardState(term: 1, vote: .none, commit: 1),
+      configuration: ConfigurationState(voters: [1, 2, 3]),
       stable: StableLog(entries: [change]))
     node.campaign()
     #expect(node.softState.role == .follower)
@@ -191,7 +199,9 @@ import Testing
     let answers = try asked.hear(requests[0])
     #expect(answers.map(\.isRejection) == [false] && answers[0].term == 2)
     #expect(asked.node.hardState == before)
-    #expect(try asked.hear(Message(.preVote, from: 3, term: 2, logTerm: 1, index: 1)).map(\.isRejection) == [false], "it may say so to all")
+    #expect(
+      try asked.hear(Message(.preVote, from: 3, term: 2, logTerm: 1, index: 1)).map(\.isRejection) == [false],
+      "it may say so to all")
   }
 
   @Test func aMajorityOfPreVotesBeginsTheElection() throws {
@@ -220,7 +230,8 @@ import Testing
       try subject.hear(Message(.heartbeat, from: 2, term: 1))
       #expect(try subject.hear(Message(kind, from: 3, term: 5)).isEmpty)
       #expect(subject.node.hardState.term == 1)
-      #expect(try !subject.hear(Message(kind, from: 3, term: 5, isTransfer: true)).isEmpty, "unless the leader wants it")
+      #expect(
+        try !subject.hear(Message(kind, from: 3, term: 5, isTransfer: true)).isEmpty, "unless the leader wants it")
     }
   }
 
@@ -252,7 +263,8 @@ import Testing
     #expect(try plain.hear(Message(.heartbeat, from: 2, term: 3)).isEmpty)
   }
 
-  /// Soon after the first time, then after twice as long each time: answers that take longer than that still count in the end.
+  /// Soon after the first time, then after twice as long each time: answers that take longer than that still count in
+  /// the end.
   @Test func aCandidateAsksAgainSoonButEachTimeLater() throws {
     var subject = try LoneNode {
       $0.candidateRetryTicks = 2...2

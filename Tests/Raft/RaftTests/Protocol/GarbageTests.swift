@@ -28,24 +28,30 @@ import Testing
       let data = kind == .command || random.chance(50) ? bytes(&random) : change(&random).encoded
       return Entry(
         term: isConsistent ? node.hardState.term : self.index(node.hardState.term, &random),
-        index: isConsistent ? index &+ LogIndex(place) &+ 1 : self.index(node.log.lastIndex, &random), kind: kind, data: data)
+        index: isConsistent ? index &+ LogIndex(place) &+ 1 : self.index(node.log.lastIndex, &random), kind: kind,
+        data: data)
     }
   }
 
   static func change(_ random: inout SeededRandom) -> ConfigurationChange {
-    ConfigurationChange(ConfigurationChangeTests.randomSteps(&random), transition: random.pick([.auto, .jointImplicit, .jointExplicit]))
+    ConfigurationChange(
+      ConfigurationChangeTests.randomSteps(&random), transition: random.pick([.auto, .jointImplicit, .jointExplicit]))
   }
 
   static func members(_ random: inout SeededRandom) -> MemberSet {
-    MemberSet((0..<Int.random(in: 0...4, using: &random)).map { _ in MemberID(rawValue: .random(in: 0...5, using: &random)) })
+    MemberSet(
+      (0..<Int.random(in: 0...4, using: &random)).map { _ in MemberID(rawValue: .random(in: 0...5, using: &random)) })
   }
 
   static func snapshot(_ node: RawNode, _ random: inout SeededRandom) -> Snapshot {
     let configuration = ConfigurationState(
-      voters: members(&random), votersOutgoing: random.chance(30) ? members(&random) : [], learners: random.chance(30) ? members(&random) : [],
+      voters: members(&random), votersOutgoing: random.chance(30) ? members(&random) : [],
+      learners: random.chance(30) ? members(&random) : [],
       learnersNext: random.chance(20) ? members(&random) : [], autoLeave: random.chance(20))
     return Snapshot(
-      metadata: SnapshotMetadata(index: index(node.log.lastIndex, &random), term: index(node.hardState.term, &random), configuration: configuration))
+      metadata: SnapshotMetadata(
+        index: index(node.log.lastIndex, &random), term: index(node.hardState.term, &random),
+        configuration: configuration))
   }
 
   /// Anything another member could say, and much that none would.
@@ -111,7 +117,9 @@ import Testing
       switch Int.random(in: 0..<100, using: &random) {
       case 0..<70:
         var message = Self.message(to: subject.node, &random)
-        if random.chance(30), subject.node.softState.role != .leader, message.kind == .voteResponse || message.kind == .preVoteResponse {
+        if random.chance(30), subject.node.softState.role != .leader,
+          message.kind == .voteResponse || message.kind == .preVoteResponse
+        {
           message.term = subject.node.hardState.term + (message.kind == .preVoteResponse ? 1 : 0)
           message.isRejection = false
         }
@@ -124,8 +132,12 @@ import Testing
       case 94: subject.node.forgetLeader()
       case 95: subject.node.transferLeadership(to: MemberID(rawValue: .random(in: 0...6, using: &random)))
       case 96: subject.node.reportUnreachable(MemberID(rawValue: .random(in: 0...6, using: &random)))
-      case 97: subject.node.reportSnapshot(MemberID(rawValue: .random(in: 0...6, using: &random)), succeeded: random.chance(50))
-      case 98: subject.node.changeStableLog { log in log.compact(through: min(subject.applied.last?.index ?? 0, log.lastIndex)) }
+      case 97:
+        subject.node.reportSnapshot(
+          MemberID(rawValue: .random(in: 0...6, using: &random)), succeeded: random.chance(50))
+      case 98:
+        subject.node.changeStableLog { log in log.compact(through: min(subject.applied.last?.index ?? 0, log.lastIndex))
+        }
       default: break
       }
       promise.check(subject.node)
@@ -137,7 +149,9 @@ import Testing
   @Test func messagesWithoutATermAreRefused() throws {
     for kind in Message.Kind.allCases where kind.isOfTerm {
       var subject = try LoneNode(terms: [1])
-      #expect(throws: RaftError.self) { try subject.hear(Message(kind, from: 2, term: 0, entries: [Entry(term: 1, index: 2)])) }
+      #expect(throws: RaftError.self) {
+        try subject.hear(Message(kind, from: 2, term: 0, entries: [Entry(term: 1, index: 2)]))
+      }
       #expect(subject.node.hardState.term == 1 && subject.node.log.lastIndex == 1)
     }
   }
@@ -150,7 +164,9 @@ import Testing
 
   @Test func nobodyElseSpeaksForTheDisk() throws {
     var subject = try LoneNode()
-    #expect(throws: RaftError.localMessage) { try subject.hear(Message(.storageAppendResponse, from: 2, term: 1, index: 5)) }
+    #expect(throws: RaftError.localMessage) {
+      try subject.hear(Message(.storageAppendResponse, from: 2, term: 1, index: 5))
+    }
     #expect(throws: RaftError.localMessage) { try subject.hear(Message(.storageApplyResponse, from: 2)) }
   }
 
@@ -177,12 +193,15 @@ import Testing
 
   @Test func aMemberWhoseDiskLostWhatWasCommittedSaysSo() throws {
     var subject = try LoneNode(terms: [1, 1])
-    #expect(throws: RaftError.logLost(commit: 9, last: 2)) { try subject.hear(Message(.heartbeat, from: 2, term: 1, commit: 9)) }
+    #expect(throws: RaftError.logLost(commit: 9, last: 2)) {
+      try subject.hear(Message(.heartbeat, from: 2, term: 1, commit: 9))
+    }
   }
 
   @Test func impossibleOptionsAreRefused() throws {
     let broken: [(inout RaftOptions) -> Void] = [
-      { $0.id = .none }, { $0.heartbeatTicks = 0 }, { $0.electionTicks = 1 }, { $0.maxInflightMessages = 0 }, { $0.readOnly = .lease },
+      { $0.id = .none }, { $0.heartbeatTicks = 0 }, { $0.electionTicks = 1 }, { $0.maxInflightMessages = 0 },
+      { $0.readOnly = .lease },
     ]
     for change in broken { #expect(throws: RaftError.self) { _ = try LoneNode(change) } }
     #expect(throws: RaftError.self) { _ = try LoneNode(terms: [1], hardState: HardState(term: 1, commit: 5)) }

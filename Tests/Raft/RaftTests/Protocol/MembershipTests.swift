@@ -37,7 +37,9 @@ import Testing
 
   @Test func aNewLeaderWaitsForAllItHasBeforeAChange() throws {
     var scenario = try Scenario.led()
-    try scenario.run("propose 1 a", "process-ready 1", "deliver-msgs 2 3", "campaign 2", "process-ready 2", "deliver-msgs 3", "process-ready 3")
+    try scenario.run(
+      "propose 1 a", "process-ready 1", "deliver-msgs 2 3", "campaign 2", "process-ready 2", "deliver-msgs 3",
+      "process-ready 3")
     try scenario.run("deliver-msgs 2", "propose-conf-change 2 l4")
     #expect(scenario.member(2).entries.last?.kind == .command)
     try scenario.run("stabilize", "propose-conf-change 2 l4")
@@ -55,11 +57,14 @@ import Testing
 
   @Test func whoeverLeadsNextLeavesIt() throws {
     var scenario = try Scenario.led()
-    try scenario.run("add-nodes 1", "propose-conf-change 1 v4 transition=implicit", "process-ready 1", "deliver-msgs 2 3", "process-ready 2 3")
+    try scenario.run(
+      "add-nodes 1", "propose-conf-change 1 v4 transition=implicit", "process-ready 1", "deliver-msgs 2 3",
+      "process-ready 2 3")
     try scenario.run("deliver-msgs 1", "process-ready 1", "deliver-msgs 2 3", "process-ready 2 3")
     #expect(scenario[2].configuration.isJoint && scenario[2].configuration.autoLeave)
     try scenario.run(
-      "deliver-msgs drop=(1,2,3,4)", "campaign 2", "process-ready 2", "deliver-msgs 3 4 drop=(1)", "process-ready 3 4", "deliver-msgs 2")
+      "deliver-msgs drop=(1,2,3,4)", "campaign 2", "process-ready 2", "deliver-msgs 3 4 drop=(1)", "process-ready 3 4",
+      "deliver-msgs 2")
     #expect(scenario.leaders.contains(2))
     try scenario.run("stabilize")
     #expect(scenario.nodes.allSatisfy { $0.configuration.state == ConfigurationState(voters: [1, 2, 3, 4]) })
@@ -70,7 +75,8 @@ import Testing
     try scenario.run("add-nodes 3", "propose-conf-change 1 v4 v5 v6 r2 r3 transition=explicit", "stabilize")
     #expect(scenario[1].configuration.isJoint)
     let before = scenario[1].log.committed
-    try scenario.run("propose 1 a", "process-ready 1", "deliver-msgs 4 5 6 drop=(2,3)", "process-ready 4 5 6", "deliver-msgs 1")
+    try scenario.run(
+      "propose 1 a", "process-ready 1", "deliver-msgs 4 5 6 drop=(2,3)", "process-ready 4 5 6", "deliver-msgs 1")
     #expect(scenario[1].log.committed == before, "the old voters do not have it")
     try scenario.run("tick-heartbeat 1", "stabilize")
     #expect(scenario[1].log.committed == before + 1)
@@ -84,7 +90,9 @@ import Testing
 
   @Test func aChangeThatCannotBeMadeIsToldToTheOwner() throws {
     var subject = try LoneNode(voters: [1])
-    #expect(throws: RaftError.invalidChange("removed all voters")) { try subject.node.apply(ConfigurationChange([.init(.remove, 1)])) }
+    #expect(throws: RaftError.invalidChange("removed all voters")) {
+      try subject.node.apply(ConfigurationChange([.init(.remove, 1)]))
+    }
     #expect(subject.node.configuration.state == ConfigurationState(voters: [1]))
   }
 
@@ -108,10 +116,12 @@ import Testing
     #expect(subject.node.progress(of: 4)?.recentActive == true)
   }
 
-  /// Member 2 was removed and knows it; the leader, 1, crashed before it knew, and lost an entry that 2 has. 2 wants no more votes, and must
-  /// not give its own: it says that it is removed.
+  /// Member 2 was removed and knows it; the leader, 1, crashed before it knew, and lost an entry that 2 has. 2 wants no
+  /// more votes, and must not give its own: it says that it is removed.
   @Test func theLastMemberLearnsByARefusalThatTheOtherIsRemoved() throws {
-    for (logTerm, index, leads) in [(1, 2, true), (1, 3, false), (2, 2, false), (0, 0, false)] as [(Term, LogIndex, Bool)] {
+    for (logTerm, index, leads) in [(1, 2, true), (1, 3, false), (2, 2, false), (0, 0, false)]
+      as [(Term, LogIndex, Bool)]
+    {
       for preVote in [true, false] {
         var subject = try LoneNode(voters: [1, 2]) { $0.preVote = preVote }
         try subject.lead()
@@ -123,7 +133,9 @@ import Testing
         subject.node.campaign()
         let asked = try #require(subject.answers().first)
         let answer: Message.Kind = preVote ? .preVoteResponse : .voteResponse
-        try subject.hear(Message(answer, from: 2, term: asked.term - (preVote ? 1 : 0), logTerm: logTerm, index: index, isRejection: true))
+        try subject.hear(
+          Message(
+            answer, from: 2, term: asked.term - (preVote ? 1 : 0), logTerm: logTerm, index: index, isRejection: true))
         #expect(subject.node.softState.role == .follower)
         #expect(subject.node.log.committed == (leads ? 2 : 1))
         subject.node.campaign()

@@ -3,8 +3,8 @@ import Testing
 @testable import Raft
 @testable import raft_script
 
-/// Whole clusters under random commands: messages lost and late, crashes, compaction, changes of members, transfers. What Raft promises is
-/// checked after each.
+/// Whole clusters under random commands: messages lost and late, crashes, compaction, changes of members, transfers.
+/// What Raft promises is checked after each.
 @Suite struct RandomClusterTests {
   struct Subject {
     var session = Session()
@@ -17,7 +17,8 @@ import Testing
 
     init(seed: Int) throws {
       random = SeededRandom(seed + 1)
-      let options = "prevote=\(random.chance(50)) checkquorum=\(random.chance(50)) step-down-on-removal=\(random.chance(50))"
+      let options =
+        "prevote=\(random.chance(50)) checkquorum=\(random.chance(50)) step-down-on-removal=\(random.chance(50))"
       let limits = random.chance(50) ? "max-size-per-message=40 inflight=2 max-committed-size-per-ready=20" : ""
       let line = "voters=(1,2,3) index=5 async-storage-writes=\(random.chance(50)) \(options) \(limits)"
       try run("add-nodes 3 \(line)")
@@ -42,14 +43,24 @@ import Testing
       case 85..<92:
         proposals += 1
         try run("propose \(id) p\(proposals),")
-      case 92: try run("propose-conf-change \(id) \(random.pick(["v", "l", "r"]))\(other) transition=\(random.pick(["auto", "implicit"]))")
-      case 93: try run("propose-conf-change \(id) v\(id) \(random.pick(["v", "l", "r"]))\(other) transition=\(random.pick(["auto", "explicit"]))")
+      case 92:
+        try run(
+          "propose-conf-change \(id) \(random.pick(["v", "l", "r"]))\(other) transition=\(random.pick(["auto", "implicit"]))"
+        )
+      case 93:
+        try run(
+          "propose-conf-change \(id) v\(id) \(random.pick(["v", "l", "r"]))\(other) transition=\(random.pick(["auto", "explicit"]))"
+        )
       case 94: try run("propose-conf-change \(id)")
       case 95: try run("transfer-leadership from=\(id) to=\(other)")
       case 96: try run("compact \(id) \(members[id - 1].machine.metadata.index)")
       case 97: try run("restart \(id)")
       case 98: try run("report-unreachable \(id) \(other)")
-      default: try run(random.pick(["forget-leader \(id)", "read-index \(id) r", "report-snapshot \(id) \(other) ok=\(random.chance(50))"]))
+      default:
+        try run(
+          random.pick([
+            "forget-leader \(id)", "read-index \(id) r", "report-snapshot \(id) \(other) ok=\(random.chance(50))",
+          ]))
       }
     }
 
@@ -64,7 +75,9 @@ import Testing
         }
         let promised = votes[node.id] ?? HardState()
         #expect(member.hardState.term >= promised.term)
-        if member.hardState.term == promised.term, promised.vote != .none { #expect(member.hardState.vote == promised.vote) }
+        if member.hardState.term == promised.term, promised.vote != .none {
+          #expect(member.hardState.vote == promised.vote)
+        }
         votes[node.id] = member.hardState
         #expect(log.applied <= log.applying && log.applying <= log.committed && log.committed <= log.lastIndex)
         for entry in (log.firstIndex <= log.committed ? log.slice(log.firstIndex..<(log.committed + 1)) : []) ?? [] {
@@ -81,12 +94,19 @@ import Testing
         for id in 1...5 where random.chance(60) { try run("tick-heartbeat \(id)") }
         try run("stabilize")
         check()
-        guard let leader = members.filter(\.node.isLeader).max(by: { $0.node.hardState.term < $1.node.hardState.term }) else { continue }
-        for peer in leader.node.progress where peer.progress.state == .snapshot { try run("report-snapshot \(leader.id) \(peer.member) ok=true") }
+        guard let leader = members.filter(\.node.isLeader).max(by: { $0.node.hardState.term < $1.node.hardState.term })
+        else { continue }
+        for peer in leader.node.progress where peer.progress.state == .snapshot {
+          try run("report-snapshot \(leader.id) \(peer.member) ok=true")
+        }
         if leader.node.configuration.isJoint { try run("propose-conf-change \(leader.id)") }
         if round % 10 == 9 { try run("propose \(leader.id) healed,") }
         let voters = leader.node.configuration.voters.members.compactMap { id in members.first { $0.id == id } }
-        if round > 20, !leader.node.configuration.isJoint, voters.allSatisfy({ $0.node.log.applied == leader.node.log.lastIndex }) { return true }
+        if round > 20, !leader.node.configuration.isJoint,
+          voters.allSatisfy({ $0.node.log.applied == leader.node.log.lastIndex })
+        {
+          return true
+        }
       }
       return false
     }

@@ -85,7 +85,9 @@ import Testing
 
   /// Its commit index may be older than what it acknowledged before it was restarted.
   @Test func aLoneMemberDoesSo() throws {
-    var subject = try LoneNode(voters: [1], terms: [1, 1], hardState: HardState(term: 1, commit: 1)) { $0.asyncStorageWrites = true }
+    var subject = try LoneNode(voters: [1], terms: [1, 1], hardState: HardState(term: 1, commit: 1)) {
+      $0.asyncStorageWrites = true
+    }
     subject.node.campaign()
     for message in subject.node.ready().messagesAfterAppend { try subject.node.step(message) }
     subject.node.readIndex(context: [1])

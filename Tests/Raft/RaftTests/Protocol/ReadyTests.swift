@@ -29,7 +29,8 @@ import Testing
     let commit = follower.node.ready()
     #expect(commit.hardState?.commit == 1 && !commit.mustSync)
     follower.node.advance(commit)
-    try follower.node.step(Message(.append, to: 1, from: 2, term: 1, logTerm: 1, index: 1, entries: [Entry(term: 1, index: 2)]))
+    try follower.node.step(
+      Message(.append, to: 1, from: 2, term: 1, logTerm: 1, index: 1, entries: [Entry(term: 1, index: 2)]))
     let append = follower.node.ready()
     #expect(append.mustSync && append.hardState == nil)
   }
@@ -123,11 +124,13 @@ import Testing
 
   @Test func aSnapshotIsInstalledBeforeAnythingElseIsApplied() throws {
     var follower = try LoneNode { $0.asyncStorageWrites = true }
-    let snapshot = Snapshot(metadata: SnapshotMetadata(index: 5, term: 1, configuration: ConfigurationState(voters: [1, 2, 3])))
+    let snapshot = Snapshot(
+      metadata: SnapshotMetadata(index: 5, term: 1, configuration: ConfigurationState(voters: [1, 2, 3])))
     try follower.node.step(Message(.snapshot, to: 1, from: 2, term: 1, snapshot: snapshot))
     let ready = follower.node.ready()
     #expect(ready.snapshot == snapshot)
-    try follower.node.step(Message(.append, to: 1, from: 2, term: 1, logTerm: 1, index: 5, entries: [Entry(term: 1, index: 6)], commit: 6))
+    try follower.node.step(
+      Message(.append, to: 1, from: 2, term: 1, logTerm: 1, index: 5, entries: [Entry(term: 1, index: 6)], commit: 6))
     let write = follower.node.ready()
     #expect(write.entries.map(\.index) == [6] && write.committedEntries.isEmpty)
     follower.node.campaign()

@@ -15,12 +15,17 @@ import Testing
   /// Own terms, previous position, entries' terms, and the log after it; nil when it is refused.
   @Test(
     arguments: [
-      ([1, 1], 1, 2, [2], [1, 1, 2]), ([1, 1], 1, 1, [2], [1, 2]), ([1, 1, 1], 1, 1, [1], [1, 1, 1]), ([1, 1, 1], 1, 1, [], [1, 1, 1]),
-      ([1, 1, 1], 1, 1, [2, 2, 2], [1, 2, 2, 2]), ([1], 1, 2, [2], nil), ([1, 1], 2, 2, [2], nil), ([], 0, 0, [1, 2], [1, 2]),
+      ([1, 1], 1, 2, [2], [1, 1, 2]), ([1, 1], 1, 1, [2], [1, 2]), ([1, 1, 1], 1, 1, [1], [1, 1, 1]),
+      ([1, 1, 1], 1, 1, [], [1, 1, 1]),
+      ([1, 1, 1], 1, 1, [2, 2, 2], [1, 2, 2, 2]), ([1], 1, 2, [2], nil), ([1, 1], 2, 2, [2], nil),
+      ([], 0, 0, [1, 2], [1, 2]),
     ] as [([Term], Term, LogIndex, [Term], [Term]?)])
-  func anAppendContinuesTheLogOrIsRefused(_ own: [Term], _ term: Term, _ index: LogIndex, _ new: [Term], _ expected: [Term]?) throws {
+  func anAppendContinuesTheLogOrIsRefused(
+    _ own: [Term], _ term: Term, _ index: LogIndex, _ new: [Term], _ expected: [Term]?
+  ) throws {
     var subject = try LoneNode(terms: own)
-    let message = Message(.append, from: 2, term: 3, logTerm: term, index: index, entries: Self.entries(new, from: index + 1))
+    let message = Message(
+      .append, from: 2, term: 3, logTerm: term, index: index, entries: Self.entries(new, from: index + 1))
     let answer = try #require(try subject.hear(message).last)
     #expect(answer.isRejection == (expected == nil))
     #expect(subject.terms == expected ?? own)
@@ -29,7 +34,8 @@ import Testing
 
   @Test func theCommitIndexGoesNoFurtherThanWhatIsKnownToAgree() throws {
     var subject = try LoneNode(terms: [1, 1, 1])
-    try subject.hear(Message(.append, from: 2, term: 2, logTerm: 1, index: 1, entries: Self.entries([1], from: 2), commit: 3))
+    try subject.hear(
+      Message(.append, from: 2, term: 2, logTerm: 1, index: 1, entries: Self.entries([1], from: 2), commit: 3))
     #expect(subject.node.log.committed == 2)
     try subject.hear(Message(.heartbeat, from: 2, term: 2, commit: 3))
     #expect(subject.node.log.committed == 3)
@@ -39,7 +45,8 @@ import Testing
 
   @Test func anAppendBehindTheCommitIndexIsAnsweredWithIt() throws {
     var subject = try LoneNode(terms: [1, 1, 1], hardState: HardState(term: 1, commit: 2))
-    let answers = try subject.hear(Message(.append, from: 2, term: 1, logTerm: 1, index: 1, entries: Self.entries([1], from: 2)))
+    let answers = try subject.hear(
+      Message(.append, from: 2, term: 1, logTerm: 1, index: 1, entries: Self.entries([1], from: 2)))
     #expect(answers.map(\.index) == [2] && !answers[0].isRejection)
   }
 
@@ -54,7 +61,8 @@ import Testing
   /// The logs of figure 7 of the paper: whatever a follower has, it ends with the leader's log.
   @Test(
     arguments: [
-      [1, 1, 1, 4, 4, 5, 5, 6, 6], [1, 1, 1, 4], [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6], [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7], [1, 1, 1, 4, 4, 4, 4],
+      [1, 1, 1, 4, 4, 5, 5, 6, 6], [1, 1, 1, 4], [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6],
+      [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7], [1, 1, 1, 4, 4, 4, 4],
       [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3], [],
     ] as [[Term]])
   func theLeaderRepairsAnyLog(_ terms: [Term]) throws {
@@ -141,7 +149,9 @@ import Testing
   @Test func messagesKeepToTheirSize() throws {
     var scenario = try Scenario.led("max-size-per-message=30")
     for _ in 0..<6 { try scenario.run("propose 1 0123456789") }
-    try scenario.run("report-unreachable 1 2", "process-ready 1", "deliver-msgs drop=(2,3)", "tick-heartbeat 1", "process-ready 1", "deliver-msgs 2")
+    try scenario.run(
+      "report-unreachable 1 2", "process-ready 1", "deliver-msgs drop=(2,3)", "tick-heartbeat 1", "process-ready 1",
+      "deliver-msgs 2")
     try scenario.run("process-ready 2", "deliver-msgs 1", "process-ready 1")
     for append in scenario.messages(.append) { #expect(append.entries.count <= 1 || append.entries.totalSize <= 30) }
     try scenario.run("stabilize", "tick-heartbeat 1", "stabilize")
@@ -178,15 +188,19 @@ import Testing
   // MARK: Snapshots
 
   @Test func aMemberThatIsGoneIsSentNoSnapshot() throws {
-    var scenario = try Scenario("add-nodes 2 voters=(1,2,3) index=10", "campaign 1", "stabilize", "deliver-msgs drop=(3)")
+    var scenario = try Scenario(
+      "add-nodes 2 voters=(1,2,3) index=10", "campaign 1", "stabilize", "deliver-msgs drop=(3)")
     try scenario.run("compact 1 11", "tick-heartbeat 1", "process-ready 1", "deliver-msgs drop=(3)", "stabilize")
     #expect(scenario[1].progress(of: 3)?.state == .probe)
     #expect(scenario.messages(.snapshot).isEmpty)
   }
 
   @Test func aSnapshotThatFailedIsTriedAgainAfterAHeartbeat() throws {
-    var scenario = try Scenario("add-nodes 2 voters=(1,2,3) index=10", "campaign 1", "stabilize", "deliver-msgs drop=(3)", "compact 1 11")
-    try scenario.run("add-nodes 1", "tick-heartbeat 1", "process-ready 1", "deliver-msgs 3", "process-ready 3", "deliver-msgs 1", "process-ready 1")
+    var scenario = try Scenario(
+      "add-nodes 2 voters=(1,2,3) index=10", "campaign 1", "stabilize", "deliver-msgs drop=(3)", "compact 1 11")
+    try scenario.run(
+      "add-nodes 1", "tick-heartbeat 1", "process-ready 1", "deliver-msgs 3", "process-ready 3", "deliver-msgs 1",
+      "process-ready 1")
     #expect(scenario[1].progress(of: 3)?.pendingSnapshot == 11)
     try scenario.run("deliver-msgs drop=(3)", "report-snapshot 1 3 ok=false")
     #expect(scenario[1].progress(of: 3)?.state == .probe)
@@ -203,7 +217,8 @@ import Testing
 
   @Test func aSnapshotOfWhatIsInTheLogOnlyCommits() throws {
     var subject = try LoneNode(terms: [1, 1, 1])
-    let snapshot = Snapshot(metadata: SnapshotMetadata(index: 2, term: 1, configuration: ConfigurationState(voters: [1, 2, 3])))
+    let snapshot = Snapshot(
+      metadata: SnapshotMetadata(index: 2, term: 1, configuration: ConfigurationState(voters: [1, 2, 3])))
     let answers = try subject.hear(Message(.snapshot, from: 2, term: 1, snapshot: snapshot))
     #expect(subject.terms == [1, 1, 1] && subject.node.log.committed == 2)
     #expect(answers.map(\.index) == [2])
@@ -211,7 +226,8 @@ import Testing
 
   @Test func aSnapshotReplacesALogThatDiffers() throws {
     var subject = try LoneNode(terms: [1, 1, 1])
-    let configuration = ConfigurationState(voters: [1, 2], votersOutgoing: [1, 2, 3], learners: [4], learnersNext: [3], autoLeave: true)
+    let configuration = ConfigurationState(
+      voters: [1, 2], votersOutgoing: [1, 2, 3], learners: [4], learnersNext: [3], autoLeave: true)
     let snapshot = Snapshot(metadata: SnapshotMetadata(index: 9, term: 2, configuration: configuration))
     let answers = try subject.hear(Message(.snapshot, from: 2, term: 2, snapshot: snapshot))
     #expect(subject.node.log.firstIndex == 10 && subject.node.log.committed == 9 && subject.node.log.applied == 9)
@@ -221,7 +237,8 @@ import Testing
 
   @Test func aSnapshotThatDoesNotKnowThisMemberIsIgnored() throws {
     var subject = try LoneNode(terms: [1])
-    let snapshot = Snapshot(metadata: SnapshotMetadata(index: 9, term: 1, configuration: ConfigurationState(voters: [2, 3])))
+    let snapshot = Snapshot(
+      metadata: SnapshotMetadata(index: 9, term: 1, configuration: ConfigurationState(voters: [2, 3])))
     try subject.hear(Message(.snapshot, from: 2, term: 1, snapshot: snapshot))
     #expect(subject.node.log.lastIndex == 1)
   }
@@ -235,7 +252,8 @@ import Testing
     let first = subject.answers()
     #expect(first.map(\.to) == [2] && first[0].kind == .append && first[0].index == 0)
     #expect(try subject.hear(Message(.heartbeatResponse, from: 3, term: 1)).isEmpty)
-    let snapshot = SnapshotMetadata(index: 1, term: 1, configuration: ConfigurationState(voters: [1], learners: [2, 3]))
+    let snapshot = SnapshotMetadata(
+      index: 1, term: 1, configuration: ConfigurationState(voters: [1], learners: [2, 3]))
     subject.node.changeStableLog { $0.snapshot = Snapshot(metadata: snapshot) }
     #expect(try subject.hear(Message(.heartbeatResponse, from: 3, term: 1)).map(\.kind) == [.snapshot])
   }

@@ -20,7 +20,8 @@ import Testing
 
   @Test func anHeirThatLagsGetsTheLogFirst() throws {
     var scenario = try Scenario.led()
-    try scenario.run("propose 1 a", "process-ready 1", "deliver-msgs drop=(2)", "stabilize 1 3", "deliver-msgs drop=(2)")
+    try scenario.run(
+      "propose 1 a", "process-ready 1", "deliver-msgs drop=(2)", "stabilize 1 3", "deliver-msgs drop=(2)")
     try scenario.run("transfer-leadership from=1 to=2")
     #expect(scenario[1].transferee == 2)
     try scenario.run("stabilize")
@@ -59,7 +60,9 @@ import Testing
 
   @Test func anHeirThatIsRemovedInheritsNothing() throws {
     var scenario = try Scenario.led()
-    try scenario.run("propose-conf-change 1 r3", "process-ready 1", "deliver-msgs 2", "process-ready 2", "transfer-leadership from=1 to=3")
+    try scenario.run(
+      "propose-conf-change 1 r3", "process-ready 1", "deliver-msgs 2", "process-ready 2",
+      "transfer-leadership from=1 to=3")
     try scenario.run("deliver-msgs drop=(3)", "stabilize 1 2", "stabilize 1 2")
     #expect(scenario[1].transferee == .none && scenario.leaders == [1])
   }

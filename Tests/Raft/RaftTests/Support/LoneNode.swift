@@ -1,6 +1,7 @@
 @testable import Raft
 
-/// One member, whose disk is written and whose state machine applies at once, and to which a test says whatever it likes.
+/// One member, whose disk is written and whose state machine applies at once, and to which a test says whatever it
+/// likes.
 struct LoneNode {
   var node: RawNode
   /// Everything it wanted to send to others.
@@ -10,7 +11,8 @@ struct LoneNode {
 
   /// - Parameter terms: of the entries in its log, from index 1 on.
   init(
-    id: MemberID = 1, voters: MemberSet = [1, 2, 3], learners: MemberSet = [], terms: [Term] = [], hardState: HardState? = nil,
+    id: MemberID = 1, voters: MemberSet = [1, 2, 3], learners: MemberSet = [], terms: [Term] = [],
+    hardState: HardState? = nil,
     _ change: (inout RaftOptions) -> Void = { _ in }
   ) throws {
     var options = RaftOptions(id: id, electionTicks: 10, heartbeatTicks: 1)
@@ -21,7 +23,8 @@ struct LoneNode {
     let entries = terms.enumerated().map { Entry(term: $0.element, index: LogIndex($0.offset + 1)) }
     node = try RawNode(
       options: options, hardState: hardState ?? HardState(term: terms.last ?? 0),
-      configuration: ConfigurationState(voters: voters, learners: learners), stable: StableLog(entries: entries), random: FixedRandom())
+      configuration: ConfigurationState(voters: voters, learners: learners), stable: StableLog(entries: entries),
+      random: FixedRandom())
   }
 
   /// Lets it do all it has to do, until it rests.

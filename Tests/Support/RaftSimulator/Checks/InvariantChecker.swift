@@ -1,10 +1,11 @@
 import Raft
 import SimulationEngine
 
-/// Watches everything members do and remembers what Raft promises about it (Raft paper, figure 3; the durability rules of the design).
+/// Watches everything members do and remembers what Raft promises about it (Raft paper, figure 3; the durability rules
+/// of the design).
 ///
-/// Each check costs what the event changed: log matching, for instance, holds for whole logs by induction if each entry, known by term and
-/// index, has the same content and the same predecessor wherever it is written.
+/// Each check costs what the event changed: log matching, for instance, holds for whole logs by induction if each
+/// entry, known by term and index, has the same content and the same predecessor wherever it is written.
 struct InvariantChecker {
   struct Record: Equatable {
     var digest: UInt64
@@ -71,17 +72,25 @@ struct InvariantChecker {
     var before = observed[place]
     if before?.epoch != node.epoch { before = nil }
     if let before {
-      if state.term < before.term { throw Violation(.termIsMonotonic, "\(node.id) goes from term \(before.term) to \(state.term)") }
-      if state.commit < before.commit { throw Violation(.commitIsMonotonic, "\(node.id) goes from commit \(before.commit) to \(state.commit)") }
+      if state.term < before.term {
+        throw Violation(.termIsMonotonic, "\(node.id) goes from term \(before.term) to \(state.term)")
+      }
+      if state.commit < before.commit {
+        throw Violation(.commitIsMonotonic, "\(node.id) goes from commit \(before.commit) to \(state.commit)")
+      }
     }
     if isLeader, before?.isLeader != true || before?.term != state.term { try elected(node, raft, term: state.term) }
     if !isLeader { ledSinceWrite[node.id] = nil }
-    if state.commit > before?.commit ?? 0 { try committed(node, raft, nodes, through: state.commit, term: state.term, leads: isLeader) }
+    if state.commit > before?.commit ?? 0 {
+      try committed(node, raft, nodes, through: state.commit, term: state.term, leads: isLeader)
+    }
     observed[place] = Observed(epoch: node.epoch, term: state.term, commit: state.commit, isLeader: isLeader)
   }
 
   private mutating func elected(_ node: SimulatedNode, _ raft: MemberProcess, term: Term) throws(Violation) {
-    if let other = leaders[term], other != node.id { throw Violation(.electionSafety, "\(other) and \(node.id) both lead term \(term)") }
+    if let other = leaders[term], other != node.id {
+      throw Violation(.electionSafety, "\(other) and \(node.id) both lead term \(term)")
+    }
     leaders[term] = node.id
     guard let earlier = milestones.last(where: { $0.term < term }) else { return }
     let log = raft.log
@@ -89,18 +98,24 @@ struct InvariantChecker {
     if has != committedTerm(earlier.index), log.firstIndex <= earlier.index + 1 {
       throw Violation(
         .leaderCompleteness,
-        "\(node.id) leads term \(term), but its log lacks entry \(earlier.index), which term \(earlier.term) committed; it ends at \(log.last)")
+        "\(node.id) leads term \(term), but its log lacks entry \(earlier.index), which term \(earlier.term) committed; it ends at \(log.last)"
+      )
     }
   }
 
   private mutating func committed(
-    _ node: SimulatedNode, _ raft: MemberProcess, _ nodes: [SimulatedNode], through index: LogIndex, term: Term, leads: Bool
+    _ node: SimulatedNode, _ raft: MemberProcess, _ nodes: [SimulatedNode], through index: LogIndex, term: Term,
+    leads: Bool
   ) throws(Violation) {
     let log = raft.log
     if index > committedIndex {
-      guard leads else { throw Violation(.committedIsDurable, "\(node.id) has commit \(index), which no leader has committed") }
+      guard leads else {
+        throw Violation(.committedIsDurable, "\(node.id) has commit \(index), which no leader has committed")
+      }
       for new in (committedIndex + 1)...index {
-        guard let entryTerm = log.term(new) else { throw Violation(.committedIsDurable, "\(node.id) commits \(new), which is not in its log") }
+        guard let entryTerm = log.term(new) else {
+          throw Violation(.committedIsDurable, "\(node.id) commits \(new), which is not in its log")
+        }
         committedTerms.append(entryTerm)
       }
       guard let top = log.term(index) else { return }
@@ -117,10 +132,16 @@ struct InvariantChecker {
           "\(node.id) commits \(top)/\(index) in term \(term), synced on \(nodes.filter { holds($0.memberID) }.map(\.id)) of \(raft.configuration.summary)"
         )
       }
-      if milestones.last?.term == term { milestones[milestones.count - 1].index = index } else { milestones.append((term, index)) }
+      if milestones.last?.term == term {
+        milestones[milestones.count - 1].index = index
+      } else {
+        milestones.append((term, index))
+      }
       milestones.sort { $0.term < $1.term }
     } else if let own = log.term(index), own != committedTerm(index) {
-      throw Violation(.committedIsFinal, "\(node.id) takes \(own)/\(index) as committed, but it is \(committedTerm(index) ?? 0)/\(index)")
+      throw Violation(
+        .committedIsFinal,
+        "\(node.id) takes \(own)/\(index) as committed, but it is \(committedTerm(index) ?? 0)/\(index)")
     }
   }
 
@@ -133,7 +154,8 @@ struct InvariantChecker {
       try keepsCommitted(contents, from: snapshot.metadata.index + 1, with: [], node)
       if let term = committedTerm(snapshot.metadata.index), term != snapshot.metadata.term {
         throw Violation(
-          .committedIsFinal, "\(node.id) takes a snapshot of \(snapshot.metadata.term)/\(snapshot.metadata.index); \(term) is committed")
+          .committedIsFinal,
+          "\(node.id) takes a snapshot of \(snapshot.metadata.term)/\(snapshot.metadata.index); \(term) is committed")
       }
     }
     if let first = write.entries.first {
@@ -143,12 +165,17 @@ struct InvariantChecker {
           throw Violation(.leaderAppendOnly, "\(node.id), leader of term \(term), replaces entry \(first.index)")
         }
       }
-      let base = write.snapshot.map { $0.metadata.index + 1 == first.index ? $0.metadata.term : nil } ?? contents.term(at: first.index - 1)
+      let base =
+        write.snapshot.map { $0.metadata.index + 1 == first.index ? $0.metadata.term : nil }
+        ?? contents.term(at: first.index - 1)
       guard var previous = base else { throw Violation(.logMatching, "\(node.id) writes \(first.index) after a gap") }
       for entry in write.entries {
         let record = Record(digest: entry.digest, previousTerm: previous)
         if let known = written[entry.position] {
-          if known != record { throw Violation(.logMatching, "two entries \(entry.term)/\(entry.index) differ, or what is before them (\(node.id))") }
+          if known != record {
+            throw Violation(
+              .logMatching, "two entries \(entry.term)/\(entry.index) differ, or what is before them (\(node.id))")
+          }
         } else {
           written[entry.position] = record
         }
@@ -158,14 +185,19 @@ struct InvariantChecker {
     if node.isLeader { ledSinceWrite[node.id] = node.term }
   }
 
-  /// Nothing on this disk that was committed by the term of what takes its place may be replaced or cut off at the end. What was committed in a
-  /// later term may: a member that has not heard of that term can take a late message of a leader in between, and nobody counted on its copy.
-  private func keepsCommitted(_ contents: DiskContents, from index: LogIndex, with new: [Entry], _ node: SimulatedNode) throws(Violation) {
+  /// Nothing on this disk that was committed by the term of what takes its place may be replaced or cut off at the end.
+  /// What was committed in a later term may: a member that has not heard of that term can take a late message of a
+  /// leader in between, and nobody counted on its copy.
+  private func keepsCommitted(_ contents: DiskContents, from index: LogIndex, with new: [Entry], _ node: SimulatedNode)
+    throws(Violation)
+  {
     let binding = milestones.last { $0.term <= new.last?.term ?? node.term }?.index ?? firstCommitted
     var at = max(index, contents.compactedIndex + 1)
     while at <= min(contents.lastIndex, binding) {
       let place = Int(at - index)
-      if let old = contents.entry(at: at), old.term == committedTerm(at), place >= new.count || new[place].term != old.term {
+      if let old = contents.entry(at: at), old.term == committedTerm(at),
+        place >= new.count || new[place].term != old.term
+      {
         throw Violation(.committedIsFinal, "\(node.id) replaces or drops \(old.term)/\(at), which is committed")
       }
       at += 1
@@ -191,15 +223,19 @@ struct InvariantChecker {
 
   mutating func installed(_ snapshot: Snapshot, _ node: SimulatedNode) throws(Violation) {
     guard snapshot.metadata.index <= committedIndex else {
-      throw Violation(.stateMachineSafety, "\(node.id) installs a snapshot of \(snapshot.metadata.index), beyond what is committed")
+      throw Violation(
+        .stateMachineSafety, "\(node.id) installs a snapshot of \(snapshot.metadata.index), beyond what is committed")
     }
   }
 
   /// The configuration before, if this is the first member on which the change took effect.
-  mutating func tookEffect(_ configuration: ConfigurationState, at index: LogIndex, _ node: SimulatedNode) throws(Violation) -> ConfigurationState? {
+  mutating func tookEffect(_ configuration: ConfigurationState, at index: LogIndex, _ node: SimulatedNode)
+    throws(Violation) -> ConfigurationState?
+  {
     guard index > configurationIndex else {
       if index == configurationIndex, configuration != latestConfiguration {
-        throw Violation(.stateMachineSafety, "\(node.id) has another configuration as of \(index): \(configuration.summary)")
+        throw Violation(
+          .stateMachineSafety, "\(node.id) has another configuration as of \(index): \(configuration.summary)")
       }
       return nil
     }
@@ -224,15 +260,20 @@ struct InvariantChecker {
     case .vote: try voted(node, for: node.memberID, in: message.term, durable)
     case .appendResponse where !message.isRejection && message.term == durable.term && message.index > 0:
       if message.index > node.disk.synced.lastIndex {
-        throw Violation(.durableBeforeSent, "\(message.summary), but only \(node.disk.synced.lastIndex) entries are durable")
+        throw Violation(
+          .durableBeforeSent, "\(message.summary), but only \(node.disk.synced.lastIndex) entries are durable")
       }
     default: break
     }
   }
 
-  private mutating func voted(_ node: SimulatedNode, for candidate: MemberID, in term: Term, _ durable: HardState) throws(Violation) {
+  private mutating func voted(_ node: SimulatedNode, for candidate: MemberID, in term: Term, _ durable: HardState)
+    throws(Violation)
+  {
     if durable.term == term, durable.vote != candidate {
-      throw Violation(.durableBeforeSent, "\(node.id) votes for \(candidate) in term \(term), but on its disk is a vote for \(durable.vote)")
+      throw Violation(
+        .durableBeforeSent,
+        "\(node.id) votes for \(candidate) in term \(term), but on its disk is a vote for \(durable.vote)")
     }
     let ballot = Ballot(member: node.id, term: term)
     if let earlier = votes[ballot], earlier != candidate {
@@ -244,7 +285,9 @@ struct InvariantChecker {
   /// When a member starts from its disk.
   func started(_ node: SimulatedNode) throws(Violation) {
     if node.disk.synced.hardState.term < spokenTerms[node.id] ?? 0 {
-      throw Violation(.termIsMonotonic, "\(node.id) spoke in term \(spokenTerms[node.id] ?? 0) and starts in \(node.disk.synced.hardState.term)")
+      throw Violation(
+        .termIsMonotonic,
+        "\(node.id) spoke in term \(spokenTerms[node.id] ?? 0) and starts in \(node.disk.synced.hardState.term)")
     }
   }
 }

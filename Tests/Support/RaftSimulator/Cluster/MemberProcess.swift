@@ -2,7 +2,8 @@ import Raft
 
 /// The running process of a member: what a crash takes away as a whole.
 ///
-/// Looks at the core go through `inout`, as reading a property of a stored struct copies all of it: the simulator's speed is at stake.
+/// Looks at the core go through `inout`, as reading a property of a stored struct copies all of it: the simulator's
+/// speed is at stake.
 final class MemberProcess {
   var raft: RawNode
   private(set) var hardState: HardState

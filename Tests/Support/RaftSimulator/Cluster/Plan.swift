@@ -1,7 +1,7 @@
 package import SimulationEngine
 
-/// What a seed makes of a run: its size, speed, and which faults come how often. Each run has some classes of faults and not others,
-/// because some mistakes only show where other faults are absent.
+/// What a seed makes of a run: its size, speed, and which faults come how often. Each run has some classes of faults
+/// and not others, because some mistakes only show where other faults are absent.
 package struct Plan: Sendable {
   package var initialVoters: Int
   package var tick: VirtualTime = .milliseconds(30)
@@ -54,12 +54,15 @@ package struct Plan: Sendable {
     if random.chance(75) { compactionPause = .milliseconds(random.int(in: 100...1200)) }
     faults = Self.injected.filter { _ in random.chance(55) }
     // Who is lost has to be replaced.
-    if membershipPause == nil, faults.contains(.wipe) || faults.contains(.bitFlip) { membershipPause = .milliseconds(800) }
+    if membershipPause == nil, faults.contains(.wipe) || faults.contains(.bitFlip) {
+      membershipPause = .milliseconds(800)
+    }
   }
 
   /// The faults that come by themselves, at random times.
   static let injected: [Fault] = [
-    .slowLinks, .oneWayCut, .partition, .connectionClosed, .crash, .crashWhileWriting, .syncStall, .syncFailure, .bitFlip, .pause, .longOutage, .wipe,
+    .slowLinks, .oneWayCut, .partition, .connectionClosed, .crash, .crashWhileWriting, .syncStall, .syncFailure,
+    .bitFlip, .pause, .longOutage, .wipe,
     .leaderTransfer, .forgetLeader,
   ]
 }

@@ -126,11 +126,14 @@ package final class SimulatedNode {
     if !hardState.isEmpty { hardState.commit = max(hardState.commit, appliedIndex) }
     process = MemberProcess(
       try RawNode(
-        options: options, hardState: hardState, configuration: configuration, stable: log, applied: appliedIndex, random: random.fork()))
+        options: options, hardState: hardState, configuration: configuration, stable: log, applied: appliedIndex,
+        random: random.fork()))
   }
 
   func adopt(_ snapshot: Snapshot) {
-    guard let state = Registers(bytes: snapshot.data) else { preconditionFailure("a simulated snapshot holds registers") }
+    guard let state = Registers(bytes: snapshot.data) else {
+      preconditionFailure("a simulated snapshot holds registers")
+    }
     registers = state
     appliedIndex = snapshot.metadata.index
     appliedTerm = snapshot.metadata.term
@@ -139,7 +142,9 @@ package final class SimulatedNode {
 
   /// The state machine as it is, to be sent to others and to cut the log off behind.
   var currentSnapshot: Snapshot {
-    Snapshot(metadata: SnapshotMetadata(index: appliedIndex, term: appliedTerm, configuration: configuration), data: registers.bytes)
+    Snapshot(
+      metadata: SnapshotMetadata(index: appliedIndex, term: appliedTerm, configuration: configuration),
+      data: registers.bytes)
   }
 }
 

@@ -1,6 +1,7 @@
 import Raft
 
-/// The state machine's side: entries are applied some time after they were committed, clients are answered, configurations take effect.
+/// The state machine's side: entries are applied some time after they were committed, clients are answered,
+/// configurations take effect.
 extension Simulation {
   func beginApply(_ node: SimulatedNode) {
     guard !node.isApplying, !node.applies.isEmpty else { return }
@@ -19,8 +20,8 @@ extension Simulation {
   }
 
   func apply(_ node: SimulatedNode, _ entries: [Entry]) throws(Violation) {
-    // What a received snapshot stands for must not be applied any more, even while it is on its way to the disk: the core has taken its
-    // configuration over, and an older change would be made to the newer one.
+    // What a received snapshot stands for must not be applied any more, even while it is on its way to the disk: the
+    // core has taken its configuration over, and an older change would be made to the newer one.
     let superseded = max(node.appliedIndex, (node.process?.log.firstIndex ?? 1) - 1)
     for entry in entries where entry.index > superseded {
       switch entry.kind {
@@ -81,9 +82,13 @@ extension Simulation {
   func compact() throws(Violation) {
     guard let pause = plan.compactionPause, healing == nil else { return }
     schedule(.compact, after: random.int(in: 0...2 * pause))
-    guard let node = random.pick(nodes.filter { $0.isUp && !$0.isPaused && $0.appliedIndex > $0.disk.written.compactedIndex }) else { return }
+    guard
+      let node = random.pick(
+        nodes.filter { $0.isUp && !$0.isPaused && $0.appliedIndex > $0.disk.written.compactedIndex })
+    else { return }
     counts[.compaction] += 1
-    let through = node.appliedIndex - UInt64(random.int(in: 0...Int(min(20, node.appliedIndex - node.disk.written.compactedIndex))))
+    let through =
+      node.appliedIndex - UInt64(random.int(in: 0...Int(min(20, node.appliedIndex - node.disk.written.compactedIndex))))
     trace.note(now, "\(node.id) compacts through \(through) with a snapshot of \(node.appliedIndex)")
     try snapshot(node, cutThrough: through)
   }

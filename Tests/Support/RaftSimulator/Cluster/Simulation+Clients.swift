@@ -34,13 +34,16 @@ extension Simulation {
   /// Clients that wait may hear of a new leader and ask it at once, when it knows least.
   func tellClients(of leader: SimulatedNode) {
     for client in clients where client.operation != nil && random.chance(50) {
-      schedule(.request(client: client.number, attempt: client.attempt, node: leader.id), after: random.int(in: 0...10_000))
+      schedule(
+        .request(client: client.number, attempt: client.attempt, node: leader.id), after: random.int(in: 0...10_000))
     }
   }
 
   /// Mostly the leader, sometimes anyone, so that forwarding and stale leaders are tried.
   private func clientTarget() -> UInt64 {
-    if random.chance(healing == nil ? 60 : 100), let leader = random.pick(nodes.filter { $0.isUp && $0.isLeader }) { return leader.id }
+    if random.chance(healing == nil ? 60 : 100), let leader = random.pick(nodes.filter { $0.isUp && $0.isLeader }) {
+      return leader.id
+    }
     return random.pick(nodes.filter(\.isMember))?.id ?? 1
   }
 
@@ -56,7 +59,8 @@ extension Simulation {
   }
 
   func answered(_ number: Int, _ attempt: Int, _ value: UInt64?) {
-    // An answer to an earlier attempt of the same call is an answer, too. A refusal is none: the next attempt comes at the timeout.
+    // An answer to an earlier attempt of the same call is an answer, too. A refusal is none: the next attempt comes at
+    // the timeout.
     guard let operation = clients[number].operation, attempt >= clients[number].firstAttempt, let value else { return }
     moment += 1
     history[operation].returned = moment
@@ -74,7 +78,9 @@ extension Simulation {
 
   func request(_ number: Int, _ attempt: Int, at id: UInt64) throws(Violation) {
     let node = node(id)
-    guard node.isUp, clients[number].operation != nil, attempt >= clients[number].firstAttempt, let command = clients[number].command else { return }
+    guard node.isUp, clients[number].operation != nil, attempt >= clients[number].firstAttempt,
+      let command = clients[number].command
+    else { return }
     if command.action == .get {
       node.readContext += 1
       let context = mix64(id) &+ UInt64(node.epoch) << 32 &+ UInt64(node.readContext)

@@ -1,6 +1,7 @@
 import Raft
 
-// What the owner of a member does: it carries out each `Ready`, on a disk and links that may fail. The real driver follows the same rules.
+// What the owner of a member does: it carries out each `Ready`, on a disk and links that may fail. The real driver
+// follows the same rules.
 extension Simulation {
   func start(_ node: SimulatedNode) throws(Violation) {
     let log: StableLog
@@ -60,7 +61,9 @@ extension Simulation {
 
   /// Tells the client at once that nothing was done with its attempt.
   private func refuse(_ attempt: Int?, client: Int) {
-    if let attempt { schedule(.clientTimeout(client: client, attempt: attempt), after: .milliseconds(random.int(in: 10...80))) }
+    if let attempt {
+      schedule(.clientTimeout(client: client, attempt: attempt), after: .milliseconds(random.int(in: 10...80)))
+    }
   }
 
   func deliver(_ message: Message, connection: Int) throws(Violation) {
@@ -75,7 +78,8 @@ extension Simulation {
 
   private func reportSnapshot(_ message: Message, succeeded: Bool) {
     let sender = node(message.from.rawValue)
-    let report = Event.snapshotReport(node: sender.id, epoch: sender.epoch, member: message.to.rawValue, succeeded: succeeded)
+    let report = Event.snapshotReport(
+      node: sender.id, epoch: sender.epoch, member: message.to.rawValue, succeeded: succeeded)
     schedule(report, after: random.int(in: 500...5000))
   }
 
@@ -99,8 +103,12 @@ extension Simulation {
   /// Carries out what the member has to do until it has nothing more.
   func drain(_ node: SimulatedNode) throws(Violation) {
     try checker.observe(node, nodes)
-    while node.process?.hasReady == true, node.isAsynchronous || node.outstanding == nil, let ready = node.process?.raft.ready() {
-      if let state = ready.softState { trace.note(now, "\(node.id) is \(state.role) in term \(node.term), leader \(state.leader)") }
+    while node.process?.hasReady == true, node.isAsynchronous || node.outstanding == nil,
+      let ready = node.process?.raft.ready()
+    {
+      if let state = ready.softState {
+        trace.note(now, "\(node.id) is \(state.role) in term \(node.term), leader \(state.leader)")
+      }
       // Nobody won, perhaps because several tried: the next try need not wait for a whole election timeout.
       if ready.softState?.role == .candidate || ready.softState?.role == .preCandidate, random.chance(50) {
         schedule(.campaign(node: node.id, epoch: node.epoch), after: random.int(in: 50_000...150_000))
@@ -123,7 +131,8 @@ extension Simulation {
     }
   }
 
-  /// Sends now, or once the term it speaks for is durable here: after a crash this member might otherwise speak for that term again, with another log.
+  /// Sends now, or once the term it speaks for is durable here: after a crash this member might otherwise speak for
+  /// that term again, with another log.
   func send(_ node: SimulatedNode, _ message: Message) throws(Violation) {
     if message.to == node.memberID { return try step(node, message) }
     if message.isBoundToTerm, message.term > node.disk.synced.hardState.term {

@@ -78,7 +78,8 @@ extension Simulation {
   func restart(_ id: UInt64) throws(Violation) {
     let node = node(id)
     guard !node.isUp, !node.isLost, !node.isRetired else { return }
-    trace.note(now, "\(id) restarts with \(node.disk.synced.lastIndex) entries, term \(node.disk.synced.hardState.term)")
+    trace.note(
+      now, "\(id) restarts with \(node.disk.synced.lastIndex) entries, term \(node.disk.synced.hardState.term)")
     try start(node)
   }
 

@@ -52,15 +52,23 @@ extension Simulation {
       begin(plan.clients, key: 0, action: .put(lastValue + 1), attempts: 1000)
       healing = .writing(deadline: now + .seconds(10))
     case .writing(let deadline):
-      guard history.last?.returned != nil else { return try miss(deadline, "a write after healing is not acknowledged") }
+      guard history.last?.returned != nil else {
+        return try miss(deadline, "a write after healing is not acknowledged")
+      }
       trace.note(now, "healed: a write")
       healing = .agreeing(deadline: now + .seconds(20))
     case .agreeing(let deadline):
-      if membersAgree() { isFinished = true } else { try miss(deadline, "members differ: \(memberStates())", .agreement) }
+      if membersAgree() {
+        isFinished = true
+      } else {
+        try miss(deadline, "members differ: \(memberStates())", .agreement)
+      }
     }
   }
 
-  private func miss(_ deadline: VirtualTime, _ detail: String, _ property: Violation.Property = .liveness) throws(Violation) {
+  private func miss(_ deadline: VirtualTime, _ detail: String, _ property: Violation.Property = .liveness)
+    throws(Violation)
+  {
     if now > deadline { throw Violation(property, "\(detail) (\(memberStates()))") }
   }
 

@@ -1,11 +1,14 @@
 import Raft
 
-/// Changes of members: between one and seven voters, learners, demotions, joint changes of several at once; the lost are replaced.
+/// Changes of members: between one and seven voters, learners, demotions, joint changes of several at once; the lost
+/// are replaced.
 extension Simulation {
   func changeMembership() throws(Violation) {
     guard let pause = plan.membershipPause, healing == nil else { return }
     schedule(.changeMembership, after: random.int(in: 0...2 * pause))
-    guard let leader = random.pick(nodes.filter { $0.isLeader && !$0.isPaused }), let change = try nextChange(), survives(change) else { return }
+    guard let leader = random.pick(nodes.filter { $0.isLeader && !$0.isPaused }), let change = try nextChange(),
+      survives(change)
+    else { return }
     if leavesTooFew(without: leader, change) {
       try transferLeadership()
     } else {
@@ -20,7 +23,8 @@ extension Simulation {
     let lost = members.filter { node($0).isLost }
     if let gone = random.pick(lost) {
       let removal = ConfigurationChange.Step(.remove, MemberID(rawValue: gone))
-      return random.chance(50) ? ConfigurationChange([removal]) : ConfigurationChange([removal, try step(.addVoter, newcomer())])
+      return random.chance(50)
+        ? ConfigurationChange([removal]) : ConfigurationChange([removal, try step(.addVoter, newcomer())])
     }
     switch random.int(in: 0..<10) {
     case 0...1: return members.count < 8 ? ConfigurationChange([try step(.addLearner, newcomer())]) : nil
@@ -42,7 +46,9 @@ extension Simulation {
     return ConfigurationChange(steps, transition: random.pick([.auto, .jointImplicit, .jointExplicit]) ?? .auto)
   }
 
-  private func step(_ kind: ConfigurationChange.Step.Kind, _ id: UInt64) -> ConfigurationChange.Step { .init(kind, MemberID(rawValue: id)) }
+  private func step(_ kind: ConfigurationChange.Step.Kind, _ id: UInt64) -> ConfigurationChange.Step {
+    .init(kind, MemberID(rawValue: id))
+  }
 
   /// A machine that was never a member: one made for a change that came to nothing, or a new one under the next id.
   private func newcomer() throws(Violation) -> UInt64 {
@@ -82,16 +88,21 @@ extension Simulation {
 
   // MARK: Who may be lost for good
 
-  /// Whether the disk of the member may go without taking the cluster's quorum with it, whatever becomes of changes under way.
+  /// Whether the disk of the member may go without taking the cluster's quorum with it, whatever becomes of changes
+  /// under way.
   func mayBeLost(_ node: SimulatedNode) -> Bool {
-    guard node.isMember, !node.isDoomed, checker.latestConfiguration.contains(node.memberID), !changeIsUnderWay else { return false }
+    guard node.isMember, !node.isDoomed, checker.latestConfiguration.contains(node.memberID), !changeIsUnderWay else {
+      return false
+    }
     return isKnownToQuorum(without: node.memberID)
   }
 
-  /// Whether those who are left and have the newest configuration on disk are a quorum of it: others may go by one that has lost its quorum.
+  /// Whether those who are left and have the newest configuration on disk are a quorum of it: others may go by one that
+  /// has lost its quorum.
   private func isKnownToQuorum(without lost: MemberID = .none) -> Bool {
     checker.latestConfiguration.hasQuorum { member in
-      member != lost && !isGone(member) && node(member.rawValue).disk.synced.snapshot?.metadata.index ?? 0 >= checker.configurationIndex
+      member != lost && !isGone(member)
+        && node(member.rawValue).disk.synced.snapshot?.metadata.index ?? 0 >= checker.configurationIndex
     }
   }
 
@@ -122,8 +133,9 @@ extension Simulation {
     return voters
   }
 
-  /// Whether the others could not elect anybody by the old configuration after the leader took itself out of it: it steps down once the
-  /// change is committed, and if word of that is lost, the others go on by the old one. Then it has to hand leadership over first.
+  /// Whether the others could not elect anybody by the old configuration after the leader took itself out of it: it
+  /// steps down once the change is committed, and if word of that is lost, the others go on by the old one. Then it has
+  /// to hand leadership over first.
   private func leavesTooFew(without leader: SimulatedNode, _ change: ConfigurationChange) -> Bool {
     let old = checker.latestConfiguration.voters
     let new = voters(after: change)
@@ -149,7 +161,8 @@ extension Simulation {
   // MARK: Leadership
 
   func transferLeadership() throws(Violation) {
-    guard let leader = random.pick(nodes.filter { $0.isLeader && !$0.isPaused }), let target = random.pick(Array(checker.latestConfiguration.members))
+    guard let leader = random.pick(nodes.filter { $0.isLeader && !$0.isPaused }),
+      let target = random.pick(Array(checker.latestConfiguration.members))
     else { return }
     counts[.leaderTransfer] += 1
     trace.note(now, "\(leader.id) is to hand leadership over to \(target)")

@@ -3,7 +3,8 @@ package import SimulationEngine
 
 /// One run: a cluster, its clients and its faults in virtual time, decided by one seed.
 ///
-/// A fault phase is followed by a heal phase, in which the cluster has to recover by itself. Invariants are checked after each event.
+/// A fault phase is followed by a heal phase, in which the cluster has to recover by itself. Invariants are checked
+/// after each event.
 package final class Simulation {
   package let seed: UInt64
   package let plan: Plan
@@ -53,7 +54,9 @@ package final class Simulation {
       events += 1
       try handle(next.event)
       digest = mix64(digest, UInt64(bitPattern: Int64(now)))
-      if events > 3_000_000 { throw Violation(.liveness, "3,000,000 events and no end: something happens again and again") }
+      if events > 3_000_000 {
+        throw Violation(.liveness, "3,000,000 events and no end: something happens again and again")
+      }
     }
     do throws(LinearizabilityChecker.Failure) {
       undecided = try LinearizabilityChecker.check(history)
@@ -88,7 +91,9 @@ package final class Simulation {
     precondition(id == UInt64(nodes.count) + 1, "ids are given in order")
     let skew = plan.skewsClocks ? random.int(in: 90...110) : 100
     if skew != 100 { counts[.clockSkew] += 1 }
-    let node = SimulatedNode(id: id, tick: plan.tick * skew / 100, isAsynchronous: random.chance(plan.asynchronousPercent), random: random.fork())
+    let node = SimulatedNode(
+      id: id, tick: plan.tick * skew / 100, isAsynchronous: random.chance(plan.asynchronousPercent),
+      random: random.fork())
     nodes.append(node)
     if let snapshot { node.disk.format(snapshot) }
     try start(node)
@@ -117,7 +122,8 @@ package final class Simulation {
     case .deliver(let message, let connection): try deliver(message, connection: connection)
     case .synced(let id, let epoch): if let node = running(id, epoch) { try syncEnded(node) }
     case .applied(let id, let epoch): if let node = running(id, epoch) { try applyEnded(node) }
-    case .connectionLost(let id, let peer, let epoch): if let node = running(id, epoch) { try connectionLost(node, peer: peer) }
+    case .connectionLost(let id, let peer, let epoch):
+      if let node = running(id, epoch) { try connectionLost(node, peer: peer) }
     case .campaign(let id, let epoch): if let node = running(id, epoch) { try campaign(node) }
     case .restart(let id): try restart(id)
     case .powerFailure(let id, let epoch): if let node = running(id, epoch) { failPower(node) }
@@ -144,7 +150,9 @@ extension Event {
   /// The node whose process has to run for the event to happen.
   fileprivate var node: UInt64? {
     switch self {
-    case .tick(let node, _), .synced(let node, _), .applied(let node, _), .connectionLost(let node, _, _), .campaign(let node, _): node
+    case .tick(let node, _), .synced(let node, _), .applied(let node, _), .connectionLost(let node, _, _),
+      .campaign(let node, _):
+      node
     case .snapshotReport(let node, _, _, _): node
     case .deliver(let message, _): message.to.rawValue
     case .request(_, _, let node): node

@@ -31,8 +31,15 @@ extension ConfigurationChange {
 extension Message {
   var summary: String {
     var text = "\(kind) \(from)->\(to) term \(term)"
-    if kind == .append || kind == .vote || kind == .preVote { text += " after \(logTerm)/\(index)" } else if index > 0 { text += " index \(index)" }
-    if !entries.isEmpty { text += " entries " + entries.map { "\($0.term)/\($0.index)\($0.kind == .command ? "" : "c")" }.joined(separator: " ") }
+    if kind == .append || kind == .vote || kind == .preVote {
+      text += " after \(logTerm)/\(index)"
+    } else if index > 0 {
+      text += " index \(index)"
+    }
+    if !entries.isEmpty {
+      text +=
+        " entries " + entries.map { "\($0.term)/\($0.index)\($0.kind == .command ? "" : "c")" }.joined(separator: " ")
+    }
     if commit > 0 { text += " commit \(commit)" }
     if isRejection { text += " rejected, hint \(rejectHint)" }
     if let snapshot { text += " snapshot \(snapshot.metadata.term)/\(snapshot.metadata.index)" }

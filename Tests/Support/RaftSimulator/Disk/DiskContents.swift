@@ -38,7 +38,8 @@ package struct DiskContents {
     }
     if let first = write.entries.first {
       let kept = Int(first.index) - Int(compactedIndex) - 1
-      precondition(kept >= 0 && kept <= entries.count, "a write leaves a gap in the log or overwrites what was compacted")
+      precondition(
+        kept >= 0 && kept <= entries.count, "a write leaves a gap in the log or overwrites what was compacted")
       entries.removeSubrange(kept...)
       entries.append(contentsOf: write.entries)
     }
@@ -48,7 +49,8 @@ package struct DiskContents {
 
   private mutating func compact(_ compaction: DiskWrite.Compaction) {
     if compaction.snapshot.metadata.index > snapshot?.metadata.index ?? 0 { snapshot = compaction.snapshot }
-    guard compaction.through > compactedIndex, compaction.through <= lastIndex, let term = term(at: compaction.through) else { return }
+    guard compaction.through > compactedIndex, compaction.through <= lastIndex, let term = term(at: compaction.through)
+    else { return }
     entries.removeFirst(Int(compaction.through - compactedIndex))
     compactedIndex = compaction.through
     compactedTerm = term
@@ -85,5 +87,7 @@ package struct DiskWrite {
     self.parts = parts
   }
 
-  package var isEmpty: Bool { hardState == nil && snapshot == nil && entries.isEmpty && compaction == nil && parts == nil }
+  package var isEmpty: Bool {
+    hardState == nil && snapshot == nil && entries.isEmpty && compaction == nil && parts == nil
+  }
 }

@@ -1,7 +1,7 @@
 package import Raft
 
-/// The seam through which real members write, on this disk: each call is synced when it returns. The simulation starts members through it;
-/// while they run it writes and syncs by itself, to have crashes in between.
+/// The seam through which real members write, on this disk: each call is synced when it returns. The simulation starts
+/// members through it; while they run it writes and syncs by itself, to have crashes in between.
 extension SimulatedDisk: LogStorage {
   package enum Failure: Error, Hashable {
     case refused(LogWriteError)
@@ -12,7 +12,9 @@ extension SimulatedDisk: LogStorage {
 
   package var hardState: HardState { synced.hardState }
   package var lastIndex: LogIndex { synced.lastIndex }
-  package var snapshot: LogSnapshotInfo { synced.snapshot?.info ?? LogSnapshotInfo(index: 0, term: 0, configuration: ConfigurationState(), size: 0) }
+  package var snapshot: LogSnapshotInfo {
+    synced.snapshot?.info ?? LogSnapshotInfo(index: 0, term: 0, configuration: ConfigurationState(), size: 0)
+  }
 
   package func readEntries(after index: LogIndex, byteLimit: Int) throws(Failure) -> [Entry] {
     if isDamaged { throw .damaged }
@@ -28,7 +30,8 @@ extension SimulatedDisk: LogStorage {
   package func stableLog() throws(Failure) -> StableLog {
     if isDamaged { throw .damaged }
     return StableLog(
-      base: LogPosition(term: synced.compactedTerm, index: synced.compactedIndex), entries: synced.entries, snapshot: synced.snapshot)
+      base: LogPosition(term: synced.compactedTerm, index: synced.compactedIndex), entries: synced.entries,
+      snapshot: synced.snapshot)
   }
 
   package func write(_ batch: [LogWrite]) throws(Failure) {
@@ -39,7 +42,8 @@ extension SimulatedDisk: LogStorage {
   /// Writes without syncing.
   package func stage(_ batch: [LogWrite]) throws(Failure) {
     try refusing { () throws(LogWriteError) in
-      _ = try LogChange(batch, to: written.hardState, snapshot: written.snapshot?.metadata.index ?? 0, last: written.lastIndex)
+      _ = try LogChange(
+        batch, to: written.hardState, snapshot: written.snapshot?.metadata.index ?? 0, last: written.lastIndex)
     }
     for new in batch {
       let state = try refusing { () throws(LogWriteError) in
@@ -68,7 +72,9 @@ extension SimulatedDisk: LogStorage {
 
   package func readSnapshotChunk(_ number: Int, of info: LogSnapshotInfo) throws(Failure) -> [UInt8] {
     if isDamaged { throw .damaged }
-    if let snapshot = synced.snapshot, snapshot.info == info, 0..<info.chunks ~= number { return Array(snapshot.data[info.range(ofChunk: number)]) }
+    if let snapshot = synced.snapshot, snapshot.info == info, 0..<info.chunks ~= number {
+      return Array(snapshot.data[info.range(ofChunk: number)])
+    }
     guard let chunk = synced.parts.chunks[info.index]?[number] else { throw .incomplete }
     return chunk
   }
@@ -123,7 +129,8 @@ extension SimulatedDisk: LogStorage {
 
   private func assemble(_ info: LogSnapshotInfo) throws(Failure) -> Snapshot {
     guard synced.parts.count(of: info) == info.chunks else { throw .incomplete }
-    return Snapshot(metadata: info.metadata, data: (0..<info.chunks).flatMap { synced.parts.chunks[info.index]?[$0] ?? [] })
+    return Snapshot(
+      metadata: info.metadata, data: (0..<info.chunks).flatMap { synced.parts.chunks[info.index]?[$0] ?? [] })
   }
 
   private func changeParts(_ change: (inout DiskContents.SnapshotParts) -> Void) {
@@ -135,7 +142,9 @@ extension SimulatedDisk: LogStorage {
 
 extension DiskContents.SnapshotParts {
   /// How many there are without a gap, from the first on.
-  fileprivate func count(of info: LogSnapshotInfo) -> Int { (0..<info.chunks).prefix { chunks[info.index]?[$0] != nil }.count }
+  fileprivate func count(of info: LogSnapshotInfo) -> Int {
+    (0..<info.chunks).prefix { chunks[info.index]?[$0] != nil }.count
+  }
 }
 
 extension Snapshot {

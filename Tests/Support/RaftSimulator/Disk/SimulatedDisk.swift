@@ -19,7 +19,9 @@ package final class SimulatedDisk {
 
   /// Before the first start: what a founding member finds.
   package func format(_ snapshot: Snapshot) {
-    synced.apply(DiskWrite(hardState: HardState(term: snapshot.metadata.term, commit: snapshot.metadata.index), snapshot: snapshot))
+    synced.apply(
+      DiskWrite(hardState: HardState(term: snapshot.metadata.term, commit: snapshot.metadata.index), snapshot: snapshot)
+    )
     written = synced
   }
 
@@ -60,8 +62,9 @@ package final class SimulatedDisk {
     syncing = nil
   }
 
-  /// The part of a write that reached the platter: a snapshot and the hard state are one sector each and come first; entries may end early.
-  /// The commit index does not reach beyond them: what was at their places before is not what was committed.
+  /// The part of a write that reached the platter: a snapshot and the hard state are one sector each and come first;
+  /// entries may end early. The commit index does not reach beyond them: what was at their places before is not what
+  /// was committed.
   private static func torn(_ write: DiskWrite, random: inout SimulationRandom) -> DiskWrite? {
     guard write.snapshot == nil, write.compaction == nil, write.parts == nil else { return nil }
     var part = write

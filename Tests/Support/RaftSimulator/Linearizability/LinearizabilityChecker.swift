@@ -1,7 +1,9 @@
-/// Decides whether a history of register operations could have happened one after the other, each between its call and its return.
+/// Decides whether a history of register operations could have happened one after the other, each between its call and
+/// its return.
 ///
-/// Linearizability is local (Herlihy and Wing 1990, theorem 1), so each key is judged alone. The search is Wing and Gong's with the
-/// memoisation of Lowe, "Testing for linearizability" (2017), section 4: a pair of (operations done, value) is tried once.
+/// Linearizability is local (Herlihy and Wing 1990, theorem 1), so each key is judged alone. The search is Wing and
+/// Gong's with the memoisation of Lowe, "Testing for linearizability" (2017), section 4: a pair of (operations done,
+/// value) is tried once.
 package enum LinearizabilityChecker {
   /// Why a history is not linearizable.
   package struct Failure: Error, CustomStringConvertible {
@@ -21,12 +23,14 @@ package enum LinearizabilityChecker {
   }
 
   /// Registers begin with `initial`.
-  /// - Parameter mostTries: the search takes time and memory that grow, at worst, exponentially with the calls that nobody heard back from;
-  ///   after so many tries a key is given up, and counts as undecided.
+  /// - Parameter mostTries: the search takes time and memory that grow, at worst, exponentially with the calls that
+  ///   nobody heard back from; after so many tries a key is given up, and counts as undecided.
   /// - Returns: how many keys were given up.
   /// - Throws: the first key that cannot be explained.
   @discardableResult
-  package static func check(_ history: [Operation], initial: UInt64 = 0, mostTries: Int = 1_000_000) throws(Failure) -> Int {
+  package static func check(_ history: [Operation], initial: UInt64 = 0, mostTries: Int = 1_000_000) throws(Failure)
+    -> Int
+  {
     var undecided = 0
     var byKey: [Int: [Operation]] = [:]
     for operation in history {
@@ -38,7 +42,8 @@ package enum LinearizabilityChecker {
       var search = RegisterSearch(operations: byKey[key] ?? [], initial: initial)
       switch search.run(mostTries: mostTries) {
       case true?: break
-      case false?: throw Failure(key: key, operations: search.operations, explained: search.longest.map { search.operations[$0] })
+      case false?:
+        throw Failure(key: key, operations: search.operations, explained: search.longest.map { search.operations[$0] })
       case nil: undecided += 1
       }
     }
@@ -46,8 +51,8 @@ package enum LinearizabilityChecker {
   }
 }
 
-/// The search on one register: a doubly linked list of calls and returns in the order they happened, from which an operation is
-/// lifted while it counts as done.
+/// The search on one register: a doubly linked list of calls and returns in the order they happened, from which an
+/// operation is lifted while it counts as done.
 private struct RegisterSearch {
   private struct Moment {
     var operation: Int
@@ -97,7 +102,10 @@ private struct RegisterSearch {
     for (position, moment) in order.enumerated() {
       let at = position + 1
       if moment.isReturn { returnMoment[moment.operation] = at }
-      moments.append(Moment(operation: moment.operation, isReturn: moment.isReturn, previous: at - 1, next: at < order.count ? at + 1 : -1))
+      moments.append(
+        Moment(
+          operation: moment.operation, isReturn: moment.isReturn, previous: at - 1, next: at < order.count ? at + 1 : -1
+        ))
     }
   }
 
@@ -128,8 +136,8 @@ private struct RegisterSearch {
     return true
   }
 
-  /// The calls that may come next: those before the first return. Those whose outcome is known come first, the one that returned first before the
-  /// others: the rest fits anywhere, so trying it early tries all subsets of it.
+  /// The calls that may come next: those before the first return. Those whose outcome is known come first, the one that
+  /// returned first before the others: the rest fits anywhere, so trying it early tries all subsets of it.
   private var candidates: [Int] {
     var answered: [Int] = []
     var others: [Int] = []

@@ -4,7 +4,8 @@ import SimulationEngine
 package struct Operation: Sendable, Equatable {
   package enum Action: Sendable, Equatable {
     case put(UInt64)
-    /// Adds a mark of its own to the register (`Operation.adding`): one done twice or lost shows in every read until the next put.
+    /// Adds a mark of its own to the register (`Operation.adding`): one done twice or lost shows in every read until
+    /// the next put.
     case add(UInt64)
     case get
   }
@@ -37,7 +38,8 @@ package struct Operation: Sendable, Equatable {
     }
   }
 
-  /// A sum of well mixed marks: no two sets of marks meet, and the checker need not try every order of calls nobody heard back from.
+  /// A sum of well mixed marks: no two sets of marks meet, and the checker need not try every order of calls nobody
+  /// heard back from.
   package static func adding(_ mark: UInt64, to value: UInt64) -> UInt64 { value &+ mix64(mark) }
 }
 

@@ -33,7 +33,9 @@ package struct Command: Equatable, Sendable {
   package init?(bytes: some Collection<UInt8>) {
     guard bytes.count == 33, let kind = bytes.first else { return nil }
     var words: [UInt64] = [0, 0, 0, 0]
-    for (position, byte) in bytes.dropFirst().enumerated() { words[position / 8] |= UInt64(byte) << UInt64(position % 8 * 8) }
+    for (position, byte) in bytes.dropFirst().enumerated() {
+      words[position / 8] |= UInt64(byte) << UInt64(position % 8 * 8)
+    }
     switch kind {
     case 1: action = .put(words[3])
     case 2: action = .add(words[3])

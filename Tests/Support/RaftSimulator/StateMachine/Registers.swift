@@ -1,6 +1,7 @@
 import SimulationEngine
 
-/// The replicated state machine: registers, and for each session the answer to its last command, so that a retry happens once.
+/// The replicated state machine: registers, and for each session the answer to its last command, so that a retry
+/// happens once.
 package struct Registers: Equatable, Sendable {
   package struct Answer: Equatable, Sendable {
     package var sequence: UInt64
@@ -60,7 +61,8 @@ extension Registers {
     let words = stride(from: 0, to: bytes.count / 8 * 8, by: 8).map { (start: Int) -> UInt64 in
       bytes[start..<start + 8].reversed().reduce(0) { $0 << 8 | UInt64($1) }
     }
-    guard words.count >= 2, words[0] < 1000, words[1] < 1000, words.count == 2 + Int(words[0]) + 2 * Int(words[1]) else { return nil }
+    guard words.count >= 2, words[0] < 1000, words[1] < 1000, words.count == 2 + Int(words[0]) + 2 * Int(words[1])
+    else { return nil }
     let keys = Int(words[0])
     values = Array(words[2..<(2 + keys)])
     answers = stride(from: 2 + keys, to: words.count, by: 2).map { Answer(sequence: words[$0], value: words[$0 + 1]) }

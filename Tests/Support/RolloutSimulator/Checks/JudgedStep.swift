@@ -32,7 +32,8 @@ struct JudgedStep {
   let slots: [(key: SlotKey, slot: Slot)]
 
   init(
-    service: ClusterService, tasks: [ClusterTask], next: ClusterService, nextTasks: [ClusterTask], nodes: [ClusterNode], isWhole: Bool,
+    service: ClusterService, tasks: [ClusterTask], next: ClusterService, nextTasks: [ClusterTask], nodes: [ClusterNode],
+    isWhole: Bool,
     now: VirtualTime, time: Timestamp
   ) {
     (self.service, self.tasks, self.next, self.nextTasks) = (service, tasks, next, nextTasks)
@@ -56,7 +57,9 @@ struct JudgedStep {
     case .replicated(let replicas): return replicas
     case .global:
       let held = Set(tasks.filter { $0.desiredState == .running }.compactMap(\.nodeID))
-      return nodes.filter { $0.availability == .active && Self.allows($0, service.spec.task) && ($0.state == .ready || held.contains($0.id)) }.count
+      return nodes.filter {
+        $0.availability == .active && Self.allows($0, service.spec.task) && ($0.state == .ready || held.contains($0.id))
+      }.count
     }
   }
 
@@ -71,7 +74,9 @@ struct JudgedStep {
   }
 
   /// Whether its node can be heard of and has it.
-  func isThere(_ task: ClusterTask) -> Bool { !task.status.state.isTerminal && (task.nodeID == nil || node(task)?.state == .ready) }
+  func isThere(_ task: ClusterTask) -> Bool {
+    !task.status.state.isTerminal && (task.nodeID == nil || node(task)?.state == .ready)
+  }
 
   /// Whether people are served by the task.
   func serves(_ task: ClusterTask) -> Bool {
@@ -99,7 +104,10 @@ struct JudgedStep {
 
   /// By scaling, or with its node.
   func isGone(_ key: SlotKey, _ slot: Slot) -> Bool {
-    if let id = key.node { return nodes.first { $0.id == id && $0.availability == .active && Self.allows($0, next.spec.task) }?.state != .ready }
+    if let id = key.node {
+      return nodes.first { $0.id == id && $0.availability == .active && Self.allows($0, next.spec.task) }?.state
+        != .ready
+    }
     return slot.after.allSatisfy { $0.desiredState == .remove }
   }
 

@@ -21,8 +21,11 @@ extension RolloutJudge {
     if underWay > most + step.slotsLeft {
       throw Violation(.pace, "\(underWay) slots of \(step.service.id) are on their way at once, and \(most) may be")
     }
-    let proofs = step.nextTasks.filter { $0.desiredState == .running && $0.revision == rollout.to }.compactMap(\.provenAt)
-    if step.slotsLeft == 0, policy.delay > .zero, let last = proofs.max(), last >= rollout.startedAt, last + policy.delay > step.time {
+    let proofs = step.nextTasks.filter { $0.desiredState == .running && $0.revision == rollout.to }.compactMap(
+      \.provenAt)
+    if step.slotsLeft == 0, policy.delay > .zero, let last = proofs.max(), last >= rollout.startedAt,
+      last + policy.delay > step.time
+    {
       throw Violation(.pace, "\(name) begins \(step.time - last) after the last one, and the delay is \(policy.delay)")
     }
   }
@@ -49,22 +52,35 @@ extension RolloutJudge {
     }
   }
 
-  /// Whether the slot comes to the rollout's revision in this step: its first task of it is made, or the one before is stopped for it.
+  /// Whether the slot comes to the rollout's revision in this step: its first task of it is made, or the one before is
+  /// stopped for it.
   private func begins(_ key: SlotKey, _ slot: JudgedStep.Slot, _ step: JudgedStep, _ ledger: Ledger) -> Bool {
     let to = step.next.revision
-    if slot.before.contains(where: { $0.revision == to && $0.desiredState == .running }) || ledger.reached.contains(key) { return false }
+    if slot.before.contains(where: { $0.revision == to && $0.desiredState == .running }) || ledger.reached.contains(key)
+    {
+      return false
+    }
     // A slot that is new has nothing of the old to go through first, where that is what is left.
-    if step.next.rollout?.kind == .rollback, slot.before.allSatisfy({ $0.desiredState == .remove || $0.isStandby }) { return false }
+    if step.next.rollout?.kind == .rollback, slot.before.allSatisfy({ $0.desiredState == .remove || $0.isStandby }) {
+      return false
+    }
     // Its turn came before, or it had the revision all along.
     let isEmpty = !slot.before.contains { $0.desiredState == .running }
-    if ledger.taken.contains(key) || ledger.begun.contains(key) || (isEmpty && ledger.had[key]?.contains(to) == true) { return false }
+    if ledger.taken.contains(key) || ledger.begun.contains(key) || (isEmpty && ledger.had[key]?.contains(to) == true) {
+      return false
+    }
     // A node that was drained meanwhile had it, too, or was stopped for it.
-    if isEmpty, key.node != nil, slot.before.contains(where: { $0.revision == to || $0.supersededBy == to }) { return false }
+    if isEmpty, key.node != nil, slot.before.contains(where: { $0.revision == to || $0.supersededBy == to }) {
+      return false
+    }
     let wanted = slot.after.filter { $0.desiredState == .running }
-    if wanted.contains(where: { task in task.revision == to && !slot.before.contains { $0.id == task.id } }) { return true }
+    if wanted.contains(where: { task in task.revision == to && !slot.before.contains { $0.id == task.id } }) {
+      return true
+    }
     if !wanted.isEmpty { return false }
     return slot.before.contains { task in
-      task.desiredState == .running && slot.after.contains { $0.id == task.id && $0.desiredState == .shutdown && $0.supersededBy == to }
+      task.desiredState == .running
+        && slot.after.contains { $0.id == task.id && $0.desiredState == .shutdown && $0.supersededBy == to }
     }
   }
 
@@ -87,22 +103,30 @@ extension RolloutJudge {
   private func isUnderWay(_ tasks: [ClusterTask], _ step: JudgedStep) -> Bool {
     let to = step.next.revision
     let new = tasks.filter { $0.desiredState == .running && $0.revision == to }
-    if new.isEmpty || new.contains(where: { step.next.rollout?.toleratedTasks.contains($0.id) == true }) { return false }
+    if new.isEmpty || new.contains(where: { step.next.rollout?.toleratedTasks.contains($0.id) == true }) {
+      return false
+    }
     return !new.contains { hasProved($0, step) } || tasks.contains { $0.revision != to && step.isThere($0) }
   }
 
   func judgeCompletion(_ step: JudgedStep, _ ledger: inout Ledger) throws(Violation) {
-    guard let rollout = step.next.rollout, rollout.state == .completed, step.service.rollout?.state != .completed else { return }
+    guard let rollout = step.next.rollout, rollout.state == .completed, step.service.rollout?.state != .completed else {
+      return
+    }
     ledger.lastWhole = rollout.to
     // A step that was cut off may have left slots that are to go.
-    let slots = step.slots.filter { $0.slot.after.contains { $0.desiredState == .running || !$0.status.state.isTerminal } }.count
+    let slots = step.slots.filter {
+      $0.slot.after.contains { $0.desiredState == .running || !$0.status.state.isTerminal }
+    }.count
     var mayBeOpen = step.isWhole ? 0 : slots - step.slotCount
     for (key, slot) in step.slots where !step.isAway(key) {
       guard let complaint = complaint(about: slot, step, rollout) else { continue }
       mayBeOpen -= 1
       if mayBeOpen >= 0 { continue }
       throw Violation(
-        .completion, "the rollout is complete, and slot \(key.number)\(key.node.map { " on \($0)" } ?? "") of \(step.service.id) \(complaint)")
+        .completion,
+        "the rollout is complete, and slot \(key.number)\(key.node.map { " on \($0)" } ?? "") of \(step.service.id) \(complaint)"
+      )
     }
   }
 
@@ -110,7 +134,9 @@ extension RolloutJudge {
     let wanted = slot.after.filter { $0.desiredState == .running }
     let new = slot.before.filter { $0.desiredState == .running } + wanted
     if wanted.isEmpty, !new.contains(where: { rollout.toleratedTasks.contains($0.id) }) {
-      let isStopped = slot.after.contains { $0.desiredState == .shutdown && !$0.status.state.isTerminal && !step.isForfeit($0) }
+      let isStopped = slot.after.contains {
+        $0.desiredState == .shutdown && !$0.status.state.isTerminal && !step.isForfeit($0)
+      }
       return isStopped && !rollout.isBlueGreen ? "has no task" : nil
     }
     // What was lost with its node in this step is made again.

@@ -1,7 +1,8 @@
 import ClusterModel
 import SimulationEngine
 
-/// Judges what the managers do by what was reported and asked for. It keeps its own books and asks nothing of the planner.
+/// Judges what the managers do by what was reported and asked for. It keeps its own books and asks nothing of the
+/// planner.
 struct RolloutJudge {
   /// What is remembered of one service.
   struct Ledger {
@@ -11,9 +12,11 @@ struct RolloutJudge {
     var lastWhole: UInt64
     /// Slots that have come to the rollout's revision.
     var reached: Set<SlotKey> = []
-    /// Slots that have only their old task, which goes first: they may have come further, in another order, and wait for their turn again.
+    /// Slots that have only their old task, which goes first: they may have come further, in another order, and wait
+    /// for their turn again.
     var waiting: Set<SlotKey> = []
-    /// Slots that had their turn in it: their first task of its revision was made, or the one before was stopped for it.
+    /// Slots that had their turn in it: their first task of its revision was made, or the one before was stopped for
+    /// it.
     var begun: Set<SlotKey> = []
     /// Slots that the rollout took and that have not served since.
     var taken: Set<SlotKey> = []
@@ -56,12 +59,17 @@ struct RolloutJudge {
   }
 
   func isLate(_ task: ClusterTask, _ policy: UpdatePolicy, at now: VirtualTime) -> Bool {
-    !task.status.isUp && hasRun(task, for: max(policy.monitor, task.spec.readiness.map { $0.startPeriod + $0.startInterval * 2 } ?? .zero), at: now)
+    !task.status.isUp
+      && hasRun(
+        task, for: max(policy.monitor, task.spec.readiness.map { $0.startPeriod + $0.startInterval * 2 } ?? .zero),
+        at: now)
   }
 
   mutating func judge(_ step: JudgedStep) throws(Violation) {
     guard var ledger = ledgers[step.service.id] else { return }
-    if step.next.rollout?.startedAt != step.service.rollout?.startedAt || step.next.revision != step.service.revision { ledger.newRollout() }
+    if step.next.rollout?.startedAt != step.service.rollout?.startedAt || step.next.revision != step.service.revision {
+      ledger.newRollout()
+    }
     try judgeRevisions(step, &ledger)
     try judgeData(step, &ledger)
     try judgeFailures(step)
@@ -91,8 +99,11 @@ struct RolloutJudge {
         throw Violation(.revisions, "a rollback of \(new.id) does not end at the template that was asked for")
       }
     }
-    if old.rollout?.state == .paused, new.rollout?.state == .running, old.revision == new.revision, new.rollout?.failures != 0 {
-      throw Violation(.failures, "the rollout of \(new.id) was resumed, and \(new.rollout?.failures ?? 0) failures still count")
+    if old.rollout?.state == .paused, new.rollout?.state == .running, old.revision == new.revision,
+      new.rollout?.failures != 0
+    {
+      throw Violation(
+        .failures, "the rollout of \(new.id) was resumed, and \(new.rollout?.failures ?? 0) failures still count")
     }
     ledger.wantedBack = nil
     try judgeRevisions(of: new, before: old, &ledger)
@@ -116,12 +127,16 @@ extension RolloutJudge.Ledger {
       if !own.isEmpty { had[key] = Set(own.map(\.revision)) }
       let from = step.next.rollout?.startedAt ?? .epoch
       if step.next.isRolling, new.contains(where: { $0.meta.createdAt >= from }) { reached.insert(key) }
-      let hadOld = slot.before.contains { $0.desiredState == .running && $0.revision != step.next.revision && $0.status.isUp }
+      let hadOld = slot.before.contains {
+        $0.desiredState == .running && $0.revision != step.next.revision && $0.status.isUp
+      }
       if !new.isEmpty { waiting.remove(key) } else if hadOld, !step.isStartFirst { waiting.insert(key) }
       // A paused rollout makes again what it had stopped.
       if !wanted.isEmpty, !wanted.contains(where: { $0.revision == step.next.revision }) { begun.remove(key) }
       // A node took its task along, or was drained of it, and there is no room elsewhere.
-      let last = slot.after.filter { $0.desiredState != .running }.max { ($0.retiredAt ?? .epoch) < ($1.retiredAt ?? .epoch) }
+      let last = slot.after.filter { $0.desiredState != .running }.max {
+        ($0.retiredAt ?? .epoch) < ($1.retiredAt ?? .epoch)
+      }
       let isLost = !wanted.isEmpty && wanted.allSatisfy { $0.status.state == .pending } && last?.supersededBy == 0
       if isLost || step.isSettled(slot) || slot.after.contains(where: step.serves) { taken.remove(key) }
     }

@@ -1,6 +1,7 @@
 import ClusterModel
 
-/// What can happen next. Events that belong to one state of a container or one leader carry a number and are void after it.
+/// What can happen next. Events that belong to one state of a container or one leader carry a number and are void after
+/// it.
 enum Event {
   /// The leader's loops look at what is due.
   case work(leader: Int)

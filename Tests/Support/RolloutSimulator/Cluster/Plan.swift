@@ -1,8 +1,8 @@
 import ClusterModel
 import SimulationEngine
 
-/// What a seed makes of a run: its size, and what goes wrong how often. Each run has some troubles and not others, because some mistakes
-/// only show where other troubles are absent.
+/// What a seed makes of a run: its size, and what goes wrong how often. Each run has some troubles and not others,
+/// because some mistakes only show where other troubles are absent.
 package struct Plan: Sendable {
   /// Troubles that come by themselves, at random times.
   enum Trouble: CaseIterable {

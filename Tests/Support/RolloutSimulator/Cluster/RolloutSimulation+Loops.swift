@@ -18,7 +18,9 @@ extension RolloutSimulation {
     var transaction = SimulatedTransaction(base: store)
     let reconciler = Reconciler(now: time, newID: newID, budget: TransactionBudget(bytes: plan.transactionBytes))
     let outcome: Reconciler.Outcome
-    do { outcome = try reconciler.run(services, placement: placement, in: &transaction) } catch { throw Violation(.consistency, "\(error)") }
+    do { outcome = try reconciler.run(services, placement: placement, in: &transaction) } catch {
+      throw Violation(.consistency, "\(error)")
+    }
     if let error = outcome.failed.values.first { throw Violation(.consistency, "\(error)") }
     for (service, wakeAt) in outcome.done { agenda.wake(service, at: wakeAt) }
     if let time = outcome.placeAgainAt { agenda.wakePlacement(at: time) }

@@ -3,7 +3,8 @@ import SimulationEngine
 
 extension RolloutSimulation {
   func addNode(_ number: Int) throws(Violation) {
-    var node = ClusterNode(id: NodeID("n\(number)"), roles: [.worker], description: NodeDescription(hostname: "n\(number)"))
+    var node = ClusterNode(
+      id: NodeID("n\(number)"), roles: [.worker], description: NodeDescription(hostname: "n\(number)"))
     node.labels = ["zone": ["a", "b"][number % 2]]
     if number % 10 == 2 { node.description.architecture = "arm64" }
     node.state = .ready
@@ -16,7 +17,9 @@ extension RolloutSimulation {
   func troubleComes() throws(Violation) {
     if isHealed { return }
     schedule(.trouble, after: random.int(in: 0...2 * plan.meanTroublePause))
-    guard let trouble = random.pick(plan.troubles), let node = random.pick(store.nodes.map(\.id)), let position = worker(node) else { return }
+    guard let trouble = random.pick(plan.troubles), let node = random.pick(store.nodes.map(\.id)),
+      let position = worker(node)
+    else { return }
     switch trouble {
     case .leaderDeath: loseLeader()
     case _ where leader == nil: return
@@ -28,7 +31,9 @@ extension RolloutSimulation {
   }
 
   private func drain(_ id: NodeID) throws(Violation) {
-    guard var node = store.node(id), node.availability == .active, store.nodes.filter({ $0.availability == .active }).count > 1 else { return }
+    guard var node = store.node(id), node.availability == .active,
+      store.nodes.filter({ $0.availability == .active }).count > 1
+    else { return }
     counts[.drain] += 1
     node.availability = .drain
     node.drainDeadline = random.chance(75) ? time + .seconds(random.int(in: 1...40)) : nil
@@ -79,7 +84,9 @@ extension RolloutSimulation {
   }
 
   func markDown(_ id: NodeID, _ absence: Int) throws(Violation) {
-    guard let position = worker(id), workers[position].absence == absence, !workers[position].isConnected, var node = store.node(id) else { return }
+    guard let position = worker(id), workers[position].absence == absence, !workers[position].isConnected,
+      var node = store.node(id)
+    else { return }
     guard leader != nil else { return schedule(.markDown(node: id, absence: absence), after: .seconds(2)) }
     counts[.nodeDown] += 1
     note("\(id) is down")
@@ -88,7 +95,9 @@ extension RolloutSimulation {
   }
 
   func comeBack(_ id: NodeID, _ absence: Int) throws(Violation) {
-    guard let position = worker(id), workers[position].absence == absence, !workers[position].isConnected, var node = store.node(id) else { return }
+    guard let position = worker(id), workers[position].absence == absence, !workers[position].isConnected,
+      var node = store.node(id)
+    else { return }
     guard leader != nil else { return schedule(.comeBack(node: id, absence: absence), after: .seconds(1)) }
     note("\(id) comes back")
     workers[position].isConnected = true

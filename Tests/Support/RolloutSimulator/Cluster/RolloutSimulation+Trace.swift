@@ -8,7 +8,9 @@ extension RolloutSimulation {
       if let new { note("  \(new.spec.name): \(Self.text(new))") } else { note("  \(old?.spec.name ?? "") is gone") }
     case .task(let old, let new):
       guard let task = new ?? old else { return }
-      note("  \(task.displayName)@\(task.revision) \(task.id): \(old.map(Self.text) ?? "new") → \(new.map(Self.text) ?? "gone")")
+      note(
+        "  \(task.displayName)@\(task.revision) \(task.id): \(old.map(Self.text) ?? "new") → \(new.map(Self.text) ?? "gone")"
+      )
     case .node: break
     }
   }
@@ -28,9 +30,11 @@ extension RolloutSimulation {
   }
 
   static func text(_ service: ClusterService) -> String {
-    var text = "revision \(service.revision) (\(service.spec.task.container.image)), others \(service.revisions.map(\.number)), \(service.spec.mode)"
+    var text =
+      "revision \(service.revision) (\(service.spec.task.container.image)), others \(service.revisions.map(\.number)), \(service.spec.mode)"
     if let rollout = service.rollout {
-      text += ", \(rollout.kind) \(rollout.from) to \(rollout.to) \(rollout.state), \(rollout.failures) failures \(rollout.failedTasks)"
+      text +=
+        ", \(rollout.kind) \(rollout.from) to \(rollout.to) \(rollout.state), \(rollout.failures) failures \(rollout.failedTasks)"
       if !rollout.message.isEmpty { text += " (\(rollout.message))" }
       text += ", \(Self.text(service.rolloutPolicy))"
     }

@@ -24,7 +24,9 @@ extension RolloutSimulation {
       task.readiness = HealthCheck(.tcp(port: 80))
       task.readiness?.startPeriod = random.pick([.zero, .zero, .seconds(8)]) ?? .zero
     }
-    if plan.usesConstraints, random.chance(50) { task.placement.constraints = ["node.labels.zone\(random.chance(50) ? "==" : "!=")a"] }
+    if plan.usesConstraints, random.chance(50) {
+      task.placement.constraints = ["node.labels.zone\(random.chance(50) ? "==" : "!=")a"]
+    }
     if plan.usesLimits, random.chance(50) { task.placement.maxPerNode = 3 }
     switch random.int(in: 0..<10) {
     case 0: task.restart.condition = .none
@@ -37,11 +39,13 @@ extension RolloutSimulation {
 
   private func policy(isRollback: Bool) -> UpdatePolicy {
     var policy = UpdatePolicy()
-    policy.parallelism = random.pick([.slots(1), .slots(1), .slots(2), .slots(3), .slots(0), .percent(50)]) ?? .slots(1)
+    policy.parallelism =
+      random.pick([.slots(1), .slots(1), .slots(2), .slots(3), .slots(0), .percent(50)]) ?? .slots(1)
     policy.delay = random.pick([.zero, .zero, .seconds(2), .seconds(7)]) ?? .zero
     policy.order = random.pick([nil, plan.usesLimits ? nil : .startFirst, .stopFirst]) ?? nil
     policy.monitor = random.pick([.zero, .seconds(1), .seconds(5), .seconds(5)]) ?? .zero
-    policy.failureAction = random.pick(isRollback ? [.pause, .proceed] : [.pause, .rollback, .rollback, .proceed]) ?? .pause
+    policy.failureAction =
+      random.pick(isRollback ? [.pause, .proceed] : [.pause, .rollback, .rollback, .proceed]) ?? .pause
     policy.maxFailureRatio = random.pick([0, 0, 0.3, 0.5]) ?? 0
     guard !isRollback else { return policy }
     switch plan.abandonsBlueGreen ? 2 : random.int(in: 0..<10) {

@@ -2,10 +2,11 @@ import ClusterModel
 import Orchestration
 package import SimulationEngine
 
-/// One run: services that are changed by users while tasks fail, nodes and leaders die, in virtual time, decided by one seed.
+/// One run: services that are changed by users while tasks fail, nodes and leaders die, in virtual time, decided by one
+/// seed.
 ///
-/// A phase of trouble is followed by one without, in which everything has to come to what was declared, and to rest. Each transaction of the
-/// leader's loops is judged.
+/// A phase of trouble is followed by one without, in which everything has to come to what was declared, and to rest.
+/// Each transaction of the leader's loops is judged.
 package final class RolloutSimulation {
   package let seed: UInt64
   package let plan: Plan
@@ -62,7 +63,9 @@ package final class RolloutSimulation {
     Timestamp(nanosecondsSinceEpoch: 1_000_000_000_000_000_000 + Int64(time) * 1000)
   }
 
-  static func virtualTime(_ time: Timestamp) -> VirtualTime { VirtualTime((time.nanosecondsSinceEpoch - 1_000_000_000_000_000_000) / 1000) }
+  static func virtualTime(_ time: Timestamp) -> VirtualTime {
+    VirtualTime((time.nanosecondsSinceEpoch - 1_000_000_000_000_000_000) / 1000)
+  }
 
   func schedule(_ event: Event, after delay: VirtualTime) { queue.schedule(event, at: now + delay) }
 

@@ -56,14 +56,18 @@ struct SimulatedTransaction: ReconcilerTransaction {
   private mutating func remove<Object: SimulatedObject>(
     _ object: Object, _ table: WritableKeyPath<SimulatedStore, [Object]>, _ key: Key
   ) throws {
-    guard let position = view[keyPath: table].firstIndex(where: { $0.id == object.id }) else { throw WarrenError(.conflict, "\(object.id) is gone") }
+    guard let position = view[keyPath: table].firstIndex(where: { $0.id == object.id }) else {
+      throw WarrenError(.conflict, "\(object.id) is gone")
+    }
     try check(object, current: view[keyPath: table][position])
     view[keyPath: table].remove(at: position)
     touch(key)
   }
 
   private func check<Object: SimulatedObject>(_ object: Object, current: Object?) throws {
-    guard current?.meta.version == object.meta.version else { throw WarrenError(.conflict, "\(object.id) was changed by someone else") }
+    guard current?.meta.version == object.meta.version else {
+      throw WarrenError(.conflict, "\(object.id) was changed by someone else")
+    }
   }
 
   private mutating func touch(_ key: Key) { if !touched.contains(key) { touched.append(key) } }

@@ -25,7 +25,11 @@ extension RolloutSimulation {
       } else {
         workers[position].containers.append(SimulatedContainer(task))
         let index = workers[position].containers.count - 1
-        if task.desiredState == .running { next(.begin, position, index, after: 0...1000) } else { stop(position, index) }
+        if task.desiredState == .running {
+          next(.begin, position, index, after: 0...1000)
+        } else {
+          stop(position, index)
+        }
       }
     }
   }
@@ -45,13 +49,18 @@ extension RolloutSimulation {
   /// Takes it into its published ports, or out of them.
   private func lead(_ position: Int, _ index: Int) {
     let isStandby = workers[position].containers[index].task.isStandby
-    if workers[position].containers[index].status.isStandby != isStandby { change(position, index) { $0.isStandby = isStandby } }
+    if workers[position].containers[index].status.isStandby != isStandby {
+      change(position, index) { $0.isStandby = isStandby }
+    }
   }
 
-  private func next(_ step: SimulatedContainer.Step, _ position: Int, _ index: Int, after delay: ClosedRange<VirtualTime>) {
+  private func next(
+    _ step: SimulatedContainer.Step, _ position: Int, _ index: Int, after delay: ClosedRange<VirtualTime>
+  ) {
     let worker = workers[position]
     let container = worker.containers[index]
-    schedule(.step(step, task: container.task.id, node: worker.id, epoch: container.epoch), after: random.int(in: delay))
+    schedule(
+      .step(step, task: container.task.id, node: worker.id, epoch: container.epoch), after: random.int(in: delay))
   }
 
   private func change(_ position: Int, _ index: Int, _ body: (inout TaskStatus) -> Void) {
@@ -62,7 +71,9 @@ extension RolloutSimulation {
   }
 
   func step(_ step: SimulatedContainer.Step, _ task: TaskID, _ node: NodeID, _ epoch: Int) {
-    guard let position = worker(node), let index = workers[position].position(of: task), workers[position].containers[index].epoch == epoch else {
+    guard let position = worker(node), let index = workers[position].position(of: task),
+      workers[position].containers[index].epoch == epoch
+    else {
       return
     }
     let container = workers[position].containers[index]
@@ -111,7 +122,8 @@ extension RolloutSimulation {
     switch fault {
     case .crashesSoon: next(.ended(.exited(code: code)), position, index, after: .milliseconds(1)...(.seconds(3)))
     case .crashesLater: next(.ended(.exited(code: code)), position, index, after: .seconds(2)...(.seconds(30)))
-    case .sometimesCrashes where random.chance(40): next(.ended(.exited(code: code)), position, index, after: .milliseconds(1)...(.seconds(8)))
+    case .sometimesCrashes where random.chance(40):
+      next(.ended(.exited(code: code)), position, index, after: .milliseconds(1)...(.seconds(8)))
     default: break
     }
   }
@@ -120,7 +132,8 @@ extension RolloutSimulation {
     let container = workers[position].containers[index]
     workers[position].containers[index].epoch += 1
     let ranFor = container.status.state == .running ? Duration.microseconds(now - container.ranFrom) : .zero
-    let decision = workers[position].containers[index].restarts.attemptEnded(outcome, ranFor: ranFor, policy: container.task.spec.restart, now: time)
+    let decision = workers[position].containers[index].restarts.attemptEnded(
+      outcome, ranFor: ranFor, policy: container.task.spec.restart, now: time)
     let exit =
       switch outcome {
       case .exited(let code): ExitStatus(code: code, reason: "exited with \(code)", at: time)

@@ -38,12 +38,14 @@ package struct TestAuthority: Sendable {
   }
 
   private static func certificate(
-    _ subject: DistinguishedName, _ key: P256.Signing.PrivateKey, issuer: DistinguishedName, _ issuerKey: P256.Signing.PrivateKey,
+    _ subject: DistinguishedName, _ key: P256.Signing.PrivateKey, issuer: DistinguishedName,
+    _ issuerKey: P256.Signing.PrivateKey,
     _ extensions: Certificate.Extensions
   ) throws -> Certificate {
     try Certificate(
       version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: Certificate.PublicKey(key.publicKey),
-      notValidBefore: Date().addingTimeInterval(-3600), notValidAfter: Date().addingTimeInterval(3600), issuer: issuer, subject: subject,
+      notValidBefore: Date().addingTimeInterval(-3600), notValidAfter: Date().addingTimeInterval(3600), issuer: issuer,
+      subject: subject,
       signatureAlgorithm: .ecdsaWithSHA256, extensions: extensions, issuerPrivateKey: Certificate.PrivateKey(issuerKey))
   }
 

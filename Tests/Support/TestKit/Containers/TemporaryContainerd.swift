@@ -51,7 +51,8 @@ package struct TemporaryContainerd: Sendable {
     configuration.withoutPlugins = withoutPlugins
     let daemon = try await ContainerdDaemon.find(configuration, logger: silence)
     let place = Place(
-      directory: directory, socketPath: daemon.socketPath, namespace: "warren-test-\(tag)", logDriver: BuiltProgram.path("warren"))
+      directory: directory, socketPath: daemon.socketPath, namespace: "warren-test-\(tag)",
+      logDriver: BuiltProgram.path("warren"))
     let supervisor = Task { try await daemon.run() }
     let result: Swift.Result<Result, any Error>
     do {
@@ -68,7 +69,8 @@ package struct TemporaryContainerd: Sendable {
     _ = await supervisor.result
     // The supervisor restarts a containerd that a request has crashed, so the test itself may not notice.
     let log = (try? String(contentsOfFile: directory + "/containerd.log", encoding: .utf8)) ?? ""
-    let panic = log.split(separator: "\n").drop { !$0.hasPrefix("panic: ") && !$0.hasPrefix("fatal error: ") }.prefix(12)
+    let panic = log.split(separator: "\n").drop { !$0.hasPrefix("panic: ") && !$0.hasPrefix("fatal error: ") }.prefix(
+      12)
     place.removeFiles()
     guard panic.isEmpty else { throw Crash(trace: panic.joined(separator: "\n")) }
     return try result.get()
@@ -76,7 +78,8 @@ package struct TemporaryContainerd: Sendable {
 
   /// Uses a containerd that another `with`, perhaps in another process, keeps running.
   package static func join<Result: Sendable>(
-    _ place: Place, registry: RegistryConfiguration = RegistryConfiguration(hostDirectories: []), logger: Logger = silence,
+    _ place: Place, registry: RegistryConfiguration = RegistryConfiguration(hostDirectories: []),
+    logger: Logger = silence,
     _ body: @Sendable (TemporaryContainerd) async throws -> Result
   ) async throws -> Result {
     let instance = try TemporaryContainerd(place, registry: registry, logger: logger)
@@ -89,7 +92,9 @@ package struct TemporaryContainerd: Sendable {
   }
 
   /// The busybox image, loaded.
-  package func busybox(command: [String] = ["/bin/sleep", "3600"], extra: [String: String] = [:]) async throws -> PreparedImage {
+  package func busybox(command: [String] = ["/bin/sleep", "3600"], extra: [String: String] = [:]) async throws
+    -> PreparedImage
+  {
     let image = try TestImage.busybox(name: "docker.io/library/busybox:test", command: command, extra: extra)
     _ = try await images.load(.pieces(of: image.ociArchive(), size: 1 << 20))
     return try await images.ensure("busybox:test")
@@ -117,7 +122,9 @@ extension TemporaryContainerd.Place {
   /// What is left when containerd has ended. Containers should be gone; those that are not are killed with their shims.
   fileprivate func removeFiles() {
     for process in (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? [] {
-      guard let pid = Int32(process), let command = FileManager.default.contents(atPath: "/proc/\(pid)/cmdline") else { continue }
+      guard let pid = Int32(process), let command = FileManager.default.contents(atPath: "/proc/\(pid)/cmdline") else {
+        continue
+      }
       let text = String(decoding: command, as: UTF8.self)
       if text.contains("containerd-shim"), text.contains(directory + "/") { kill(pid, SIGKILL) }
     }

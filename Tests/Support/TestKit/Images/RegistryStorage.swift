@@ -2,7 +2,8 @@ import Containerd
 import FoundationEssentials
 package import OCI
 
-/// Puts images straight into the directory of a `docker-registry` (package docker-registry, storage driver `filesystem`).
+/// Puts images straight into the directory of a `docker-registry` (package docker-registry, storage driver
+/// `filesystem`).
 package struct RegistryStorage: Sendable {
   package let root: String
 
@@ -28,7 +29,9 @@ package struct RegistryStorage: Sendable {
     return digest
   }
 
-  package func blobPath(_ digest: Digest) -> String { "\(root)/docker/registry/v2/blobs/sha256/\(digest.hex.prefix(2))/\(digest.hex)/data" }
+  package func blobPath(_ digest: Digest) -> String {
+    "\(root)/docker/registry/v2/blobs/sha256/\(digest.hex.prefix(2))/\(digest.hex)/data"
+  }
 
   private func put(blob bytes: [UInt8], _ digest: Digest) throws { try write(bytes, blobPath(digest)) }
 
@@ -42,7 +45,8 @@ package struct RegistryStorage: Sendable {
   }
 
   private func write(_ bytes: [UInt8], _ path: String) throws {
-    try FileManager.default.createDirectory(atPath: String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]), withIntermediateDirectories: true)
+    try FileManager.default.createDirectory(
+      atPath: String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]), withIntermediateDirectories: true)
     try Data(bytes).write(to: URL(filePath: path))
   }
 }

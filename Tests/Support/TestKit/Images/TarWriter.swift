@@ -5,10 +5,16 @@ package struct TarWriter {
   package init() {}
 
   package mutating func directory(_ path: String) { header(path, size: 0, type: "5", mode: 0o755, link: "") }
-  package mutating func symbolicLink(_ path: String, to target: String) { header(path, size: 0, type: "2", mode: 0o777, link: target) }
-  package mutating func hardLink(_ path: String, to target: String) { header(path, size: 0, type: "1", mode: 0o644, link: target) }
+  package mutating func symbolicLink(_ path: String, to target: String) {
+    header(path, size: 0, type: "2", mode: 0o777, link: target)
+  }
+  package mutating func hardLink(_ path: String, to target: String) {
+    header(path, size: 0, type: "1", mode: 0o644, link: target)
+  }
 
-  package mutating func file(_ path: String, _ content: [UInt8], mode: Int = 0o644) { entry(path, type: "0", content, mode: mode) }
+  package mutating func file(_ path: String, _ content: [UInt8], mode: Int = 0o644) {
+    entry(path, type: "0", content, mode: mode)
+  }
 
   /// Any type of entry with content, such as pax records (`x`) or GNU's long names (`L`).
   package mutating func entry(_ path: String, type: Unicode.Scalar, _ content: [UInt8], mode: Int = 0o644) {
@@ -22,7 +28,9 @@ package struct TarWriter {
 
   private mutating func header(_ path: String, size: Int, type: Unicode.Scalar, mode: Int, link: String) {
     var block = [UInt8](repeating: 0, count: 512)
-    func put(_ text: String, at offset: Int, _ width: Int) { block.replaceSubrange(offset..<offset + width, with: Self.field(text, width)) }
+    func put(_ text: String, at offset: Int, _ width: Int) {
+      block.replaceSubrange(offset..<offset + width, with: Self.field(text, width))
+    }
     func octal(_ value: Int, _ width: Int) -> String {
       let digits = String(value, radix: 8)
       return String(repeating: "0", count: max(0, width - 1 - digits.count)) + digits

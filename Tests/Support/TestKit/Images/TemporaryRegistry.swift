@@ -3,7 +3,8 @@ import Glibc
 import Subprocess
 import SystemPackage
 
-/// Debian's `docker-registry` on a free loopback port, for the duration of a test. Needs the packages docker-registry and, for passwords, apache2-utils.
+/// Debian's `docker-registry` on a free loopback port, for the duration of a test. Needs the packages docker-registry
+/// and, for passwords, apache2-utils.
 package struct TemporaryRegistry: Sendable {
   /// `127.0.0.1:port`
   package let address: String
@@ -24,7 +25,8 @@ package struct TemporaryRegistry: Sendable {
 
       """
     if let login {
-      let made = try await run(.name("htpasswd"), arguments: ["-Bbn", login.user, login.password], output: .string(limit: 4096))
+      let made = try await run(
+        .name("htpasswd"), arguments: ["-Bbn", login.user, login.password], output: .string(limit: 4096))
       try Data(made.standardOutput.utf8).write(to: URL(filePath: "\(directory)/htpasswd"))
       configuration += "auth: { htpasswd: { realm: warren-test, path: \(directory)/htpasswd } }\n"
     }
@@ -33,7 +35,8 @@ package struct TemporaryRegistry: Sendable {
     try Data(configuration.utf8).write(to: URL(filePath: "\(directory)/config.yml"))
     let registry = TemporaryRegistry(address: "127.0.0.1:\(port)", storage: RegistryStorage(root: "\(directory)/data"))
     let outcome = try await run(
-      .name("docker-registry"), arguments: ["serve", "\(directory)/config.yml"], input: .none, output: .discarded, error: .discarded
+      .name("docker-registry"), arguments: ["serve", "\(directory)/config.yml"], input: .none, output: .discarded,
+      error: .discarded
     ) { execution -> Result<R, any Error> in
       let result: Result<R, any Error>
       do {
@@ -54,7 +57,9 @@ package struct TemporaryRegistry: Sendable {
       defer { close(descriptor) }
       var target = sockaddr_in(loopback: port)
       let connected = withUnsafePointer(to: &target) { pointer in
-        pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0 }
+        pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+          connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0
+        }
       }
       if connected { return }
       try await Task.sleep(for: .milliseconds(20))

@@ -10,7 +10,9 @@ package struct TestImage: Sendable {
   package var layers: [[UInt8]]
   package var config: ImageConfig
 
-  package init(name: String, layers: [[UInt8]], command: [String], env: [String] = ["PATH=/bin"], platform: Platform = .current) {
+  package init(
+    name: String, layers: [[UInt8]], command: [String], env: [String] = ["PATH=/bin"], platform: Platform = .current
+  ) {
     self.name = name
     self.layers = layers
     config = ImageConfig(platform: platform)
@@ -19,19 +21,26 @@ package struct TestImage: Sendable {
     config.diffIDs = layers.map { Digest(of: $0) }
   }
 
-  /// Debian's static busybox (package busybox-static) with `sh`, `sleep` and the other usual names, a passwd and a group file.
+  /// Debian's static busybox (package busybox-static) with `sh`, `sleep` and the other usual names, a passwd and a
+  /// group file.
   /// - Parameter extra: files of a second layer, which makes the image's digest a test's own.
-  package static func busybox(name: String, command: [String] = ["/bin/sleep", "3600"], extra: [String: String] = [:]) throws -> TestImage {
+  package static func busybox(name: String, command: [String] = ["/bin/sleep", "3600"], extra: [String: String] = [:])
+    throws -> TestImage
+  {
     let program = Array(try Data(contentsOf: URL(filePath: "/bin/busybox")))
     var tar = TarWriter()
     for directory in ["bin", "etc", "tmp", "proc", "dev", "sys", "root"] { tar.directory(directory) }
     tar.file("bin/busybox", program, mode: 0o755)
     for applet in [
-      "sh", "sleep", "cat", "echo", "ls", "true", "false", "id", "env", "kill", "ps", "wget", "nc", "httpd", "touch", "head", "dd", "seq", "hostname",
+      "sh", "sleep", "cat", "echo", "ls", "true", "false", "id", "env", "kill", "ps", "wget", "nc", "httpd", "touch",
+      "head", "dd", "seq", "hostname",
     ] {
       tar.symbolicLink("bin/\(applet)", to: "busybox")
     }
-    tar.file("etc/passwd", Array("root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\nweb:x:1000:1000::/:/bin/sh\n".utf8))
+    tar.file(
+      "etc/passwd",
+      Array(
+        "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\nweb:x:1000:1000::/:/bin/sh\n".utf8))
     tar.file("etc/group", Array("root:x:0:\nnogroup:x:65534:\nweb:x:1000:\nextra:x:2000:web,root\n".utf8))
     var layers = [tar.finish()]
     if !extra.isEmpty {
@@ -47,7 +56,8 @@ package struct TestImage: Sendable {
   package var manifest: Manifest {
     let config = configBytes
     return Manifest(
-      mediaType: MediaType.ociManifest, config: Descriptor(mediaType: MediaType.ociConfig, digest: Digest(of: config), size: Int64(config.count)),
+      mediaType: MediaType.ociManifest,
+      config: Descriptor(mediaType: MediaType.ociConfig, digest: Digest(of: config), size: Int64(config.count)),
       layers: layers.map { Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: $0), size: Int64($0.count)) })
   }
 
@@ -55,11 +65,14 @@ package struct TestImage: Sendable {
 
   package var descriptor: Descriptor {
     let bytes = manifestBytes
-    return Descriptor(mediaType: MediaType.ociManifest, digest: Digest(of: bytes), size: Int64(bytes.count), platform: config.platform)
+    return Descriptor(
+      mediaType: MediaType.ociManifest, digest: Digest(of: bytes), size: Int64(bytes.count), platform: config.platform)
   }
 
   /// Everything of the image by digest.
-  package var blobs: [(digest: Digest, bytes: [UInt8])] { (layers + [configBytes, manifestBytes]).map { (Digest(of: $0), $0) } }
+  package var blobs: [(digest: Digest, bytes: [UInt8])] {
+    (layers + [configBytes, manifestBytes]).map { (Digest(of: $0), $0) }
+  }
 
   /// An OCI layout as a tar archive.
   package func ociArchive() -> [UInt8] {
@@ -112,7 +125,9 @@ extension AsyncThrowingStream where Element == [UInt8], Failure == any Error {
   /// The bytes in pieces, as they would arrive from a socket.
   package static func pieces(of bytes: [UInt8], size: Int = 65536) -> Self {
     AsyncThrowingStream { continuation in
-      for start in stride(from: 0, to: bytes.count, by: size) { continuation.yield(Array(bytes[start..<Swift.min(start + size, bytes.count)])) }
+      for start in stride(from: 0, to: bytes.count, by: size) {
+        continuation.yield(Array(bytes[start..<Swift.min(start + size, bytes.count)]))
+      }
       continuation.finish()
     }
   }

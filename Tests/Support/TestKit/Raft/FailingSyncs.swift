@@ -1,6 +1,7 @@
 import Foundation
 
-/// Makes `fdatasync` and `fsync` of a child process fail with EIO from some moment on. Needs the clang that comes with Swift.
+/// Makes `fdatasync` and `fsync` of a child process fail with EIO from some moment on. Needs the clang that comes with
+/// Swift.
 package final class FailingSyncs: Sendable {
   private let directory = NSTemporaryDirectory() + "warren-syncs-" + UUID().uuidString
   private var trigger: String { directory + "/fail" }

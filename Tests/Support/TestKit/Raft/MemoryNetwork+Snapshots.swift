@@ -3,7 +3,8 @@ import Raft
 import RaftTransport
 
 extension MemoryNetwork {
-  /// Carries the snapshot that a `.snapshot` message stands for, chunk by chunk. Ends when the way there is cut or somebody is gone.
+  /// Carries the snapshot that a `.snapshot` message stands for, chunk by chunk. Ends when the way there is cut or
+  /// somebody is gone.
   func transfer(_ message: Message, from member: MemberID) async {
     let sender = state.withLockedValue { $0.members[member]?.user }
     let isFirst = state.withLockedValue { $0.members[member]?.transfers.insert(message.to).inserted ?? false }

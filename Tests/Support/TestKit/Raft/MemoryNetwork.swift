@@ -4,8 +4,9 @@ import NIOConcurrencyHelpers
 package import Raft
 package import RaftTransport
 
-/// Carries messages between members of one process. What is lost, repeated and delayed is decided by a seed, for each direction of each
-/// pair by itself: it does not depend on which member sends first. Time stands still until `advance`; what is not delayed needs none.
+/// Carries messages between members of one process. What is lost, repeated and delayed is decided by a seed, for each
+/// direction of each pair by itself: it does not depend on which member sends first. Time stands still until `advance`;
+/// what is not delayed needs none.
 ///
 /// Users are called from one serial queue.
 package final class MemoryNetwork: Sendable {
@@ -51,7 +52,8 @@ package final class MemoryNetwork: Sendable {
 
   package func setFaults(_ faults: Faults) { state.withLockedValue { $0.wire.faults = faults } }
 
-  /// Nothing gets from one member to the other any more, also not what is under way. Nobody is told, as with a cable that is pulled.
+  /// Nothing gets from one member to the other any more, also not what is under way. Nobody is told, as with a cable
+  /// that is pulled.
   package func cut(_ from: MemberID, to: MemberID) { state.withLockedValue { $0.wire.cut(from, to: to) } }
 
   /// Cuts both directions between the two sides.
@@ -72,7 +74,8 @@ package final class MemoryNetwork: Sendable {
     let mourners = state.withLockedValue { state -> [any RaftTransportUser] in
       guard state.members.removeValue(forKey: member) != nil else { return [] }
       state.wire.forget(member)
-      return state.members.filter { $0.value.peers.contains(member) && !state.wire.isCut(member, $0.key) }.compactMap(\.value.user)
+      return state.members.filter { $0.value.peers.contains(member) && !state.wire.isCut(member, $0.key) }.compactMap(
+        \.value.user)
     }
     queue.async { for mourner in mourners { mourner.lost(member) } }
   }
@@ -92,7 +95,8 @@ package final class MemoryNetwork: Sendable {
   }
 
   func send(_ messages: [Message], from member: MemberID) {
-    let dropped = state.withLockedValue { state -> (user: (any RaftTransportUser)?, peers: Set<MemberID>, snapshots: [Message]) in
+    let dropped = state.withLockedValue {
+      state -> (user: (any RaftTransportUser)?, peers: Set<MemberID>, snapshots: [Message]) in
       guard let sender = state.members[member] else { return (nil, [], []) }
       let known = messages.filter { sender.peers.contains($0.to) }
       for message in known where message.kind != .snapshot { state.wire.add(message, from: member, at: state.now) }
@@ -110,7 +114,9 @@ package final class MemoryNetwork: Sendable {
       while true {
         let next = self.state.withLockedValue { state -> (user: any RaftTransportUser, messages: [Message])? in
           while let (sender, messages) = state.wire.next(at: state.now), let to = messages.first?.to {
-            if let receiver = state.members[to], receiver.peers.contains(sender), let user = receiver.user { return (user, messages) }
+            if let receiver = state.members[to], receiver.peers.contains(sender), let user = receiver.user {
+              return (user, messages)
+            }
           }
           return nil
         }
@@ -131,7 +137,9 @@ package final class MemoryTransport: RaftTransport {
     self.network = network
   }
 
-  package func attach(_ user: any RaftTransportUser) { network.state.withLockedValue { $0.members[member]?.user = user } }
+  package func attach(_ user: any RaftTransportUser) {
+    network.state.withLockedValue { $0.members[member]?.user = user }
+  }
   package func setPeers(_ peers: [MemberID: HostPort], former: [MemberID: HostPort]) {
     network.state.withLockedValue { $0.members[member]?.peers = Set(peers.keys).subtracting([member]) }
   }

@@ -57,7 +57,8 @@ struct MessageSchedule: Sendable {
   /// Takes out what comes next of what is due: everything that one member sent another until something else is due.
   mutating func next(at now: Duration) -> (from: MemberID, messages: [Message])? {
     guard let first = items.first, first.due <= now else { return nil }
-    let messages = items.prefix { $0.due <= now && $0.from == first.from && $0.message.to == first.message.to }.map(\.message)
+    let messages = items.prefix { $0.due <= now && $0.from == first.from && $0.message.to == first.message.to }.map(
+      \.message)
     items.removeFirst(messages.count)
     return (first.from, messages)
   }

@@ -35,7 +35,9 @@ package final class ManualClock: Clock {
     state.withLockedValue { state in state.sleepers.values.count { $0.until.offset - state.now.offset == time } }
   }
   /// How long until the first of them wakes.
-  package var nextWakeup: Duration? { state.withLockedValue { state in state.sleepers.values.map { $0.until.offset - state.now.offset }.min() } }
+  package var nextWakeup: Duration? {
+    state.withLockedValue { state in state.sleepers.values.map { $0.until.offset - state.now.offset }.min() }
+  }
   /// The same time as a moment of the world.
   package var timestamp: Timestamp { Timestamp(seconds: 1_000_000) + now.offset }
 

@@ -2,13 +2,17 @@ package import ClusterModel
 import Foundation
 import Worker
 
-/// A container engine with a network, in memory. It outlives the worker that uses it, as containerd does, and goes wrong where it is told to.
+/// A container engine with a network, in memory. It outlives the worker that uses it, as containerd does, and goes
+/// wrong where it is told to.
 ///
-/// A worker reaches it through the `FakeRuntime` of its life; that of an earlier life has no effect any more, like a process that was killed.
+/// A worker reaches it through the `FakeRuntime` of its life; that of an earlier life has no effect any more, like a
+/// process that was killed.
 package actor FakeEngine {
-  /// Where a call can be made to fail or to get stuck: before its first effect, between two, or after the last and before its answer.
+  /// Where a call can be made to fail or to get stuck: before its first effect, between two, or after the last and
+  /// before its answer.
   package enum Step: String, CaseIterable, Sendable {
-    case version, fetching, connecting, creating, created, starting, started, stopping, stopped, removing, disconnecting, removed, forgetting,
+    case version, fetching, connecting, creating, created, starting, started, stopping, stopped, removing,
+      disconnecting, removed, forgetting,
       forgotten, listing, recovering, sweeping, probing, publishing
   }
 
@@ -118,12 +122,15 @@ package actor FakeEngine {
 
   /// Everything that exists because of a task: what a clean node has none of.
   package var inventory: Set<String> {
-    Set(containers.map { "container \($0.key)" } + containers.filter { $0.value.network }.map { "network \($0.key)" } + logs.map { "logs \($0)" })
+    Set(
+      containers.map { "container \($0.key)" } + containers.filter { $0.value.network }.map { "network \($0.key)" }
+        + logs.map { "logs \($0)" })
   }
 
   /// Something of an earlier life that the journal does not know.
   package func leaveBehind(_ id: String, running: Bool) {
-    containers[id] = Container(network: true, process: running ? .running(pid: nextPid(), address: "10.0.0.9") : .created)
+    containers[id] = Container(
+      network: true, process: running ? .running(pid: nextPid(), address: "10.0.0.9") : .created)
   }
 
   private func nextPid() -> Int {
@@ -168,7 +175,9 @@ extension FakeEngine {
   func record(_ given: ContainerInputs, of container: String) throws {
     var seen: [String: String] = [:]
     for mount in given.mounts { seen[mount.target] = try String(contentsOfFile: mount.source, encoding: .utf8) }
-    for variable in given.env { seen[String(variable.prefix { $0 != "=" })] = String(variable.drop { $0 != "=" }.dropFirst()) }
+    for variable in given.env {
+      seen[String(variable.prefix { $0 != "=" })] = String(variable.drop { $0 != "=" }.dropFirst())
+    }
     seen["login"] = given.login?.password
     inputs[container] = seen
   }
@@ -192,7 +201,9 @@ extension FakeEngine {
 
   func start(_ container: TaskContainer, _ caller: Int) async throws -> Int {
     try await pass(.starting, caller)
-    guard case .created? = containers[container.id]?.process else { throw WarrenError(.notFound, "there is no container \(container.id) to start") }
+    guard case .created? = containers[container.id]?.process else {
+      throw WarrenError(.notFound, "there is no container \(container.id) to start")
+    }
     let pid = nextPid()
     containers[container.id]?.process = .running(pid: pid, address: container.task.status.address)
     starts[container.task.id, default: 0] += 1
@@ -258,7 +269,9 @@ extension FakeEngine {
 
   func list(_ caller: Int) async throws -> [RuntimeContainer] {
     try await pass(.listing, caller)
-    return containers.compactMap { id, container in container.process.map { RuntimeContainer(id: id, state: $0, origin: container.origin) } }
+    return containers.compactMap { id, container in
+      container.process.map { RuntimeContainer(id: id, state: $0, origin: container.origin) }
+    }
   }
 
   func publish(_ id: String, _ isPublished: Bool, _ caller: Int) async throws {

@@ -1,7 +1,8 @@
 package import ClusterModel
 import Worker
 
-/// A manager in memory, as a worker's session sees it: assigns tasks, takes reports as the real one does, and goes away when told to.
+/// A manager in memory, as a worker's session sees it: assigns tasks, takes reports as the real one does, and goes away
+/// when told to.
 package actor FakeManager: ManagerSession {
   private var assigned: [TaskID: ClusterTask] = [:]
   private var secrets: [NodeSecret] = []
@@ -66,7 +67,9 @@ package actor FakeManager: ManagerSession {
       if let before = saidInThisLife.updateValue(update.status, forKey: update.taskID), before != update.status,
         !before.mayBeFollowed(by: update.status), before.state != update.status.state
       {
-        violations.append("\(update.taskID) went from \(before.state) (\(before.attempt)) to \(update.status.state) (\(update.status.attempt))")
+        violations.append(
+          "\(update.taskID) went from \(before.state) (\(before.attempt)) to \(update.status.state) (\(update.status.attempt))"
+        )
       }
       take(update)
     }
@@ -95,7 +98,8 @@ package actor FakeManager: ManagerSession {
   /// Replaces the node's secrets.
   package func grant(_ granted: [NodeSecret]) {
     var assignment = Assignment()
-    assignment.secrets = Changes(updated: granted, removed: secrets.map(\.id).filter { !granted.map(\.id).contains($0) })
+    assignment.secrets = Changes(
+      updated: granted, removed: secrets.map(\.id).filter { !granted.map(\.id).contains($0) })
     secrets = granted
     stream?.yield(assignment)
   }

@@ -36,13 +36,17 @@ package struct FakeRuntime: ContainerRuntime {
   }
 
   package func start(_ container: TaskContainer) async throws -> Int { try await engine.start(container, life) }
-  package func probe(_ container: TaskContainer, _ check: HealthCheck, for role: Checkup.Role) async throws -> ProbeOutcome {
+  package func probe(_ container: TaskContainer, _ check: HealthCheck, for role: Checkup.Role) async throws
+    -> ProbeOutcome
+  {
     try await engine.probe(container, check, life)
   }
   package func run(_ hook: LifecycleHook, in container: TaskContainer) async throws -> ProbeOutcome {
     try await engine.probe(container, HealthCheck(.exec(hook.command)), life)
   }
-  package func exit(of container: TaskContainer) async throws -> ExitStatus { try await engine.exit(of: container.id, life) }
+  package func exit(of container: TaskContainer) async throws -> ExitStatus {
+    try await engine.exit(of: container.id, life)
+  }
   package func stop(_ container: TaskContainer) async throws -> ExitStatus? { try await engine.stop(container, life) }
   package func remove(_ containerID: String) async throws { try await engine.remove(containerID, life) }
   package func removeFiles(of task: TaskID) async throws {}
@@ -50,7 +54,9 @@ package struct FakeRuntime: ContainerRuntime {
   package func lastLines(of task: TaskID) async -> [String] { engine.lastLines }
   package func containers() async throws -> [RuntimeContainer] { try await engine.list(life) }
 
-  package func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws { try await engine.sweep(wanted, life) }
+  package func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws {
+    try await engine.sweep(wanted, life)
+  }
 
   package func collectImages(keeping needed: @Sendable () async -> Set<String>) -> String { "" }
 

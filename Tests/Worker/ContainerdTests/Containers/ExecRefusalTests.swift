@@ -5,12 +5,24 @@ import Testing
 
 @Suite struct ExecRefusalTests {
   @Test(arguments: [
-    (#"OCI runtime exec failed: exec failed: unable to start container process: exec: "nosuch": executable file not found in $PATH: unknown"#, 127),
-    (#"OCI runtime exec failed: exec failed: unable to start container process: exec: "/x": stat /x: no such file or directory: unknown"#, 127),
+    (
+      #"OCI runtime exec failed: exec failed: unable to start container process: exec: "nosuch": executable file not found in $PATH: unknown"#,
+      127
+    ),
+    (
+      #"OCI runtime exec failed: exec failed: unable to start container process: exec: "/x": stat /x: no such file or directory: unknown"#,
+      127
+    ),
     ("OCI runtime exec failed: executable file `nosuch` not found in $PATH: No such file or directory: unknown", 127),
-    (#"OCI runtime exec failed: exec failed: unable to start container process: exec: "/etc/passwd": permission denied: unknown"#, 126),
+    (
+      #"OCI runtime exec failed: exec failed: unable to start container process: exec: "/etc/passwd": permission denied: unknown"#,
+      126
+    ),
     ("OCI runtime exec failed: open executable: Permission denied: unknown", 126),
-    (#"OCI runtime exec failed: exec failed: unable to start container process: exec: "/tmp": is a directory: unknown"#, 126),
+    (
+      #"OCI runtime exec failed: exec failed: unable to start container process: exec: "/tmp": is a directory: unknown"#,
+      126
+    ),
     (
       #"OCI runtime exec failed: exec failed: unable to start container process: chdir to cwd ("/no") set in config.json failed: no such file or directory: unknown"#,
       126

@@ -64,7 +64,9 @@ import Testing
 
   @Test func failuresReachEveryoneAndAreNotKept() async throws {
     let pulls = SharedPulls()
-    await #expect(throws: WarrenError.self) { try await pulls.run("a", progress: { _ in }) { _ in throw WarrenError(.notFound, "no") } }
+    await #expect(throws: WarrenError.self) {
+      try await pulls.run("a", progress: { _ in }) { _ in throw WarrenError(.notFound, "no") }
+    }
     #expect(try await pulls.run("a", progress: { _ in }) { _ in Self.image } == Self.image)
   }
 
@@ -74,6 +76,7 @@ import Testing
     let c = Digest(of: [3])
     let second = Digest(of: Array("\(a) \(b)".utf8))
     #expect(Digest.chainIDs(of: [a, b, c]) == [a, second, Digest(of: Array("\(second) \(c)".utf8))])
-    #expect("\(Digest(of: Array("abc".utf8)))" == "sha256:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad")
+    #expect(
+      "\(Digest(of: Array("abc".utf8)))" == "sha256:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad")
   }
 }

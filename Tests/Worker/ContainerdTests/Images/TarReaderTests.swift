@@ -10,7 +10,8 @@ import Testing
     let reader = TarReader(AsyncThrowingStream.pieces(of: bytes, size: pieces))
     var lines: [String] = []
     while let entry = try await reader.next() {
-      let content = entry.kind == .file ? String(decoding: try await reader.readAll(limit: 1 << 20), as: UTF8.self) : entry.link
+      let content =
+        entry.kind == .file ? String(decoding: try await reader.readAll(limit: 1 << 20), as: UTF8.self) : entry.link
       lines.append("\(entry.kind) \(entry.path) \(content)")
     }
     return lines
@@ -84,7 +85,9 @@ import Testing
       for _ in 0..<Int.random(in: 1...4, using: &generator) {
         bytes[Int.random(in: 0..<bytes.count, using: &generator)] = .random(in: 0...255, using: &generator)
       }
-      if Bool.random(using: &generator) { bytes = Array(bytes.prefix(Int.random(in: 0...bytes.count, using: &generator))) }
+      if Bool.random(using: &generator) {
+        bytes = Array(bytes.prefix(Int.random(in: 0...bytes.count, using: &generator)))
+      }
       do { _ = try await Self.read(bytes) } catch is WarrenError {}
     }
   }

@@ -20,15 +20,21 @@ import Testing
     return limits
   }
 
-  private func record(_ text: String, second: Int64 = 0, stream: LogLine.Stream = .stdout, isComplete: Bool = true) -> [UInt8] {
+  private func record(_ text: String, second: Int64 = 0, stream: LogLine.Stream = .stdout, isComplete: Bool = true)
+    -> [UInt8]
+  {
     var result: [UInt8] = []
-    LogRecord.write(Array(text.utf8)[...], time: Timestamp(seconds: second).logText, stream: stream, isComplete: isComplete, to: &result)
+    LogRecord.write(
+      Array(text.utf8)[...], time: Timestamp(seconds: second).logText, stream: stream, isComplete: isComplete,
+      to: &result)
     return result
   }
 
   private func read(_ query: LogQuery = LogQuery()) async throws -> [String] {
     var result: [String] = []
-    for try await line in LogReader(directory: directory).lines(query) { result.append(String(decoding: line.bytes, as: UTF8.self)) }
+    for try await line in LogReader(directory: directory).lines(query) {
+      result.append(String(decoding: line.bytes, as: UTF8.self))
+    }
     return result
   }
 
@@ -41,7 +47,9 @@ import Testing
     formatter.locale = Locale(identifier: "en_US_POSIX")
     formatter.timeZone = TimeZone(identifier: "UTC")
     formatter.dateFormat = "yyyy-MM-dd'T'HH:mm:ss"
-    #expect(String(decoding: text, as: UTF8.self) == formatter.string(from: Date(timeIntervalSince1970: Double(seconds))) + ".123456789Z")
+    #expect(
+      String(decoding: text, as: UTF8.self) == formatter.string(from: Date(timeIntervalSince1970: Double(seconds)))
+        + ".123456789Z")
   }
 
   @Test func framingCutsLinesAnywhere() {
@@ -211,7 +219,8 @@ import Testing
   }
 
   @Test func theURIHasOneKey() {
-    let uri = LogDriver.uri(program: "/opt/my warren/bin/warren", directory: "/var/lib/warren/logs/a&b", limits: LogLimits())
+    let uri = LogDriver.uri(
+      program: "/opt/my warren/bin/warren", directory: "/var/lib/warren/logs/a&b", limits: LogLimits())
     #expect(uri == "binary:///opt/my%20warren/bin/warren?warren-log-driver=10000000,2,/var/lib/warren/logs/a%26b")
   }
 }

@@ -18,8 +18,10 @@ import Testing
 
   @Test func asksHelpers() async throws {
     let config = #"{"credHelpers":{"token.example":"fake"},"credsStore":"fake","auths":{"docker.io":{}}}"#
-    try await RegistryClientTests.temporary(["config.json": config, "bin/docker-credential-fake": Self.helper]) { directory async throws in
-      let credentials = DockerCredentials(path: "\(directory)/config.json", helperPath: "\(directory)/bin:/usr/bin:/bin")
+    try await RegistryClientTests.temporary(["config.json": config, "bin/docker-credential-fake": Self.helper]) {
+      directory async throws in
+      let credentials = DockerCredentials(
+        path: "\(directory)/config.json", helperPath: "\(directory)/bin:/usr/bin:/bin")
       #expect(try await credentials.credential(for: "hub.example") == .basic(user: "bob", password: "s"))
       #expect(try await credentials.credential(for: "docker.io") == .basic(user: "bob", password: "s"))
       #expect(try await credentials.credential(for: "token.example") == .identityToken("t"))
@@ -34,21 +36,30 @@ import Testing
     let hanging = "#!/bin/sh\nsleep 86400 &\necho $! >\"$0.pid\"\nwait\n"
     let talking = "#!/bin/sh\nwhile echo xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx; do :; done\n"
     let files = [
-      "config.json": #"{"credHelpers":{"a.example":"hanging","b.example":"talking"}}"#, "bin/docker-credential-hanging": hanging,
+      "config.json": #"{"credHelpers":{"a.example":"hanging","b.example":"talking"}}"#,
+      "bin/docker-credential-hanging": hanging,
       "bin/docker-credential-talking": talking,
     ]
     try await RegistryClientTests.temporary(files) { directory async throws in
       let path = "\(directory)/bin:/usr/bin:/bin"
-      let impatient = DockerCredentials(path: "\(directory)/config.json", helperPath: path, helperLimit: .milliseconds(500))
+      let impatient = DockerCredentials(
+        path: "\(directory)/config.json", helperPath: path, helperLimit: .milliseconds(500))
       let late = await #expect(throws: WarrenError.self) { try await impatient.credential(for: "a.example") }
-      #expect(late?.code == .deadlineExceeded && late?.message.contains("docker-credential-hanging did not answer for a.example") == true)
-      let pid = try #require(Int32(try String(contentsOfFile: "\(directory)/bin/docker-credential-hanging.pid", encoding: .utf8).filter(\.isNumber)))
+      #expect(
+        late?.code == .deadlineExceeded
+          && late?.message.contains("docker-credential-hanging did not answer for a.example") == true)
+      let pid = try #require(
+        Int32(
+          try String(contentsOfFile: "\(directory)/bin/docker-credential-hanging.pid", encoding: .utf8).filter(
+            \.isNumber)))
       try await eventually("what the helper started is gone") {
         try kill(pid, 0) != 0 || String(contentsOfFile: "/proc/\(pid)/stat", encoding: .utf8).contains(") Z ")
       }
       let patient = DockerCredentials(path: "\(directory)/config.json", helperPath: path, helperLimit: .seconds(600))
       let large = await #expect(throws: WarrenError.self) { try await patient.credential(for: "b.example") }
-      #expect(large?.message.contains("docker-credential-talking wrote more than 64 KiB for b.example") == true, "\(large?.message ?? "")")
+      #expect(
+        large?.message.contains("docker-credential-talking wrote more than 64 KiB for b.example") == true,
+        "\(large?.message ?? "")")
     }
   }
 
@@ -57,8 +68,11 @@ import Testing
     let hasty = "#!/bin/sh\necho '{\"Username\":\"bob\",\"Secret\":\"s\"}'\n"
     let files = ["config.json": #"{"credsStore":"hasty"}"#, "bin/docker-credential-hasty": hasty]
     try await RegistryClientTests.temporary(files) { directory async throws in
-      let credentials = DockerCredentials(path: "\(directory)/config.json", helperPath: "\(directory)/bin:/usr/bin:/bin")
-      #expect(try await credentials.credential(for: String(repeating: "x", count: 1 << 20)) == .basic(user: "bob", password: "s"))
+      let credentials = DockerCredentials(
+        path: "\(directory)/config.json", helperPath: "\(directory)/bin:/usr/bin:/bin")
+      #expect(
+        try await credentials.credential(for: String(repeating: "x", count: 1 << 20))
+          == .basic(user: "bob", password: "s"))
     }
   }
 
@@ -74,7 +88,9 @@ import Testing
       #expect(try await credentials.credential(for: "r.example:5000") == .basic(user: "u", password: "p"))
       #expect(try await credentials.credential(for: "r.example") == nil)
       await #expect(throws: WarrenError.self) { try await credentials.credential(for: "bad.example") }
-      await #expect(throws: WarrenError.self) { try await DockerCredentials(path: "\(directory)/garbage.json").credential(for: "x") }
+      await #expect(throws: WarrenError.self) {
+        try await DockerCredentials(path: "\(directory)/garbage.json").credential(for: "x")
+      }
       #expect(try await DockerCredentials(path: "\(directory)/none.json").credential(for: "x") == nil)
     }
   }
@@ -85,11 +101,14 @@ import Testing
     let tokens = [entry("\(hub)access-token", "access"), entry("\(hub)refresh-token", "refresh")]
     let all = tokens + [entry("docker.io", "old"), entry(hub, "bob")]
     let files = [
-      "tokens.json": "{\"auths\":{\(tokens.joined(separator: ","))}}", "all.json": "{\"auths\":{\(all.joined(separator: ","))}}",
+      "tokens.json": "{\"auths\":{\(tokens.joined(separator: ","))}}",
+      "all.json": "{\"auths\":{\(all.joined(separator: ","))}}",
     ]
     try await RegistryClientTests.temporary(files) { directory async throws in
       #expect(try await DockerCredentials(path: "\(directory)/tokens.json").credential(for: "docker.io") == nil)
-      #expect(try await DockerCredentials(path: "\(directory)/all.json").credential(for: "docker.io") == .basic(user: "bob", password: "p"))
+      #expect(
+        try await DockerCredentials(path: "\(directory)/all.json").credential(for: "docker.io")
+          == .basic(user: "bob", password: "p"))
     }
   }
 

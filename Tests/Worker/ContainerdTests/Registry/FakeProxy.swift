@@ -15,7 +15,9 @@ final class FakeProxy: Sendable {
   }
 
   /// - Parameter answer: its first line; other than 200 for a proxy that refuses.
-  static func with(to target: Int, answer: String = "HTTP/1.1 200 OK", _ body: (FakeProxy) async throws -> Void) async throws {
+  static func with(to target: Int, answer: String = "HTTP/1.1 200 OK", _ body: (FakeProxy) async throws -> Void)
+    async throws
+  {
     let recorded = NIOLockedValueBox<[String]>([])
     let channel = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
       .childChannelInitializer { channel in
@@ -55,7 +57,9 @@ final class FakeProxy: Sendable {
       let reply = ByteBuffer(string: "\(answer)\r\nContent-Length: 0\r\n\r\n")
       guard answer.contains(" 200 ") else { return client.writeAndFlush(reply, promise: nil) }
       ClientBootstrap(group: client.eventLoop)
-        .channelInitializer { server in server.eventLoop.makeCompletedFuture { try server.pipeline.syncOperations.addHandler(Glue(to: client)) } }
+        .channelInitializer { server in
+          server.eventLoop.makeCompletedFuture { try server.pipeline.syncOperations.addHandler(Glue(to: client)) }
+        }
         .connect(host: "127.0.0.1", port: target)
         .assumeIsolated().whenComplete { result in
           guard case .success(let server) = result else { return client.close(promise: nil) }
@@ -73,7 +77,9 @@ final class FakeProxy: Sendable {
 
     init(to other: any Channel) { self.other = other }
 
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) { other.writeAndFlush(unwrapInboundIn(data), promise: nil) }
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+      other.writeAndFlush(unwrapInboundIn(data), promise: nil)
+    }
     func channelInactive(context: ChannelHandlerContext) { other.close(promise: nil) }
   }
 }

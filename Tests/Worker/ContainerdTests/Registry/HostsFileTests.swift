@@ -26,7 +26,8 @@ import Testing
         override_path = true
       """
     let endpoints = try HostsFile.endpoints(text, path: "/certs/x/hosts.toml", registry: "registry.example.com")
-    #expect(endpoints.map(\.authority) == ["mirror-b.local:5000", "mirror-a.local", "odd.local", "registry.example.com"])
+    #expect(
+      endpoints.map(\.authority) == ["mirror-b.local:5000", "mirror-a.local", "odd.local", "registry.example.com"])
     #expect(endpoints.map(\.scheme) == [.https, .http, .https, .https])
     #expect(endpoints.map(\.path) == ["/v2", "/cache/v2", "/weird/path", "/v2"])
     #expect(endpoints.map(\.mirrorOf) == ["registry.example.com", "registry.example.com", "registry.example.com", nil])
@@ -55,7 +56,10 @@ import Testing
   /// containerd's own example.
   @Test func dockerHubIsFoundByItsShortName() throws {
     let text = "server = \"https://docker.io\"\n[host.\"https://registry-1.docker.io\"]\n"
-    #expect(try HostsFile.endpoints(text, path: "/c/hosts.toml", registry: "docker.io").map(\.authority) == ["registry-1.docker.io"])
+    #expect(
+      try HostsFile.endpoints(text, path: "/c/hosts.toml", registry: "docker.io").map(\.authority) == [
+        "registry-1.docker.io"
+      ])
   }
 
   @Test(arguments: [
@@ -67,13 +71,19 @@ import Testing
     ("[host.\"https://x\"]\nskip_verify = \"yes\"", "neither true nor false"),
   ])
   func refuses(text: String, reason: String) {
-    let error = #expect(throws: WarrenError.self) { try HostsFile.endpoints(text, path: "/c/hosts.toml", registry: "r") }
-    #expect(error?.message.contains(reason) == true && error?.message.hasPrefix("/c/hosts.toml") == true, "\(error?.message ?? "accepted")")
+    let error = #expect(throws: WarrenError.self) {
+      try HostsFile.endpoints(text, path: "/c/hosts.toml", registry: "r")
+    }
+    #expect(
+      error?.message.contains(reason) == true && error?.message.hasPrefix("/c/hosts.toml") == true,
+      "\(error?.message ?? "accepted")")
   }
 
   @Test(arguments: [
-    ("docker.io", "https", "registry-1.docker.io"), ("ghcr.io", "https", "ghcr.io"), ("localhost:5000", "http", "localhost:5000"),
-    ("127.0.0.1", "http", "127.0.0.1"), ("127.evil.example", "https", "127.evil.example"), ("[::1]:5000", "http", "[::1]:5000"),
+    ("docker.io", "https", "registry-1.docker.io"), ("ghcr.io", "https", "ghcr.io"),
+    ("localhost:5000", "http", "localhost:5000"),
+    ("127.0.0.1", "http", "127.0.0.1"), ("127.evil.example", "https", "127.evil.example"),
+    ("[::1]:5000", "http", "[::1]:5000"),
     ("localhost:443", "https", "localhost:443"), ("192.168.1.2:5000", "https", "192.168.1.2:5000"),
   ])
   func choosesTheScheme(registry: String, scheme: String, authority: String) {
@@ -83,13 +93,17 @@ import Testing
 
   @Test func findsTheDirectoryOfARegistry() async throws {
     let files = [
-      "a/host_5000_/hosts.toml": "server = \"http://one\"", "a/_default/hosts.toml": "server = \"http://default\"", "b/plain.example/ca.crt": "",
+      "a/host_5000_/hosts.toml": "server = \"http://one\"", "a/_default/hosts.toml": "server = \"http://default\"",
+      "b/plain.example/ca.crt": "",
     ]
     try await RegistryClientTests.temporary(files) { directory async throws in
       let configuration = RegistryConfiguration(hostDirectories: ["\(directory)/b", "\(directory)/a"])
       #expect(try configuration.endpoints(for: "host:5000").map(\.authority) == ["one"])
       #expect(try configuration.endpoints(for: "other.example").map(\.authority) == ["default"])
-      #expect(try configuration.endpoints(for: "plain.example").map(\.tls.authorities) == [["\(directory)/b/plain.example/ca.crt"]])
+      #expect(
+        try configuration.endpoints(for: "plain.example").map(\.tls.authorities) == [
+          ["\(directory)/b/plain.example/ca.crt"]
+        ])
     }
   }
 
@@ -97,7 +111,8 @@ import Testing
     let header = #"Bearer realm="https://auth.example/token?a=b",service="r,s", scope="a\"b", Basic realm=x"#
     #expect(
       AuthChallenge.parse(header) == [
-        AuthChallenge(scheme: "bearer", parameters: ["realm": "https://auth.example/token?a=b", "service": "r,s", "scope": "a\"b"]),
+        AuthChallenge(
+          scheme: "bearer", parameters: ["realm": "https://auth.example/token?a=b", "service": "r,s", "scope": "a\"b"]),
         AuthChallenge(scheme: "basic", parameters: ["realm": "x"]),
       ])
     #expect(AuthChallenge.parse("").isEmpty && AuthChallenge.parse("=,\"").isEmpty)
@@ -113,7 +128,8 @@ import Testing
   }
 
   @Test(arguments: [
-    ("https://b.example/x", "https://b.example/x"), ("/x?y", "https://a.example:8443/x?y"), ("//c.example/x", "https://c.example/x"),
+    ("https://b.example/x", "https://b.example/x"), ("/x?y", "https://a.example:8443/x?y"),
+    ("//c.example/x", "https://c.example/x"),
     ("x", "https://a.example:8443/v2/x"),
   ])
   func resolvesRedirects(location: String, expected: String) {

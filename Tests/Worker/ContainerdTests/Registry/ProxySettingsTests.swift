@@ -12,7 +12,8 @@ import Testing
     #expect(try Self.host("http://r.example/v2", ["HTTPS_PROXY": "http://p:3128"]) == nil)
     #expect(try Self.host("http://r.example:5000/v2", ["http_proxy": "P.example:8080/"]) == "p.example:8080")
     #expect(try Self.host("https://r.example", ["HTTPS_PROXY": "a:1", "https_proxy": "b:2"]) == "a:1")
-    #expect(try Self.host("https://r.example", ["HTTPS_PROXY": "", "https_proxy": "http://[fd00::1]:2"]) == "fd00::1:2")
+    #expect(
+      try Self.host("https://r.example", ["HTTPS_PROXY": "", "https_proxy": "http://[fd00::1]:2"]) == "fd00::1:2")
     #expect(try Self.host("https://r.example", [:]) == nil)
   }
 
@@ -27,17 +28,21 @@ import Testing
   }
 
   @Test(arguments: [
-    ("r.example", "r.example"), ("r.example", "other, R.EXAMPLE"), ("a.r.example:5000", "r.example"), ("a.r.example", ".r.example"),
-    ("a.r.example", "*.r.example"), ("r.example", "*"), ("r.example:5000", "r.example:5000"), ("r.example", "r.example:443"),
+    ("r.example", "r.example"), ("r.example", "other, R.EXAMPLE"), ("a.r.example:5000", "r.example"),
+    ("a.r.example", ".r.example"),
+    ("a.r.example", "*.r.example"), ("r.example", "*"), ("r.example:5000", "r.example:5000"),
+    ("r.example", "r.example:443"),
     ("10.1.2.3", "10.0.0.0/8"),
-    ("10.1.2.3:5000", "10.1.2.3"), ("[fd00::1]:5000", "fd00::/8"), ("localhost:5000", ""), ("127.0.0.1:5000", ""), ("[::1]:5000", ""),
+    ("10.1.2.3:5000", "10.1.2.3"), ("[fd00::1]:5000", "fd00::/8"), ("localhost:5000", ""), ("127.0.0.1:5000", ""),
+    ("[::1]:5000", ""),
   ])
   func exceptionsAreAskedDirectly(authority: String, exceptions: String) throws {
     #expect(try Self.host("https://\(authority)/v2/", ["HTTPS_PROXY": "p:1", "no_proxy": exceptions]) == nil)
   }
 
   @Test(arguments: [
-    ("r.example", ".r.example"), ("xr.example", "r.example"), ("r.example:5000", "r.example:443"), ("11.1.2.3", "10.0.0.0/8"),
+    ("r.example", ".r.example"), ("xr.example", "r.example"), ("r.example:5000", "r.example:443"),
+    ("11.1.2.3", "10.0.0.0/8"),
     ("r.example", "10.0.0.0/8"),
     ("r.example", "example.r,,"), ("10.1.2.3", "10.0.0.0/99"),
   ])

@@ -13,14 +13,21 @@ import Testing
   }
 
   /// Wants a token; gives one to anybody, or to bob only.
-  @Sendable private static func tokenServer(_ request: FakeRegistry.Request, _ address: String, needsLogin: Bool) -> FakeRegistry.Response {
+  @Sendable private static func tokenServer(_ request: FakeRegistry.Request, _ address: String, needsLogin: Bool)
+    -> FakeRegistry.Response
+  {
     if request.path == "/token" {
-      if needsLogin, request.authorization != basic { return .json(.unauthorized, #"{"details":"incorrect username or password"}"#) }
+      if needsLogin, request.authorization != basic {
+        return .json(.unauthorized, #"{"details":"incorrect username or password"}"#)
+      }
       return .json(.ok, #"{"token":"t-\#(needsLogin ? "bob" : "anyone")"}"#)
     }
     guard request.authorization == (needsLogin ? "Bearer t-bob" : "Bearer t-anyone") else {
-      let challenge = #"Bearer realm="http://\#(address)/token",service="fake, registry",scope="repository:team/app:pull""#
-      return .json(.unauthorized, #"{"errors":[{"code":"UNAUTHORIZED","message":"authentication required"}]}"#, ["WWW-Authenticate": challenge])
+      let challenge =
+        #"Bearer realm="http://\#(address)/token",service="fake, registry",scope="repository:team/app:pull""#
+      return .json(
+        .unauthorized, #"{"errors":[{"code":"UNAUTHORIZED","message":"authentication required"}]}"#,
+        ["WWW-Authenticate": challenge])
     }
     return request.path.contains("/manifests/") ? RegistryClientTests.served : .init(body: [1, 2, 3])
   }
@@ -33,7 +40,9 @@ import Testing
         try await client.download(blob, of: reference, into: MemorySink())
       }
       let tokens = server.requests.filter { $0.path == "/token" }
-      #expect(tokens.map(\.uri) == ["/token?service=fake%2C%20registry&scope=repository%3Ateam%2Fapp%3Apull&client_id=warren"])
+      #expect(
+        tokens.map(\.uri) == ["/token?service=fake%2C%20registry&scope=repository%3Ateam%2Fapp%3Apull&client_id=warren"]
+      )
       #expect(server.requests.count == 4)
     }
   }
@@ -41,12 +50,14 @@ import Testing
   @Test func exchangesCredentialsForAToken() async throws {
     try await FakeRegistry.with({ Self.tokenServer($0, $1, needsLogin: true) }) { server in
       try await RegistryClientTests.temporary(["config.json": Self.config(server.address)]) { directory in
-        try await RegistryClientTests.client(for: server, { $0.dockerConfigPath = "\(directory)/config.json" }) { client, reference, _ in
+        try await RegistryClientTests.client(for: server, { $0.dockerConfigPath = "\(directory)/config.json" }) {
+          client, reference, _ in
           _ = try await client.resolve(reference)
         }
       }
       let error = await #expect(throws: WarrenError.self) {
-        try await RegistryClientTests.client(for: server) { client, reference, _ in try await client.resolve(reference) }
+        try await RegistryClientTests.client(for: server) { client, reference, _ in try await client.resolve(reference)
+        }
       }
       #expect(error?.code == .unauthenticated && error?.message.contains("incorrect username or password") == true)
     }
@@ -60,8 +71,11 @@ import Testing
       }
       return Self.tokenServer(request, address, needsLogin: true)
     }) { server in
-      try await RegistryClientTests.temporary(["config.json": #"{"auths":{"\#(server.address)":{"identitytoken":"id/1"}}}"#]) { directory in
-        try await RegistryClientTests.client(for: server, { $0.dockerConfigPath = "\(directory)/config.json" }) { client, reference, _ in
+      try await RegistryClientTests.temporary([
+        "config.json": #"{"auths":{"\#(server.address)":{"identitytoken":"id/1"}}}"#
+      ]) { directory in
+        try await RegistryClientTests.client(for: server, { $0.dockerConfigPath = "\(directory)/config.json" }) {
+          client, reference, _ in
           _ = try await client.resolve(reference)
         }
       }
@@ -74,12 +88,14 @@ import Testing
         ? RegistryClientTests.served : .json(.unauthorized, "{}", ["WWW-Authenticate": #"Basic realm="x""#])
     }) { server in
       try await RegistryClientTests.temporary(["config.json": Self.config(server.address)]) { directory in
-        try await RegistryClientTests.client(for: server, { $0.dockerConfigPath = "\(directory)/config.json" }) { client, reference, _ in
+        try await RegistryClientTests.client(for: server, { $0.dockerConfigPath = "\(directory)/config.json" }) {
+          client, reference, _ in
           _ = try await client.resolve(reference)
         }
       }
       let error = await #expect(throws: WarrenError.self) {
-        try await RegistryClientTests.client(for: server) { client, reference, _ in try await client.resolve(reference) }
+        try await RegistryClientTests.client(for: server) { client, reference, _ in try await client.resolve(reference)
+        }
       }
       #expect(error?.code == .unauthenticated)
       #expect(error?.message.contains("Check the image's name") == true)
@@ -89,15 +105,20 @@ import Testing
   @Test func keepsCredentialsFromOtherHosts() async throws {
     try await FakeRegistry.with({ _, _ in .init(body: [1, 2, 3]) }) { storage in
       try await FakeRegistry.with({ request, address in
-        guard request.authorization == Self.basic else { return .json(.unauthorized, "{}", ["WWW-Authenticate": #"Basic realm="x""#]) }
+        guard request.authorization == Self.basic else {
+          return .json(.unauthorized, "{}", ["WWW-Authenticate": #"Basic realm="x""#])
+        }
         return request.uri.hasSuffix("?moved")
           ? .init(status: .temporaryRedirect, headers: ["Location": "http://\(storage.address)/data"])
           : .init(status: .found, headers: ["Location": "\(request.path)?moved"])
       }) { server in
         try await RegistryClientTests.temporary(["config.json": Self.config(server.address)]) { directory in
           let sink = MemorySink()
-          try await RegistryClientTests.client(for: server, { $0.dockerConfigPath = "\(directory)/config.json" }) { client, reference, _ in
-            try await client.download(Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: [1, 2, 3]), size: 3), of: reference, into: sink)
+          try await RegistryClientTests.client(for: server, { $0.dockerConfigPath = "\(directory)/config.json" }) {
+            client, reference, _ in
+            try await client.download(
+              Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: [1, 2, 3]), size: 3), of: reference,
+              into: sink)
           }
           #expect(sink.bytes == [1, 2, 3])
         }
@@ -118,7 +139,8 @@ import Testing
               x-key = "k"
           """
         try await RegistryClientTests.temporary(["\(server.address)/hosts.toml": hosts]) { directory in
-          try await RegistryClientTests.client(for: server, { $0.hostDirectories = [directory] }) { client, reference, _ in
+          try await RegistryClientTests.client(for: server, { $0.hostDirectories = [directory] }) {
+            client, reference, _ in
             _ = try await client.resolve(reference)
           }
         }
@@ -135,14 +157,17 @@ import Testing
     let descriptor = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: blob), size: Int64(blob.count))
     let serve: @Sendable (FakeRegistry.Request, Int?) -> FakeRegistry.Response = { request, cut in
       let start = request.headers.first(name: "Range").flatMap { Int($0.dropFirst(6).dropLast()) }
-      return .init(status: start == nil ? .ok : .partialContent, body: Array(blob[(start ?? 0)...]), cutAfter: start == nil ? cut : nil)
+      return .init(
+        status: start == nil ? .ok : .partialContent, body: Array(blob[(start ?? 0)...]),
+        cutAfter: start == nil ? cut : nil)
     }
     try await FakeRegistry.with({ request, _ in serve(request, nil) }) { server in
       try await FakeRegistry.with({ request, _ in serve(request, 100_000) }) { mirror in
         let hosts = "server = \"http://\(server.address)\"\n[host.\"http://\(mirror.address)\"]\n"
         try await RegistryClientTests.temporary(["\(server.address)/hosts.toml": hosts]) { directory in
           let sink = MemorySink()
-          try await RegistryClientTests.client(for: server, { $0.hostDirectories = [directory] }) { client, reference, _ in
+          try await RegistryClientTests.client(for: server, { $0.hostDirectories = [directory] }) {
+            client, reference, _ in
             try await client.download(descriptor, of: reference, into: sink)
           }
           #expect(sink.bytes.count == blob.count && Digest(of: sink.bytes) == descriptor.digest)

@@ -10,7 +10,8 @@ import Testing
   static let manifest = Array(
     #"{"schemaVersion":2,"mediaType":"application/vnd.oci.image.manifest.v1+json","config":{},"layers":[]}"#.utf8)
   static let served: FakeRegistry.Response = .init(
-    headers: ["Content-Type": MediaType.ociManifest, "Docker-Content-Digest": "\(Digest(of: manifest))"], body: manifest)
+    headers: ["Content-Type": MediaType.ociManifest, "Docker-Content-Digest": "\(Digest(of: manifest))"], body: manifest
+  )
 
   /// Runs `body` with a client for `server`, recording pauses instead of waiting.
   static func client<R: Sendable>(
@@ -20,7 +21,9 @@ import Testing
     var configuration = RegistryConfiguration(hostDirectories: [])
     configure(&configuration)
     let pauses = NIOLockedValueBox<[Duration]>([])
-    return try await RegistryClient.withClient(for: server.address, configuration, pause: { pause in pauses.withLockedValue { $0.append(pause) } }) {
+    return try await RegistryClient.withClient(
+      for: server.address, configuration, pause: { pause in pauses.withLockedValue { $0.append(pause) } }
+    ) {
       try await body($0, try ImageReference("\(server.address)/team/app:1"), pauses)
     }
   }
@@ -30,9 +33,12 @@ import Testing
     defer { try? FileManager.default.removeItem(atPath: directory) }
     for (name, text) in files {
       let path = "\(directory)/\(name)"
-      try FileManager.default.createDirectory(atPath: (path as NSString).deletingLastPathComponent, withIntermediateDirectories: true)
+      try FileManager.default.createDirectory(
+        atPath: (path as NSString).deletingLastPathComponent, withIntermediateDirectories: true)
       try text.write(toFile: path, atomically: true, encoding: .utf8)
-      if name.hasPrefix("bin/") { try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: path) }
+      if name.hasPrefix("bin/") {
+        try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: path)
+      }
     }
     try await body(directory)
   }
@@ -58,7 +64,10 @@ import Testing
   @Test func resolvesATag() async throws {
     try await FakeRegistry.with({ _, _ in Self.served }) { server in
       let fetched = try await Self.client(for: server) { client, reference, _ in try await client.resolve(reference) }
-      #expect(fetched.descriptor == Descriptor(mediaType: MediaType.ociManifest, digest: Digest(of: Self.manifest), size: Int64(Self.manifest.count)))
+      #expect(
+        fetched.descriptor
+          == Descriptor(
+            mediaType: MediaType.ociManifest, digest: Digest(of: Self.manifest), size: Int64(Self.manifest.count)))
       #expect(fetched.bytes == Self.manifest)
       #expect(server.requests.map(\.uri) == ["/v2/team/app/manifests/1"])
       #expect(server.requests[0].headers.first(name: "Accept")?.contains(MediaType.dockerIndex) == true)
@@ -66,7 +75,8 @@ import Testing
   }
 
   @Test func passesOnTheRegistrysWords() async throws {
-    let answer = FakeRegistry.Response.json(.notFound, #"{"errors":[{"code":"MANIFEST_UNKNOWN","message":"manifest unknown","detail":{}}]}"#)
+    let answer = FakeRegistry.Response.json(
+      .notFound, #"{"errors":[{"code":"MANIFEST_UNKNOWN","message":"manifest unknown","detail":{}}]}"#)
     try await FakeRegistry.with({ _, _ in answer }) { server in
       let error = await #expect(throws: WarrenError.self) {
         try await Self.client(for: server) { client, reference, _ in try await client.resolve(reference) }
@@ -98,7 +108,9 @@ import Testing
   }
 
   @Test func givesUpAfterBoundedAttempts() async throws {
-    try await FakeRegistry.with({ _, _ in .json(.serviceUnavailable, #"{"errors":[{"code":"UNAVAILABLE","message":"down for repairs"}]}"#) }) {
+    try await FakeRegistry.with({ _, _ in
+      .json(.serviceUnavailable, #"{"errors":[{"code":"UNAVAILABLE","message":"down for repairs"}]}"#)
+    }) {
       server in
       let error = await #expect(throws: WarrenError.self) {
         try await Self.client(for: server) { client, reference, _ in try await client.resolve(reference) }
@@ -129,7 +141,9 @@ import Testing
       let hosts = "server = \"https://\(server.address)\"\n[host.\"http://\(server.address)\"]\n"
       try await Self.temporary(["\(server.address)/hosts.toml": hosts]) { directory async throws in
         let error = await #expect(throws: WarrenError.self) {
-          try await Self.client(for: server, { $0.hostDirectories = [directory] }) { client, reference, _ in try await client.resolve(reference) }
+          try await Self.client(for: server, { $0.hostDirectories = [directory] }) { client, reference, _ in
+            try await client.resolve(reference)
+          }
         }
         #expect(error?.code == .notFound && server.requests.count > 1, "\(error?.message ?? "")")
       }
@@ -147,7 +161,9 @@ import Testing
         let error = await #expect(throws: WarrenError.self) {
           try await Self.client(for: server) { client, reference, _ in try await client.resolve(reference) }
         }
-        #expect(error?.code == .unavailable && error?.message.contains("127.0.0.1:65536") == true && server.requests.count == 1)
+        #expect(
+          error?.code == .unavailable && error?.message.contains("127.0.0.1:65536") == true
+            && server.requests.count == 1)
       }
     }
   }
@@ -156,14 +172,17 @@ import Testing
     try await FakeRegistry.with({ _, _ in Self.served }) { server in
       let other = Digest(of: [1, 2, 3])
       let error = await #expect(throws: WarrenError.self) {
-        try await Self.client(for: server) { client, reference, _ in try await client.resolve(reference.pinned(to: other)) }
+        try await Self.client(for: server) { client, reference, _ in
+          try await client.resolve(reference.pinned(to: other))
+        }
       }
       #expect(error?.code == .dataLoss)
     }
   }
 
   @Test func refusesAHugeManifest() async throws {
-    let huge = FakeRegistry.Response(headers: ["Content-Type": MediaType.ociManifest], body: [UInt8](repeating: 32, count: 4 << 20 + 1))
+    let huge = FakeRegistry.Response(
+      headers: ["Content-Type": MediaType.ociManifest], body: [UInt8](repeating: 32, count: 4 << 20 + 1))
     try await FakeRegistry.with({ _, _ in huge }) { server in
       let error = await #expect(throws: WarrenError.self) {
         try await Self.client(for: server) { client, reference, _ in try await client.resolve(reference) }
@@ -178,13 +197,18 @@ import Testing
     try await FakeRegistry.with({ request, _ in
       let start = request.headers.first(name: "Range").flatMap { Int($0.dropFirst(6).dropLast()) }
       let rest = Array(blob[(start ?? 0)...])
-      return .init(status: start == nil ? .ok : .partialContent, body: rest, cutAfter: rest.count > 100_000 ? 100_000 : nil)
+      return .init(
+        status: start == nil ? .ok : .partialContent, body: rest, cutAfter: rest.count > 100_000 ? 100_000 : nil)
     }) { server in
       let sink = MemorySink()
-      try await Self.client(for: server) { client, reference, _ in try await client.download(descriptor, of: reference, into: sink) }
+      try await Self.client(for: server) { client, reference, _ in
+        try await client.download(descriptor, of: reference, into: sink)
+      }
       #expect(sink.bytes == blob)
       // What of a cut answer arrives before the cut is noticed varies; each request starts where the last one got to.
-      let starts = server.requests.dropFirst().map { Int($0.headers.first(name: "Range")?.dropFirst(6).dropLast() ?? "") ?? 0 }
+      let starts = server.requests.dropFirst().map {
+        Int($0.headers.first(name: "Range")?.dropFirst(6).dropLast() ?? "") ?? 0
+      }
       #expect(starts.count >= 2 && starts == starts.sorted() && starts.last.map { $0 >= 200_000 } == true)
     }
   }
@@ -201,7 +225,9 @@ import Testing
         } == 1 ? 4 : nil)
     }) { server in
       let sink = MemorySink()
-      try await Self.client(for: server) { client, reference, _ in try await client.download(descriptor, of: reference, into: sink) }
+      try await Self.client(for: server) { client, reference, _ in
+        try await client.download(descriptor, of: reference, into: sink)
+      }
       #expect(sink.bytes == blob && server.requests.count == 2)
     }
   }
@@ -210,7 +236,9 @@ import Testing
     try await FakeRegistry.with({ _, _ in .init(body: [UInt8](repeating: 1, count: 20)) }) { server in
       let descriptor = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: []), size: 10)
       let error = await #expect(throws: WarrenError.self) {
-        try await Self.client(for: server) { client, reference, _ in try await client.download(descriptor, of: reference, into: MemorySink()) }
+        try await Self.client(for: server) { client, reference, _ in
+          try await client.download(descriptor, of: reference, into: MemorySink())
+        }
       }
       #expect(error?.code == .dataLoss && server.requests.count == 1)
     }

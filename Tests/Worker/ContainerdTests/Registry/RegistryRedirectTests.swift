@@ -11,10 +11,13 @@ import Testing
     .init(status: .unauthorized, headers: ["WWW-Authenticate": "Bearer realm=\"http://\(address)/token\""])
   }
 
-  private static func redirect(to url: String) -> FakeRegistry.Response { .init(status: .temporaryRedirect, headers: ["Location": url]) }
+  private static func redirect(to url: String) -> FakeRegistry.Response {
+    .init(status: .temporaryRedirect, headers: ["Location": url])
+  }
 
   private static func resolve(from server: FakeRegistry) async throws {
-    _ = try await RegistryClientTests.client(for: server, { $0.login = .basic(user: "bob", password: "secret") }) { client, reference, _ in
+    _ = try await RegistryClientTests.client(for: server, { $0.login = .basic(user: "bob", password: "secret") }) {
+      client, reference, _ in
       try await client.resolve(reference)
     }
   }
@@ -26,7 +29,8 @@ import Testing
     }) { target in
       try await FakeRegistry.with({ request, address in
         if request.path == "/token" { return .json(.ok, #"{"token":"first"}"#) }
-        return request.authorization == "Bearer first" ? Self.redirect(to: "http://\(target.address)/moved") : Self.challenge(address)
+        return request.authorization == "Bearer first"
+          ? Self.redirect(to: "http://\(target.address)/moved") : Self.challenge(address)
       }) { registry in
         try await Self.resolve(from: registry)
         #expect(registry.requests.first { $0.path == "/token" }?.authorization?.hasPrefix("Basic ") == true)
@@ -56,7 +60,9 @@ import Testing
     let answers = NIOLockedValueBox([.json(.tooManyRequests, "{}"), truncated, RegistryClientTests.served])
     let reasons = NIOLockedValueBox<[String]>([])
     try await FakeRegistry.with({ _, _ in answers.withLockedValue { $0.removeFirst() } }) { server in
-      _ = try await RegistryClientTests.client(for: server, { $0.onRetry = { error in reasons.withLockedValue { $0.append(error.message) } } }) {
+      _ = try await RegistryClientTests.client(
+        for: server, { $0.onRetry = { error in reasons.withLockedValue { $0.append(error.message) } } }
+      ) {
         client, reference, _ in try await client.resolve(reference)
       }
     }

@@ -14,7 +14,8 @@ import Testing
   private static func resolve(_ tls: NIOSSLContext, _ hosts: String, needsToken: String? = nil) async throws {
     try await FakeRegistry.with(tls: tls, { _, _ in RegistryClientTests.served }) { server in
       let address = "localhost:\(server.port)"
-      try await RegistryClientTests.temporary(["\(address)/hosts.toml": "server = \"https://\(address)\"\n\(hosts)"]) { directory in
+      try await RegistryClientTests.temporary(["\(address)/hosts.toml": "server = \"https://\(address)\"\n\(hosts)"]) {
+        directory in
         var configuration = RegistryConfiguration(hostDirectories: [directory])
         configuration.retry.attempts = 1
         try await RegistryClient.withClient(for: address, configuration) { client in
@@ -36,10 +37,14 @@ import Testing
       try await Self.resolve(tls, "ca = \"\(authority.certificate)\"")
       try await Self.resolve(tls, "skip_verify = true")
       let unknown = await Self.refusal { try await Self.resolve(tls, "") }
-      #expect(unknown.contains("cannot make a TLS connection to the registry localhost:") && unknown.contains("hosts.toml"), "\(unknown)")
+      #expect(
+        unknown.contains("cannot make a TLS connection to the registry localhost:") && unknown.contains("hosts.toml"),
+        "\(unknown)")
       try await TestAuthority.with { other in
         let wrong = await Self.refusal { try await Self.resolve(tls, "ca = \"\(other.certificate)\"") }
-        #expect(wrong.contains("cannot make a TLS connection to the registry localhost:") && wrong.contains("add its CA"), "\(wrong)")
+        #expect(
+          wrong.contains("cannot make a TLS connection to the registry localhost:") && wrong.contains("add its CA"),
+          "\(wrong)")
       }
       let missing = await Self.refusal { try await Self.resolve(tls, "ca = \"/nowhere/ca.pem\"") }
       #expect(missing.contains("/nowhere/ca.pem"), "\(missing)")
@@ -51,28 +56,35 @@ import Testing
       try authority.issue("server", days: -1)
       let tls = try authority.server("server")
       let expired = await Self.refusal { try await Self.resolve(tls, "ca = \"\(authority.certificate)\"") }
-      #expect(expired.contains("the certificate of the registry localhost:") && expired.contains(" expired at 2"), "\(expired)")
+      #expect(
+        expired.contains("the certificate of the registry localhost:") && expired.contains(" expired at 2"),
+        "\(expired)")
     }
   }
 
   @Test func tokensMayComeFromAServerWithAnAuthorityOfItsOwn() async throws {
     try await TestAuthority.with { authority in
       try authority.issue("server")
-      try await FakeRegistry.with(tls: try authority.server("server"), { _, _ in .json(.ok, #"{"token":"t"}"#) }) { tokens in
+      try await FakeRegistry.with(tls: try authority.server("server"), { _, _ in .json(.ok, #"{"token":"t"}"#) }) {
+        tokens in
         let realm = "localhost:\(tokens.port)"
         try await FakeRegistry.with({ request, _ in
           request.authorization == "Bearer t"
-            ? RegistryClientTests.served : .json(.unauthorized, "{}", ["WWW-Authenticate": "Bearer realm=\"https://\(realm)/token\""])
+            ? RegistryClientTests.served
+            : .json(.unauthorized, "{}", ["WWW-Authenticate": "Bearer realm=\"https://\(realm)/token\""])
         }) { server in
           let hosts = "server = \"https://\(realm)\"\nca = \"\(authority.certificate)\"\n"
           try await RegistryClientTests.temporary(["\(realm)/hosts.toml": hosts]) { directory in
-            try await RegistryClientTests.client(for: server, { $0.hostDirectories = [directory] }) { client, reference, _ in
+            try await RegistryClientTests.client(for: server, { $0.hostDirectories = [directory] }) {
+              client, reference, _ in
               _ = try await client.resolve(reference)
             }
           }
           #expect(tokens.requests.count == 1)
           let refused = await Self.refusal {
-            try await RegistryClientTests.client(for: server) { client, reference, _ in _ = try await client.resolve(reference) }
+            try await RegistryClientTests.client(for: server) { client, reference, _ in
+              _ = try await client.resolve(reference)
+            }
           }
           #expect(refused.contains("cannot make a TLS connection to the registry \(realm)"), "\(refused)")
         }

@@ -15,7 +15,8 @@ struct TestAuthority {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let authority = TestAuthority(directory: directory)
     try authority.openssl(
-      "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", "ca.key", "-out", "ca.pem",
+      "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", "ca.key",
+      "-out", "ca.pem",
       "-days", "10", "-subj", "/CN=test authority")
     try await body(authority)
   }
@@ -26,7 +27,8 @@ struct TestAuthority {
     try "subjectAltName=DNS:localhost\nextendedKeyUsage=serverAuth,clientAuth\n".write(
       toFile: "\(directory)/extensions", atomically: true, encoding: .utf8)
     try openssl(
-      "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", "\(name).key", "-out", "request.pem",
+      "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", "\(name).key", "-out",
+      "request.pem",
       "-subj", "/CN=\(name)")
     try openssl(
       "x509", "-req", "-in", "request.pem", "-CA", "ca.pem", "-CAkey", "ca.key", "-CAcreateserial", "-days", "\(days)",
@@ -47,7 +49,8 @@ struct TestAuthority {
   }
 
   private func openssl(_ arguments: String...) throws {
-    let process = try ChildProcess("/usr/bin/env", ["-C", directory, "openssl"] + arguments, environment: ProcessInfo.processInfo.environment)
+    let process = try ChildProcess(
+      "/usr/bin/env", ["-C", directory, "openssl"] + arguments, environment: ProcessInfo.processInfo.environment)
     let words = process.errors.readToEnd()
     guard process.wait() == .code(0) else { throw Failure(words: words) }
   }

@@ -12,10 +12,12 @@ import Testing
     config.entrypoint = ["/bin/server"]
     config.command = ["--port", "80"]
     let image = PreparedImage(
-      reference: "docker.io/library/web:1", digest: "sha256:" + String(repeating: "0", count: 64), config: config, chainID: "sha256:chain",
+      reference: "docker.io/library/web:1", digest: "sha256:" + String(repeating: "0", count: 64), config: config,
+      chainID: "sha256:chain",
       snapshotter: "overlayfs")
     var recipe = ContainerRecipe(
-      id: "web-1", image: image, spec: ContainerSpec(image: "web:1"), hostname: "web-1", network: .namespace(path: "/run/netns/web-1"),
+      id: "web-1", image: image, spec: ContainerSpec(image: "web:1"), hostname: "web-1",
+      network: .namespace(path: "/run/netns/web-1"),
       logDirectory: "/logs")
     recipe.hostsFile = "/files/hosts"
     recipe.resolvConfFile = "/files/resolv.conf"
@@ -24,14 +26,19 @@ import Testing
   }
 
   static let facts = NodeFacts(
-    architecture: "amd64", cgroupV2: false, swapAccounting: true, hardLimits: ["RLIMIT_NOFILE": 20000, "RLIMIT_NPROC": .max],
+    architecture: "amd64", cgroupV2: false, swapAccounting: true,
+    hardLimits: ["RLIMIT_NOFILE": 20000, "RLIMIT_NPROC": .max],
     capabilities: Set(CapabilitySet.all), minimumOOMScoreAdjust: -1000, initProgram: "/usr/bin/tini-static",
-    devices: ["/dev/fuse": [.init(path: "/dev/fuse", type: "c", major: 10, minor: 229, fileMode: 0o666, uid: 0, gid: 0)]])
+    devices: [
+      "/dev/fuse": [.init(path: "/dev/fuse", type: "c", major: 10, minor: 229, fileMode: 0o666, uid: 0, gid: 0)]
+    ])
 
   static let users = ImageUsers(
-    passwd: "root:x:0:0:root:/root:/bin/sh\nweb:x:1000:1000::/srv:/bin/sh\n", group: "root:x:0:\nweb:x:1000:\nextra:x:2000:web\n")
+    passwd: "root:x:0:0:root:/root:/bin/sh\nweb:x:1000:1000::/srv:/bin/sh\n",
+    group: "root:x:0:\nweb:x:1000:\nextra:x:2000:web\n")
 
-  static func spec(facts: NodeFacts = facts, _ change: (inout ContainerRecipe) -> Void = { _ in }) throws -> RuntimeSpec {
+  static func spec(facts: NodeFacts = facts, _ change: (inout ContainerRecipe) -> Void = { _ in }) throws -> RuntimeSpec
+  {
     try SpecBuilder(recipe: recipe(change), facts: facts, users: users, cgroupRoot: "warren").build()
   }
 
@@ -52,10 +59,13 @@ import Testing
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
     let text = String(decoding: try encoder.encode(spec), as: UTF8.self) + "\n"
-    let file = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().appending(path: "Golden/\(name).json")
+    let file = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().appending(
+      path: "Golden/\(name).json")
     if ProcessInfo.processInfo.environment["WARREN_UPDATE_GOLDEN"] == "1" { try Data(text.utf8).write(to: file) }
     let golden = try String(contentsOf: file, encoding: .utf8)
-    #expect(text == golden, "if the change is meant, run the tests once with WARREN_UPDATE_GOLDEN=1 and review the difference")
+    #expect(
+      text == golden, "if the change is meant, run the tests once with WARREN_UPDATE_GOLDEN=1 and review the difference"
+    )
     #expect(try JSONDecoder().decode(RuntimeSpec.self, from: Data(golden.utf8)) == spec)
   }
 
@@ -72,7 +82,8 @@ import Testing
     recipe.spec.allowNewPrivileges = true
     recipe.spec.ulimits = [Ulimit(name: "nofile", soft: 1000, hard: 50000), Ulimit(name: "nproc", soft: 5, hard: 6)]
     recipe.spec.mounts = [
-      Mount(kind: .bind, source: "/data", target: "/srv/data", readOnly: true), Mount(kind: .tmpfs, target: "/srv", tmpfsSizeBytes: 1 << 20),
+      Mount(kind: .bind, source: "/data", target: "/srv/data", readOnly: true),
+      Mount(kind: .tmpfs, target: "/srv", tmpfsSizeBytes: 1 << 20),
     ]
     recipe.limits = Resources(nanoCPUs: 1_500_000_000, memoryBytes: 64 << 20)
     recipe.reservations = Resources(nanoCPUs: 500_000_000, memoryBytes: 32 << 20)
@@ -107,7 +118,8 @@ import Testing
   @Test func capabilities() throws {
     let all = Set(CapabilitySet.all)
     #expect(try CapabilitySet.resolve(add: [], drop: ["ALL"], available: all) == [])
-    #expect(try CapabilitySet.resolve(add: ["net_bind_service"], drop: ["ALL"], available: all) == ["CAP_NET_BIND_SERVICE"])
+    #expect(
+      try CapabilitySet.resolve(add: ["net_bind_service"], drop: ["ALL"], available: all) == ["CAP_NET_BIND_SERVICE"])
     #expect(try CapabilitySet.resolve(add: ["ALL"], drop: ["MKNOD"], available: all).count == 40)
     #expect(try CapabilitySet.resolve(add: ["ALL"], drop: [], available: ["CAP_KILL"]) == ["CAP_KILL"])
     #expect(throws: WarrenError.self) { try CapabilitySet.resolve(add: ["FLY"], drop: [], available: all) }
@@ -145,21 +157,29 @@ import Testing
   }
 
   @Test func aUsersMountWins() throws {
-    func targets(_ change: (inout ContainerRecipe) -> Void) throws -> [String] { try Self.spec(change).mounts.map(\.destination) }
+    func targets(_ change: (inout ContainerRecipe) -> Void) throws -> [String] {
+      try Self.spec(change).mounts.map(\.destination)
+    }
     let etc = try targets { $0.spec.mounts = [Mount(kind: .bind, source: "/my/etc", target: "/etc/")] }
     #expect(etc.filter { $0.hasPrefix("/etc") } == ["/etc/"], "nothing is made in a folder of the node's")
-    let hosts = try Self.spec { $0.spec.mounts = [Mount(kind: .bind, source: "/my/hosts", target: "/etc/hosts")] }.mounts
+    let hosts = try Self.spec { $0.spec.mounts = [Mount(kind: .bind, source: "/my/hosts", target: "/etc/hosts")] }
+      .mounts
     #expect(hosts.filter { $0.destination == "/etc/hosts" }.map(\.source) == ["/my/hosts"])
     #expect(hosts.contains { $0.destination == "/etc/resolv.conf" })
     let scratch = try targets { $0.spec.mounts = [Mount(kind: .tmpfs, target: "/etc")] }
     let below = try #require(scratch.firstIndex(of: "/etc"))
-    #expect(scratch[below...].contains("/etc/hosts") && scratch[below...].contains("/etc/resolv.conf"), "ours come upon it")
+    #expect(
+      scratch[below...].contains("/etc/hosts") && scratch[below...].contains("/etc/resolv.conf"), "ours come upon it")
     let devices = try Self.spec {
-      $0.spec.mounts = [Mount(kind: .bind, source: "/dev", target: "/dev"), Mount(kind: .tmpfs, target: "/dev/shm", tmpfsSizeBytes: 1 << 20)]
+      $0.spec.mounts = [
+        Mount(kind: .bind, source: "/dev", target: "/dev"),
+        Mount(kind: .tmpfs, target: "/dev/shm", tmpfsSizeBytes: 1 << 20),
+      ]
       $0.spec.initProcess = true
     }
     #expect(devices.mounts.map(\.destination).filter { $0.hasPrefix("/dev") } == ["/dev", "/dev/shm"])
-    #expect(devices.process.args.first == "/.warren-init" && devices.mounts.contains { $0.destination == "/.warren-init" })
+    #expect(
+      devices.process.args.first == "/.warren-init" && devices.mounts.contains { $0.destination == "/.warren-init" })
   }
 
   @Test func signals() throws {

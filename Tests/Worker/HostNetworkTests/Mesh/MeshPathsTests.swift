@@ -12,21 +12,24 @@ private let seeds: ClosedRange<UInt64> = 1...8
   }
 
   @Test(arguments: seeds) func natsThatKeepPortsEndUpDirect(seed: UInt64) throws {
-    var mesh = try MeshSimulation([.open, .site(1, keepsPorts: true), .site(2, keepsPorts: true)], relays: 1, seed: seed)
+    var mesh = try MeshSimulation(
+      [.open, .site(1, keepsPorts: true), .site(2, keepsPorts: true)], relays: 1, seed: seed)
     #expect(mesh.run(seconds: 5) { $0.status(1, 2)?.path != .unreachable } != nil)
     mesh.run(seconds: 30)
     #expect(both(mesh, 1, 2, .direct))
   }
 
   @Test(arguments: seeds) func natsWithRandomPortsStayRelayedAndAreNeverTakenForDead(seed: UInt64) throws {
-    var mesh = try MeshSimulation([.open, .site(1, keepsPorts: false), .site(2, keepsPorts: false)], relays: 1, seed: seed)
+    var mesh = try MeshSimulation(
+      [.open, .site(1, keepsPorts: false), .site(2, keepsPorts: false)], relays: 1, seed: seed)
     #expect(mesh.run(seconds: 5) { both($0, 1, 2, .relayed) } != nil)
     #expect(mesh.run(seconds: 200) { $0.status(1, 2)?.path == .unreachable } == nil)
     #expect(mesh.run(seconds: 2) { $0.status(1, 2)?.relay == "n0" && $0.status(1, 2)?.mtu == 1360 } != nil)
   }
 
   @Test(arguments: seeds) func aLANWorksWithoutItsUplink(seed: UInt64) throws {
-    var mesh = try MeshSimulation([.open, .site(1, keepsPorts: false), .site(1, keepsPorts: false)], relays: 1, seed: seed)
+    var mesh = try MeshSimulation(
+      [.open, .site(1, keepsPorts: false), .site(1, keepsPorts: false)], relays: 1, seed: seed)
     mesh.uplinksDown = [1]
     #expect(mesh.run(seconds: 3) { both($0, 1, 2, .direct) } != nil)
     mesh.run(seconds: 30)
@@ -94,7 +97,8 @@ private let seeds: ClosedRange<UInt64> = 1...8
     mesh.run(seconds: 30)
   }
 
-  @Test(arguments: seeds, [[1], [0, 1]]) func droppedProbesAreReportedAndKeepThePath(seed: UInt64, nodes: [Int]) throws {
+  @Test(arguments: seeds, [[1], [0, 1]]) func droppedProbesAreReportedAndKeepThePath(seed: UInt64, nodes: [Int]) throws
+  {
     var mesh = try MeshSimulation([.open, .open], relays: 1, seed: seed)
     mesh.run(seconds: 10)
     for node in nodes { mesh.nodes[node].dropsProbes = true }
@@ -126,7 +130,9 @@ private let seeds: ClosedRange<UInt64> = 1...8
   @Test(arguments: seeds) func everyPairConnectsAfterRandomFaults(seed: UInt64) throws {
     var random = SimulationRandom(seed: seed)
     let keepsPorts = [random.chance(50), random.chance(50)]
-    let places: [MeshSimulation.Place] = (0..<4).map { _ in random.int(in: 0...2) }.map { $0 == 2 ? .open : .site($0, keepsPorts: keepsPorts[$0]) }
+    let places: [MeshSimulation.Place] = (0..<4).map { _ in random.int(in: 0...2) }.map {
+      $0 == 2 ? .open : .site($0, keepsPorts: keepsPorts[$0])
+    }
     var mesh = try MeshSimulation([.open, .open] + places, relays: 2, seed: seed)
     for _ in 0..<8 {
       let node = random.int(in: 0..<6)

@@ -95,7 +95,8 @@ struct MeshSimulation {
       let host = if case .site(let site, _) = place { "192.168.\(site).\(10 + number)" } else { "198.51.\(number).1" }
       let block = ClusterRange.defaults[0].blocks[number]
       let peer = MeshPeer(
-        id: Self.id(number), publicKey: [UInt8(number)], port: 51820, hosts: [host], blocks: [block], relayLane: number < relays ? number + 1 : nil)
+        id: Self.id(number), publicKey: [UInt8(number)], port: 51820, hosts: [host], blocks: [block],
+        relayLane: number < relays ? number + 1 : nil)
       return Node(place: place, peer: try #require(peer))
     }
     for number in nodes.indices { try boot(number) }
@@ -109,12 +110,16 @@ struct MeshSimulation {
   /// With a new device.
   mutating func boot(_ number: Int) throws {
     let peers = Dictionary(uniqueKeysWithValues: nodes.map { ($0.peer.id, $0.peer) })
-    let plan = MeshPlan(node: Self.id(number), range: range, peers: peers, wanted: Set(peers.keys).subtracting([Self.id(number)]))
+    let plan = MeshPlan(
+      node: Self.id(number), range: range, peers: peers, wanted: Set(peers.keys).subtracting([Self.id(number)]))
     var paths = MeshPaths(plan: try #require(plan))
-    paths.surroundings.subnets = [IPv4Subnet(address: try #require(IPv4Address(nodes[number].peer.hosts[0])), prefixLength: 24)]
+    paths.surroundings.subnets = [
+      IPv4Subnet(address: try #require(IPv4Address(nodes[number].peer.hosts[0])), prefixLength: 24)
+    ]
     (nodes[number].paths, nodes[number].isOn, nodes[number].tunnels) = (paths, true, [:])
     for other in nodes.indices where other != number {
-      nodes[number].tunnels[other] = Tunnel(reading: .init(endpoint: paths.surroundings.endpoints(of: nodes[other].peer).first))
+      nodes[number].tunnels[other] = Tunnel(
+        reading: .init(endpoint: paths.surroundings.endpoints(of: nodes[other].peer).first))
     }
     schedule(number, at: now + random.int(in: 1...VirtualTime.milliseconds(500)))
   }
@@ -189,10 +194,14 @@ struct MeshSimulation {
     guard let endpoint = nodes[from].tunnels[to]?.reading.endpoint else { return }
     nodes[from].tunnels[to]?.reading.sentBytes += UInt64(message.countedSize)
     nodes[from].tunnels[to]?.keepaliveAt = nil
-    if let host = IPv4Address(endpoint.host), let lane = ClusterRange.laneNumbers.first(where: { range.lane($0).contains(host) }) {
+    if let host = IPv4Address(endpoint.host),
+      let lane = ClusterRange.laneNumbers.first(where: { range.lane($0).contains(host) })
+    {
       return send(.wrapped(message, from: from, to: to, lane: lane), from: from, to: lane - 1)
     }
-    guard let source = route(from: from, to: to, at: endpoint), message.size <= largestPacket, !random.chance(1) else { return }
+    guard let source = route(from: from, to: to, at: endpoint), message.size <= largestPacket, !random.chance(1) else {
+      return
+    }
     queue.schedule(.arrive(message, from: from, to: to, source: source), at: now + .milliseconds(random.int(in: 5...8)))
   }
 
@@ -218,7 +227,8 @@ struct MeshSimulation {
     case .response(let session) where tunnel.initiation?.session == session:
       tunnel.accepted.insert(session)
       tunnel.session = session
-    case .data(let session, _) where tunnel.accepted.contains(session): tunnel.session = max(session, tunnel.session ?? 0)
+    case .data(let session, _) where tunnel.accepted.contains(session):
+      tunnel.session = max(session, tunnel.session ?? 0)
     default: return
     }
     tunnel.reading.endpoint = source

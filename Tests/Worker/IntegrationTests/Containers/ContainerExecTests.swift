@@ -58,11 +58,14 @@ import Testing
       try await box.start("web", "sleep 1000")
       let nothing = AsyncStream<ExecInput> { $0.finish() }
       let writer = "i=0; while [ $i -lt 2000 ]; do head -c 65536 /dev/zero; i=$((i+1)); echo $i >/tmp/written; done"
-      let stream = try await box.containers.exec(in: "web", ExecCommand(arguments: ["/bin/sh", "-c", writer]), input: nothing)
+      let stream = try await box.containers.exec(
+        in: "web", ExecCommand(arguments: ["/bin/sh", "-c", writer]), input: nothing)
       // It stands still, long before the end.
       var written = (count: 0, looks: 0)
       while written.looks < 10 {
-        let text = try await collect(try await box.containers.exec(in: "web", ExecCommand(arguments: ["/bin/cat", "/tmp/written"]), input: nothing))
+        let text = try await collect(
+          try await box.containers.exec(
+            in: "web", ExecCommand(arguments: ["/bin/cat", "/tmp/written"]), input: nothing))
         let count = Int(text.stdout.dropLast()) ?? 0
         written = (count, count > 0 && count == written.count ? written.looks + 1 : 0)
       }
@@ -77,10 +80,12 @@ import Testing
       try await box.start("web", "sleep 1000")
       let nothing = AsyncStream<ExecInput> { $0.finish() }
       for (program, code, words) in [
-        ("/no/such", 127, "no such file"), ("nosuch", 127, "not found in $PATH"), ("/etc/passwd", 126, "permission denied"),
+        ("/no/such", 127, "no such file"), ("nosuch", 127, "not found in $PATH"),
+        ("/etc/passwd", 126, "permission denied"),
         ("/tmp", 126, "/tmp"),
       ] as [(String, Int32, String)] {
-        let refused = try await collect(try await box.containers.exec(in: "web", ExecCommand(arguments: [program]), input: nothing))
+        let refused = try await collect(
+          try await box.containers.exec(in: "web", ExecCommand(arguments: [program]), input: nothing))
         // The wording is runc's.
         let expected = TestedPrograms.runtime == nil ? [program, words] : ["exec failed"]
         #expect(refused.code == code && expected.allSatisfy { refused.stderr.contains($0) }, "\(refused)")
@@ -89,14 +94,18 @@ import Testing
       elsewhere.workingDirectory = "/nowhere"
       #expect(try await collect(try await box.containers.exec(in: "web", elsewhere, input: nothing)).code == 126)
       #expect(try FileManager.default.contentsOfDirectory(atPath: box.directory + "/run/exec").isEmpty)
-      await #expect(throws: WarrenError.self) { try await box.containers.exec(in: "none", ExecCommand(arguments: ["/bin/true"]), input: nothing) }
+      await #expect(throws: WarrenError.self) {
+        try await box.containers.exec(in: "none", ExecCommand(arguments: ["/bin/true"]), input: nothing)
+      }
       for try await output in try await box.containers.exec(
         in: "web", ExecCommand(arguments: ["/bin/sh", "-c", "echo up; sleep 777"]), input: nothing)
       {
         if case .stdout = output { break }
       }
       // The reader has left: the command is killed.
-      while try await collect(try await box.containers.exec(in: "web", ExecCommand(arguments: ["/bin/ps"]), input: nothing)).stdout.contains("777") {
+      while try await collect(
+        try await box.containers.exec(in: "web", ExecCommand(arguments: ["/bin/ps"]), input: nothing)
+      ).stdout.contains("777") {
         await Task.yield()
       }
     }

@@ -40,7 +40,8 @@ import Testing
     }
   }
 
-  /// containerd goes on with what a caller who was cancelled had asked for: what is removed at once must be made by then.
+  /// containerd goes on with what a caller who was cancelled had asked for: what is removed at once must be made by
+  /// then.
   @Test func aCancelledCreationIsOverWhenItReturns() async throws {
     try await TemporaryContainerd.with { box in
       var random = SeededGenerator(seed: 1)
@@ -63,7 +64,8 @@ import Testing
       try box.makeCgroups("half", process: sleeper.pid, frozen: frozen)
       #expect(box.containers.cgroups() == ["half"])
       #expect(
-        !box.containers.removeEmptyCgroups("half") && sleeper.isRunning, "what runs in it is not ours to kill, as long as nothing else is known")
+        !box.containers.removeEmptyCgroups("half") && sleeper.isRunning,
+        "what runs in it is not ours to kill, as long as nothing else is known")
       try await box.containers.delete("half")
       #expect(sleeper.wait() == .signal(SIGKILL) && box.containers.cgroups().isEmpty)
 
@@ -87,7 +89,9 @@ import Testing
         + "-publish-binary /bin/true -id half start 9<>log"
       let starter = try ChildProcess(
         "/bin/sh", ["-c", start],
-        environment: ["PATH": TestedPrograms.searchPath.joined(separator: ":"), "TTRPC_ADDRESS": box.place.socketPath + ".ttrpc"])
+        environment: [
+          "PATH": TestedPrograms.searchPath.joined(separator: ":"), "TTRPC_ADDRESS": box.place.socketPath + ".ttrpc",
+        ])
       #expect(starter.wait() == .code(0))
       #expect(Shim.processes(of: "half", namespace: box.place.namespace).count == 1)
       try await box.containers.delete("half")
@@ -114,7 +118,9 @@ import Testing
     try await TemporaryContainerd.with { box in
       try await box.start("polite", "trap 'echo bye; exit 7' TERM; echo ready; while :; do sleep 0.1; done")
       try await box.start("stubborn", "trap '' TERM; echo ready; while :; do sleep 0.1; done")
-      try await box.start("other", "trap 'exit 9' USR1; echo ready; while :; do sleep 0.1; done") { $0.spec.stopSignal = "SIGUSR1" }
+      try await box.start("other", "trap 'exit 9' USR1; echo ready; while :; do sleep 0.1; done") {
+        $0.spec.stopSignal = "SIGUSR1"
+      }
       for id in ["polite", "stubborn", "other"] { try await box.logged(id, "ready") }
       #expect(try await box.containers.stop("polite", grace: .seconds(20))?.code == 7)
       #expect(try await box.containers.stop("other", grace: .seconds(20))?.code == 9)
@@ -129,17 +135,24 @@ import Testing
   @Test func limitsLimit() async throws {
     try await TemporaryContainerd.with { box in
       let memory = try await box.run(
-        "memory", "head -c 200000000 /dev/zero | tail -c 199999999 > /dev/null; dd if=/dev/zero of=/dev/null bs=100M count=1"
+        "memory",
+        "head -c 200000000 /dev/zero | tail -c 199999999 > /dev/null; dd if=/dev/zero of=/dev/null bs=100M count=1"
       ) {
         $0.limits.memoryBytes = 32 << 20
         $0.spec.args = ["/bin/dd", "if=/dev/zero", "of=/dev/null", "bs=100M", "count=1"]
       }
       #expect(memory.exit.code == 137 && memory.exit.reason == "out of memory")
-      let pids = try await box.run("pids", "for i in 1 2 3 4 5 6 7 8 9 10; do sleep 5 & done; echo all") { $0.pidsLimit = 5 }
+      let pids = try await box.run("pids", "for i in 1 2 3 4 5 6 7 8 9 10; do sleep 5 & done; echo all") {
+        $0.pidsLimit = 5
+      }
       #expect(!pids.output.contains("all") || pids.output.contains { $0.contains("fork") })
-      let files = try await box.run("files", "ulimit -n; ulimit -Hn") { $0.spec.ulimits = [Ulimit(name: "nofile", soft: 100, hard: 1 << 40)] }
+      let files = try await box.run("files", "ulimit -n; ulimit -Hn") {
+        $0.spec.ulimits = [Ulimit(name: "nofile", soft: 100, hard: 1 << 40)]
+      }
       #expect(files.output.first == "100" && files.exit.code == 0)
-      let quota = try await box.run("quota", "cat /sys/fs/cgroup/cpu/cpu.cfs_quota_us /sys/fs/cgroup/cpu.max 2>/dev/null; true") {
+      let quota = try await box.run(
+        "quota", "cat /sys/fs/cgroup/cpu/cpu.cfs_quota_us /sys/fs/cgroup/cpu.max 2>/dev/null; true"
+      ) {
         $0.limits.nanoCPUs = 250_000_000
       }
       #expect(quota.output.first?.hasPrefix("25000") == true)

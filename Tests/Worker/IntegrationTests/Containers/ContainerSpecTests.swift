@@ -33,7 +33,9 @@ import Testing
     try await TemporaryContainerd.with { box in
       let hosts = box.directory + "/hosts"
       try "10.0.0.1 friend\n".write(toFile: hosts, atomically: true, encoding: .utf8)
-      let result = try await box.run("files", "cat /etc/hosts; hostname; cat /data/hosts; touch /data/x || echo fixed; ls /dev/thing /dev/full") {
+      let result = try await box.run(
+        "files", "cat /etc/hosts; hostname; cat /data/hosts; touch /data/x || echo fixed; ls /dev/thing /dev/full"
+      ) {
         $0.hostsFile = hosts
         $0.spec.mounts = [Mount(kind: .bind, source: box.directory, target: "/data", readOnly: true)]
         $0.spec.devices = ["/dev/null:/dev/thing:r"]
@@ -50,7 +52,10 @@ import Testing
       try "mine\n".write(toFile: etc + "/hosts", atomically: true, encoding: .utf8)
       let files = ["hosts", "hostname", "resolv.conf"].map { "\(box.directory)/\($0)" }
       for file in files { try "ours\n".write(toFile: file, atomically: true, encoding: .utf8) }
-      func run(_ id: String, _ script: String, _ mounts: [Mount], _ change: @Sendable (inout ContainerRecipe) -> Void = { _ in }) async throws
+      func run(
+        _ id: String, _ script: String, _ mounts: [Mount],
+        _ change: @Sendable (inout ContainerRecipe) -> Void = { _ in }
+      ) async throws
         -> [String]
       {
         try await box.run(id, script) {
@@ -59,15 +64,20 @@ import Testing
           change(&$0)
         }.output
       }
-      let folder = try await run("folder", "cat /etc/hosts; ls /etc", [Mount(kind: .bind, source: etc, target: "/etc", readOnly: true)])
+      let folder = try await run(
+        "folder", "cat /etc/hosts; ls /etc", [Mount(kind: .bind, source: etc, target: "/etc", readOnly: true)])
       #expect(folder == ["mine", "hosts"])
       #expect(try FileManager.default.contentsOfDirectory(atPath: etc) == ["hosts"])
       let scratch = try await run(
-        "scratch", "cat /etc/hosts; ls /etc; touch /etc/x || echo fixed", [Mount(kind: .tmpfs, target: "/etc", readOnly: true)])
+        "scratch", "cat /etc/hosts; ls /etc; touch /etc/x || echo fixed",
+        [Mount(kind: .tmpfs, target: "/etc", readOnly: true)])
       #expect(scratch.filter { !$0.hasPrefix("E:") } == ["ours", "hostname", "hosts", "resolv.conf", "fixed"])
-      let file = try await run("file", "cat /etc/hosts /etc/hostname", [Mount(kind: .bind, source: etc + "/hosts", target: "/etc/hosts")])
+      let file = try await run(
+        "file", "cat /etc/hosts /etc/hostname", [Mount(kind: .bind, source: etc + "/hosts", target: "/etc/hosts")])
       #expect(file == ["mine", "ours"])
-      let devices = try await run("devices", "ls -d /dev/null /dev/init; cat /proc/1/comm", [Mount(kind: .bind, source: "/dev", target: "/dev")]) {
+      let devices = try await run(
+        "devices", "ls -d /dev/null /dev/init; cat /proc/1/comm", [Mount(kind: .bind, source: "/dev", target: "/dev")]
+      ) {
         $0.spec.initProcess = true
         $0.spec.readOnly = true
       }
@@ -77,7 +87,9 @@ import Testing
 
   @Test func initReapsZombies() async throws {
     try await TemporaryContainerd.with { box in
-      let result = try await box.run("init", "cat /proc/1/comm; cat /proc/1/cmdline | head -c 9; exit 4") { $0.spec.initProcess = true }
+      let result = try await box.run("init", "cat /proc/1/comm; cat /proc/1/cmdline | head -c 9; exit 4") {
+        $0.spec.initProcess = true
+      }
       #expect(result.exit.code == 4)
       #expect(result.output.joined().contains("init"))
     }

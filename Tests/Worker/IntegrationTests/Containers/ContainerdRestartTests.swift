@@ -25,12 +25,16 @@ import Testing
       let long = try await box.state("long")
       #expect(long?.state == .running && long?.pid == pid)
       let short = try await box.state("short")
-      // From 1.7 on, containerd ends the shims of such containers when it starts: the code is known to those who waited.
+      // From 1.7 on, containerd ends the shims of such containers when it starts: the code is known to those who
+      // waited.
       #expect(short?.state == .stopped && short?.exitCode == 42 || short?.state == .lost)
       #expect(try await box.log("short") == ["gone"])
       #expect(try await box.log("long") == ["one"])
       let nothing = AsyncStream<ExecInput> { $0.finish() }
-      #expect(try await collect(try await box.containers.exec(in: "long", ExecCommand(arguments: ["/bin/true"]), input: nothing)).code == 0)
+      #expect(
+        try await collect(
+          try await box.containers.exec(in: "long", ExecCommand(arguments: ["/bin/true"]), input: nothing)
+        ).code == 0)
     }
   }
 
@@ -57,7 +61,9 @@ import Testing
   @Test func aDeadShimIsCleanedUp() async throws {
     try await TemporaryContainerd.with { box in
       let pid = try await box.start("web", "sleep 1000")
-      let parent = try String(contentsOfFile: "/proc/\(pid)/status", encoding: .utf8).split(separator: "\n").first { $0.hasPrefix("PPid:") }
+      let parent = try String(contentsOfFile: "/proc/\(pid)/status", encoding: .utf8).split(separator: "\n").first {
+        $0.hasPrefix("PPid:")
+      }
       let shim = Int32(parent?.split(separator: "\t").last ?? "") ?? 0
       #expect(shim > 1)
       kill(shim, SIGKILL)

@@ -26,7 +26,9 @@ import Testing
   }
 
   /// With a shell script in containerd's place.
-  private static func configuration(_ folder: String, running script: String, clock: ManualClock) throws -> ContainerdDaemon.Configuration {
+  private static func configuration(_ folder: String, running script: String, clock: ManualClock) throws
+    -> ContainerdDaemon.Configuration
+  {
     let program = folder + "/bin/containerd"
     try FileManager.default.createDirectory(atPath: folder + "/bin", withIntermediateDirectories: true)
     try "#!/bin/sh\n\(script)\n".write(toFile: program, atomically: true, encoding: .utf8)
@@ -60,7 +62,9 @@ import Testing
       let left = try #require(Self.pid(folder))
       #expect(await Self.answers(folder), "it runs without Warren")
       let settings = try String(contentsOfFile: folder + "/config.toml", encoding: .utf8)
-      #expect(settings.contains("\"io.containerd.timeout.shim.load\" = \"1m\""), "a shim on a busy machine is not taken for dead")
+      #expect(
+        settings.contains("\"io.containerd.timeout.shim.load\" = \"1m\""),
+        "a shim on a busy machine is not taken for dead")
 
       let daemon = try await ContainerdDaemon.find(Self.configuration(folder), logger: TemporaryContainerd.silence)
       let life = Task { try await daemon.run() }
@@ -102,7 +106,8 @@ import Testing
   @Test func isStartedAgainWithGrowingPauses() async throws {
     try await Self.withFolder { folder in
       let (clock, events) = (ManualClock(), Events())
-      let daemon = try await ContainerdDaemon.find(Self.configuration(folder, running: "exit 1", clock: clock), logger: events.logger)
+      let daemon = try await ContainerdDaemon.find(
+        Self.configuration(folder, running: "exit 1", clock: clock), logger: events.logger)
       let life = Task { try await daemon.run() }
       try await eventually("it was started ten times") {
         if let delay = clock.nextWakeup { clock.advance(by: delay) }
@@ -121,7 +126,8 @@ import Testing
       try #require(mount("tmpfs", folder, "tmpfs", 0, "size=1m") == 0, "run the tests as root")
       defer { umount2(folder, Int32(MNT_DETACH)) }
       let (clock, events) = (ManualClock(), Events())
-      let daemon = try await ContainerdDaemon.find(Self.configuration(folder, running: "exec sleep 600", clock: clock), logger: events.logger)
+      let daemon = try await ContainerdDaemon.find(
+        Self.configuration(folder, running: "exec sleep 600", clock: clock), logger: events.logger)
       let life = Task { try await daemon.run() }
       try await eventually("it is started") { events.seen.contains("containerd.started") }
       let first = try #require(Self.pid(folder))
@@ -153,7 +159,8 @@ import Testing
     try await Self.withFolder { folder in
       let (clock, log) = (ManualClock(), folder + "/containerd.log")
       let script = "head -c 10000001 /dev/zero; while [ -s \(log) ]; do sleep 0.01; done; echo more; exec sleep 600"
-      let daemon = try await ContainerdDaemon.find(Self.configuration(folder, running: script, clock: clock), logger: TemporaryContainerd.silence)
+      let daemon = try await ContainerdDaemon.find(
+        Self.configuration(folder, running: script, clock: clock), logger: TemporaryContainerd.silence)
       let life = Task { try await daemon.run() }
       try await eventually("it goes on in an empty log") {
         if let delay = clock.nextWakeup { clock.advance(by: delay) }
@@ -191,7 +198,9 @@ import Testing
       let handler = EventLog { event in
         self.state.withLockedValue { state in
           state.seen.append("\(event.message)")
-          if "\(event.message)" == "containerd.starting-again", let pause = event.metadata?["after"] { state.pauses.append("\(pause)") }
+          if "\(event.message)" == "containerd.starting-again", let pause = event.metadata?["after"] {
+            state.pauses.append("\(pause)")
+          }
         }
       }
       return Logger(label: "test") { _ in handler }

@@ -5,7 +5,9 @@ import TestKit
 
 extension TemporaryContainerd {
   /// A busybox container that runs a shell script, on the host's network.
-  func recipe(_ id: String, _ script: String, _ change: (inout ContainerRecipe) -> Void = { _ in }) async throws -> ContainerRecipe {
+  func recipe(_ id: String, _ script: String, _ change: (inout ContainerRecipe) -> Void = { _ in }) async throws
+    -> ContainerRecipe
+  {
     var recipe = ContainerRecipe(
       id: id, image: try await busybox(), spec: ContainerSpec(image: "busybox:test"), hostname: "box", network: .host,
       logDirectory: "\(directory)/logs/\(id)")
@@ -22,8 +24,9 @@ extension TemporaryContainerd {
   }
 
   /// Runs to the end.
-  func run(_ id: String, _ script: String, _ change: (inout ContainerRecipe) -> Void = { _ in }) async throws -> (exit: ExitStatus, output: [String])
-  {
+  func run(_ id: String, _ script: String, _ change: (inout ContainerRecipe) -> Void = { _ in }) async throws -> (
+    exit: ExitStatus, output: [String]
+  ) {
     try await start(id, script, change)
     let exit = try await containers.wait(id)
     try await containers.delete(id)
@@ -40,7 +43,8 @@ extension TemporaryContainerd {
 
   /// Waits until the log has the line.
   func logged(_ id: String, _ text: String) async throws {
-    for try await line in LogReader(directory: "\(directory)/logs/\(id)").lines(LogQuery(follow: true)) where line.bytes == Array(text.utf8) {
+    for try await line in LogReader(directory: "\(directory)/logs/\(id)").lines(LogQuery(follow: true))
+    where line.bytes == Array(text.utf8) {
       return
     }
   }
@@ -56,7 +60,8 @@ extension TemporaryContainerd {
     let hierarchies = isV2 ? [root] : try FileManager.default.contentsOfDirectory(atPath: root).map { "\(root)/\($0)" }
     for hierarchy in hierarchies where FileManager.default.fileExists(atPath: hierarchy + "/cgroup.procs") {
       let group = "\(hierarchy)/\(place.namespace)/\(id)"
-      try FileManager.default.createDirectory(atPath: group + (isV2 ? "" : "/nested"), withIntermediateDirectories: true)
+      try FileManager.default.createDirectory(
+        atPath: group + (isV2 ? "" : "/nested"), withIntermediateDirectories: true)
       // A new cpuset takes no process before it has processors.
       guard let process, !hierarchy.hasSuffix("cpuset") else { continue }
       try Data("\(process)".utf8).write(to: URL(fileURLWithPath: group + "/cgroup.procs"))
@@ -71,7 +76,9 @@ extension TemporaryContainerd {
 }
 
 /// The end of a command and all it wrote.
-func collect(_ stream: AsyncThrowingStream<ExecOutput, any Error>) async throws -> (code: Int32?, stdout: String, stderr: String) {
+func collect(_ stream: AsyncThrowingStream<ExecOutput, any Error>) async throws -> (
+  code: Int32?, stdout: String, stderr: String
+) {
   var code: Int32?
   var (stdout, stderr): ([UInt8], [UInt8]) = ([], [])
   for try await output in stream {

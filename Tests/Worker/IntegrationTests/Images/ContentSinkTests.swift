@@ -8,7 +8,8 @@ import Testing
 
 @testable import Containerd
 
-/// Downloads whose bytes come from the test, into a real containerd: see ImageStoreFixture and TemporaryRegistry for what it needs.
+/// Downloads whose bytes come from the test, into a real containerd: see ImageStoreFixture and TemporaryRegistry for
+/// what it needs.
 @Suite struct ContentSinkTests {
   private static func sink(_ layer: [UInt8], _ client: ContainerdClient, _ turns: DownloadTurns) -> ContentSink {
     let descriptor = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: layer), size: Int64(layer.count))
@@ -56,9 +57,13 @@ import Testing
         }
         for await _ in begun { break }
         let installer = ImageInstaller(
-          client: box.client, leases: Leases(client: box.client, owner: ""), platform: .current, snapshotter: "overlayfs")
-        let puller = ImagePuller(installer: installer, registry: RegistryConfiguration(hostDirectories: []), turns: turns)
-        let error = await #expect(throws: WarrenError.self) { try await puller.pull(reference, as: "\(reference)", meter: PullMeter { _ in }) }
+          client: box.client, leases: Leases(client: box.client, owner: ""), platform: .current,
+          snapshotter: "overlayfs")
+        let puller = ImagePuller(
+          installer: installer, registry: RegistryConfiguration(hostDirectories: []), turns: turns)
+        let error = await #expect(throws: WarrenError.self) {
+          try await puller.pull(reference, as: "\(reference)", meter: PullMeter { _ in })
+        }
         #expect(error?.message.contains("no space left") == true, "\(error?.message ?? "")")
         send.yield()
         try await other.value

@@ -15,7 +15,8 @@ import Testing
   }
 
   private static func compressed(_ bytes: [UInt8], with program: String) async throws -> [UInt8] {
-    try await run(.name(program), arguments: ["-c"], input: .array(bytes), output: .bytes(limit: 64 << 20)).standardOutput
+    try await run(.name(program), arguments: ["-c"], input: .array(bytes), output: .bytes(limit: 64 << 20))
+      .standardOutput
   }
 
   @Test(arguments: Form.allCases) func loads(form: Form) async throws {
@@ -79,7 +80,10 @@ import Testing
     try await ImageStoreFixture.with { store, _ async throws in
       _ = try await store.load(.pieces(of: first.dockerArchive(), size: 1000))
       _ = try await store.load(.pieces(of: second.dockerArchive(), size: 333))
-      #expect(try await store.list(inUse: ["warren.test/two:1"]).map(\.reference) == ["warren.test/one:1", "warren.test/two:1"])
+      #expect(
+        try await store.list(inUse: ["warren.test/two:1"]).map(\.reference) == [
+          "warren.test/one:1", "warren.test/two:1",
+        ])
       #expect(try await store.list(inUse: ["warren.test/two:1"]).map(\.inUse) == [false, true])
     }
   }
@@ -113,12 +117,17 @@ import Testing
       ("empty", [], "empty"),
       ("garbage", [UInt8](repeating: 0x41, count: 5000), "not a tar archive"),
       ("truncated", Array(whole.prefix(whole.count / 2)), "ends too early"),
-      ("truncated gzip", Array(try await Self.compressed(whole, with: "gzip").dropLast(1000)), "unexpected end of file"),
+      (
+        "truncated gzip", Array(try await Self.compressed(whole, with: "gzip").dropLast(1000)), "unexpected end of file"
+      ),
       ("flipped bit", flipped, "does not have that digest"),
       ("no names", missing, "no names"),
       ("wrong diff id", wrongDiff.ociArchive(), "unpacks to"),
       ("impossible size", Self.archive(image, ofSize: .max, inAnIndex: false), "the size 9223372036854775807"),
-      ("impossible size in an index", Self.archive(image, ofSize: .max, inAnIndex: true), "the size 9223372036854775807"),
+      (
+        "impossible size in an index", Self.archive(image, ofSize: .max, inAnIndex: true),
+        "the size 9223372036854775807"
+      ),
       ("no index", TarBall.single("readme", [1]), "neither index.json"),
       ("path", TarBall.single("../evil", [1]), "out of the archive"),
     ]
@@ -136,7 +145,8 @@ import Testing
 
   @Test func unpacksWithoutOverlayfs() async throws {
     let image = try ImageStoreFixture.image()
-    try await ImageStoreFixture.with(withoutPlugins: ["io.containerd.snapshotter.v1.overlayfs"]) { store, _ async throws in
+    try await ImageStoreFixture.with(withoutPlugins: ["io.containerd.snapshotter.v1.overlayfs"]) {
+      store, _ async throws in
       _ = try await store.load(.pieces(of: image.ociArchive()))
       #expect(try await store.ensure(image.name).snapshotter == "native")
     }
@@ -173,7 +183,9 @@ import Testing
       #expect(first.freedBytes > 0 && first.freedBytes < Int64(one.layers[0].count))
       #expect(try await store.ensure("warren.test/two:1").chainID == "\(Digest.chainIDs(of: two.config.diffIDs)[1])")
       let second = try await store.prune { [] }
-      #expect(second.references == ["warren.test/two:1"] && second.freedBytes > Int64(two.layers[0].count) * 3 / 2, "compressed and unpacked")
+      #expect(
+        second.references == ["warren.test/two:1"] && second.freedBytes > Int64(two.layers[0].count) * 3 / 2,
+        "compressed and unpacked")
       #expect(try await client.contentCount() == 0)
       #expect(try await client.snapshotCount() == 0)
       await #expect(throws: WarrenError.self) { try await store.remove("warren.test/two:1") }

@@ -18,7 +18,9 @@ import Testing
       try await ImageStoreFixture.with { store, client async throws in
         let updates = NIOLockedValueBox<[PullProgress]>([])
         let pulled = try await store.ensure(reference) { update in updates.withLockedValue { $0.append(update) } }
-        #expect(pulled.reference == reference && pulled.digest == "\(image.descriptor.digest)" && pulled.config == image.config)
+        #expect(
+          pulled.reference == reference && pulled.digest == "\(image.descriptor.digest)"
+            && pulled.config == image.config)
         #expect(updates.withLockedValue { $0 }.last?.message == "pulled \(reference)")
         let total = Int64(image.layers.reduce(0) { $0 + $1.count })
         #expect(updates.withLockedValue { $0 }.last.map { $0.doneBytes == total && $0.totalBytes == total } == true)
@@ -35,8 +37,11 @@ import Testing
   @Test func reportsWhatTheRegistrySays() async throws {
     try await TemporaryRegistry.with { registry in
       try await ImageStoreFixture.with { store, client async throws in
-        let error = await #expect(throws: WarrenError.self) { try await store.ensure("\(registry.address)/no/such:thing") }
-        #expect(error?.code == .notFound && error?.message.contains("MANIFEST_UNKNOWN") == true, "\(error?.message ?? "")")
+        let error = await #expect(throws: WarrenError.self) {
+          try await store.ensure("\(registry.address)/no/such:thing")
+        }
+        #expect(
+          error?.code == .notFound && error?.message.contains("MANIFEST_UNKNOWN") == true, "\(error?.message ?? "")")
         #expect(try await client.leaseCount() == 0)
         let bad = await #expect(throws: WarrenError.self) { try await store.ensure("Bad Name") }
         #expect(bad?.code == .invalidArgument)
@@ -52,11 +57,13 @@ import Testing
     try await TemporaryRegistry.with(login: ("bob", "secret")) { registry in
       try registry.storage.put(image, repository: "private/hello", tag: "v1")
       let auth = Data("bob:secret".utf8).base64EncodedString()
-      try #"{"auths":{"\#(registry.address)":{"auth":"\#(auth)"}}}"#.write(toFile: "\(directory)/config.json", atomically: true, encoding: .utf8)
+      try #"{"auths":{"\#(registry.address)":{"auth":"\#(auth)"}}}"#.write(
+        toFile: "\(directory)/config.json", atomically: true, encoding: .utf8)
       let reference = "\(registry.address)/private/hello:v1"
       try await ImageStoreFixture.with { store, _ async throws in
         let error = await #expect(throws: WarrenError.self) { try await store.ensure(reference) }
-        #expect(error?.code == .unauthenticated && error?.message.contains("UNAUTHORIZED") == true, "\(error?.message ?? "")")
+        #expect(
+          error?.code == .unauthenticated && error?.message.contains("UNAUTHORIZED") == true, "\(error?.message ?? "")")
       }
       let configuration = RegistryConfiguration(hostDirectories: [], dockerConfigPath: "\(directory)/config.json")
       try await ImageStoreFixture.with(configuration) { store, _ async throws in
@@ -69,7 +76,9 @@ import Testing
     let mine = try ImageStoreFixture.image()
     let other = mine.with { $0.config.platform = Platform(os: "linux", architecture: "s390x") }
     try await TemporaryRegistry.with { registry in
-      for image in [mine, other] { try registry.storage.put(image, repository: "multi", tag: image.config.platform.architecture) }
+      for image in [mine, other] {
+        try registry.storage.put(image, repository: "multi", tag: image.config.platform.architecture)
+      }
       let both = try registry.storage.put(index: [other, mine], repository: "multi", tag: "both")
       _ = try registry.storage.put(index: [other], repository: "multi", tag: "foreign")
       try await ImageStoreFixture.with { store, client async throws in
@@ -77,7 +86,9 @@ import Testing
         #expect(pulled.digest == "\(both)" && pulled.config == mine.config)
         // Two layers, configuration, manifest, index: nothing of the other platform.
         #expect(try await client.contentCount() == 5)
-        let error = await #expect(throws: WarrenError.self) { try await store.ensure("\(registry.address)/multi:foreign") }
+        let error = await #expect(throws: WarrenError.self) {
+          try await store.ensure("\(registry.address)/multi:foreign")
+        }
         #expect(error?.message.contains("available: linux/s390x") == true, "\(error?.message ?? "")")
       }
     }
@@ -137,10 +148,14 @@ import Testing
   private static func calls(_ body: @escaping @Sendable (ImageStore) async throws -> Void) async throws -> [String] {
     let calls = NIOLockedValueBox<[String]>([])
     let log = EventLog { event in
-      if let action = event.metadata?["action"], "\(event.message)" == "containerd.call" { calls.withLockedValue { $0.append("\(action)") } }
+      if let action = event.metadata?["action"], "\(event.message)" == "containerd.call" {
+        calls.withLockedValue { $0.append("\(action)") }
+      }
     }
     try await TemporaryContainerd.with { box in
-      try await TemporaryContainerd.join(box.place, logger: Logger(label: "test") { _ in log }) { watched in try await body(watched.images) }
+      try await TemporaryContainerd.join(box.place, logger: Logger(label: "test") { _ in log }) { watched in
+        try await body(watched.images)
+      }
     }
     return calls.withLockedValue { $0 }
   }
@@ -180,7 +195,9 @@ import Testing
         try FileManager.default.createDirectory(atPath: content, withIntermediateDirectories: true)
         try #require(mount("tmpfs", content, "tmpfs", 0, "size=3m") == 0, "run the tests as root")
         try FileManager.default.createDirectory(atPath: content + "/ingest", withIntermediateDirectories: false)
-        let error = await #expect(throws: WarrenError.self) { try await box.images.ensure("\(registry.address)/full:v1") }
+        let error = await #expect(throws: WarrenError.self) {
+          try await box.images.ensure("\(registry.address)/full:v1")
+        }
         #expect(error?.message.contains("no space left") == true, "\(error?.message ?? "")")
         #expect(try await box.client.unfinished().values.allSatisfy { $0 == 0 })
       }

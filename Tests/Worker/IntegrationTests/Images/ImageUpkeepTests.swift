@@ -27,7 +27,9 @@ import Testing
   @Test func theLeastRecentlyUsedImageGoesFirst() async throws {
     try await TemporaryRegistry.with { registry in
       let names = ["a", "b", "c"].map { "\(registry.address)/\($0):1" }
-      for name in ["a", "b", "c"] { try registry.storage.put(try ImageStoreFixture.image(name), repository: name, tag: "1") }
+      for name in ["a", "b", "c"] {
+        try registry.storage.put(try ImageStoreFixture.image(name), repository: name, tag: "1")
+      }
       try await ImageStoreFixture.with { store, _ async throws in
         for name in names { _ = try await store.pull(name) }
         await store.noteUse(of: [names[0]])

@@ -4,8 +4,8 @@ import Testing
 
 @testable import HostNetwork
 
-/// Who reaches what, tried from another machine on the same network (a namespace) that has a route to the containers through the node.
-/// Needs what `NodeNetworkTests` needs.
+/// Who reaches what, tried from another machine on the same network (a namespace) that has a route to the containers
+/// through the node. Needs what `NodeNetworkTests` needs.
 @Suite struct NeighbourTests {
   /// The neighbour's link ends in the node as `wn<number>`.
   private struct Neighbour {
@@ -26,7 +26,9 @@ import Testing
         """)
     }
 
-    func leave() async throws { _ = try await TestNetwork.shell("ip netns delete \(name); ip link delete wn\(number) 2>/dev/null") }
+    func leave() async throws {
+      _ = try await TestNetwork.shell("ip netns delete \(name); ip link delete wn\(number) 2>/dev/null")
+    }
   }
 
   @Test func aNeighbourReachesWhatIsPublishedAndNothingElse() async throws {
@@ -45,30 +47,44 @@ import Testing
       let (a, b) = (try #require(addresses["a"]), try #require(addresses["b"]))
       try await network.node.firewall.publish(
         "a", address: a,
-        ports: [PublishedPort(hostPort: 18085, containerPort: 80), PublishedPort(hostIP: "127.0.0.1", hostPort: 18086, containerPort: 80)])
+        ports: [
+          PublishedPort(hostPort: 18085, containerPort: 80),
+          PublishedPort(hostIP: "127.0.0.1", hostPort: 18086, containerPort: 80),
+        ])
       let (inA, inB) = ("wtest8-a", "wtest8-b")
 
       // The neighbour.
       #expect(try await TestNetwork.ask(neighbour.nodeAddress, 18085, from: neighbour.name) == "a \(neighbour.address)")
       for (address, port) in [(a, 80), (a, 81), (b, 80)] {
-        #expect(try await TestNetwork.ask(address, port, from: neighbour.name, patience: 1) == "", "\(address):\(port) is not published")
+        #expect(
+          try await TestNetwork.ask(address, port, from: neighbour.name, patience: 1) == "",
+          "\(address):\(port) is not published")
       }
-      #expect(try await TestNetwork.ask(neighbour.nodeAddress, 18086, from: neighbour.name, patience: 1) == "", "published on 127.0.0.1 only")
-      #expect(try await TestNetwork.shell("ip netns exec \(neighbour.name) ping -c1 -W1 \(a) >/dev/null || echo no") == "no")
+      #expect(
+        try await TestNetwork.ask(neighbour.nodeAddress, 18086, from: neighbour.name, patience: 1) == "",
+        "published on 127.0.0.1 only")
+      #expect(
+        try await TestNetwork.shell("ip netns exec \(neighbour.name) ping -c1 -W1 \(a) >/dev/null || echo no") == "no")
 
       // Containers.
       #expect(try await TestNetwork.ask(a, 81, from: inB) == "a \(b)", "one container reaches another")
       for client in [inA, inB] {
-        #expect(try await TestNetwork.ask(neighbour.nodeAddress, 18085, from: client).hasPrefix("a "), "a published port from \(client)")
+        #expect(
+          try await TestNetwork.ask(neighbour.nodeAddress, 18085, from: client).hasPrefix("a "),
+          "a published port from \(client)")
       }
       try await withThrowingTaskGroup(of: Void.self) { group in
         try await TestNetwork.serve("outside", in: neighbour.name, ports: [8000], &group)
-        #expect(try await TestNetwork.ask(neighbour.address, 8000, from: inA) == "outside \(neighbour.nodeAddress)", "the way out")
+        #expect(
+          try await TestNetwork.ask(neighbour.address, 8000, from: inA) == "outside \(neighbour.nodeAddress)",
+          "the way out")
         try await TestNetwork.serve("loopback", in: nil, address: "127.0.0.1", ports: [18087], &group)
         _ = try await TestNetwork.shell(
           "ip -n \(inA) route add table local 127.0.0.1 via 10.254.8.1 dev eth0; ip netns exec \(inA) sysctl -qw net.ipv4.conf.all.route_localnet=1; ip -n \(inA) link set lo down"
         )
-        #expect(try await TestNetwork.ask("127.0.0.1", 18087, from: inA, patience: 1) == "", "the node's loopback is not a container's")
+        #expect(
+          try await TestNetwork.ask("127.0.0.1", 18087, from: inA, patience: 1) == "",
+          "the node's loopback is not a container's")
         group.cancelAll()
       }
 
@@ -80,7 +96,9 @@ import Testing
       #expect(try await TestNetwork.ask(b, 81).hasPrefix("b "), "the node reaches its containers")
 
       _ = try await TestNetwork.shell("nft flush chain ip wtest8 forward")
-      #expect(try await TestNetwork.ask(a, 81, from: neighbour.name) == "a \(neighbour.address)", "it is these rules that keep the neighbour out")
+      #expect(
+        try await TestNetwork.ask(a, 81, from: neighbour.name) == "a \(neighbour.address)",
+        "it is these rules that keep the neighbour out")
     }
   }
 
@@ -96,9 +114,12 @@ import Testing
         _ = try await TestNetwork.shell(
           "ip -n \(neighbour.name) addr add 10.254.9.77/32 dev lo; ip -n wtest9-a addr add 198.18.0.9/32 dev lo")
         #expect(try await receives(on: neighbour.nodeAddress, from: neighbour.address, in: neighbour.name))
-        #expect(try await !receives(on: neighbour.nodeAddress, from: "10.254.9.77", in: neighbour.name), "a neighbour in a container's name")
+        #expect(
+          try await !receives(on: neighbour.nodeAddress, from: "10.254.9.77", in: neighbour.name),
+          "a neighbour in a container's name")
         #expect(try await receives(on: gateway, from: "10.254.9.2", in: "wtest9-a"))
-        #expect(try await !receives(on: gateway, from: "198.18.0.9", in: "wtest9-a"), "a container in a stranger's name")
+        #expect(
+          try await !receives(on: gateway, from: "198.18.0.9", in: "wtest9-a"), "a container in a stranger's name")
         _ = try await TestNetwork.shell("nft flush chain ip wtest9 guard")
         #expect(try await receives(on: gateway, from: "198.18.0.9", in: "wtest9-a"), "it is these rules that forbid it")
         #expect(try await receives(on: neighbour.nodeAddress, from: "10.254.9.77", in: neighbour.name))
@@ -142,8 +163,11 @@ import Testing
         try await TestNetwork.shell("ip netns exec \(from) ping -c1 -W2 \(to) >/dev/null && echo yes") == "yes"
       }
       #expect(try await pings(left.name, right.address), "this is what must not happen")
-      try "\(Forwarding.script(uplinks: ["wn3", "wn4"]))".write(toFile: "/tmp/warren-router-\(getpid())", atomically: true, encoding: .utf8)
-      #expect(try await TestNetwork.shell("ip netns exec wnode3 nft -f /tmp/warren-router-\(getpid()) && echo loaded") == "loaded")
+      try "\(Forwarding.script(uplinks: ["wn3", "wn4"]))".write(
+        toFile: "/tmp/warren-router-\(getpid())", atomically: true, encoding: .utf8)
+      #expect(
+        try await TestNetwork.shell("ip netns exec wnode3 nft -f /tmp/warren-router-\(getpid()) && echo loaded")
+          == "loaded")
       #expect(try await !pings(left.name, right.address))
       #expect(try await pings("wbox3", right.address), "a container gets out")
       #expect(try await pings(left.name, left.nodeAddress), "the node is reached")
@@ -163,15 +187,22 @@ import Testing
     }
     let rules = [
       table(
-        "inet firewalld", "filter_FORWARD", policy: "accept", "ct state established,related accept", "ct status dnat accept", "iifname lo accept",
+        "inet firewalld", "filter_FORWARD", policy: "accept", "ct state established,related accept",
+        "ct status dnat accept", "iifname lo accept",
         "reject with icmpx type admin-prohibited"),
-      table("inet filter", "forward", policy: "drop"), table("inet late", "forward", policy: "accept", "counter drop", "iifname warren0 accept"),
-      table("inet knows", "forward", policy: "drop", "iifname { warren0, eth0 } accept"), table("inet input", "input", policy: "drop"),
+      table("inet filter", "forward", policy: "drop"),
+      table("inet late", "forward", policy: "accept", "counter drop", "iifname warren0 accept"),
+      table("inet knows", "forward", policy: "drop", "iifname { warren0, eth0 } accept"),
+      table("inet input", "input", policy: "drop"),
       table("ip warren0", "forward", policy: "accept", "drop"),
     ].joined()
     try rules.write(toFile: file, atomically: true, encoding: .utf8)
     let loaded = try await Tool.run(
-      "sh", ["-c", "ip netns add wfire && ip netns exec wfire nft -f \(file) && ip netns exec wfire iptables -P FORWARD DROP"])
+      "sh",
+      [
+        "-c",
+        "ip netns add wfire && ip netns exec wfire nft -f \(file) && ip netns exec wfire iptables -P FORWARD DROP",
+      ])
     #expect(loaded.succeeded, "\(loaded.errors)")
     func found(hasBridge: Bool = true) async throws -> [String] {
       let text = try await TestNetwork.shell("ip netns exec wfire nft -j list ruleset")
@@ -179,7 +210,8 @@ import Testing
         .filter { $0.interfaces.contains("warren0") }.map { "\($0.table) \($0.chain)" }.sorted()
     }
     let (early, byPolicy) = (try await found(hasBridge: false), try await found())
-    _ = try await TestNetwork.shell("ip netns exec wfire iptables -A FORWARD -j REJECT; ip netns exec wfire iptables -A FORWARD -i warren0 -j ACCEPT")
+    _ = try await TestNetwork.shell(
+      "ip netns exec wfire iptables -A FORWARD -j REJECT; ip netns exec wfire iptables -A FORWARD -i warren0 -j ACCEPT")
     let byRule = try await found()
     _ = try await TestNetwork.shell(
       "for way in -i -o; do ip netns exec wfire iptables -I FORWARD $way warren0 -j ACCEPT; done")

@@ -41,10 +41,14 @@ import Testing
     try await withNetwork(7) { network in
       let port = { PublishedPort(hostIP: $0, hostPort: $1, containerPort: 80) }
       #expect(try await network.firewall.publishFirst("a", address: "10.254.7.2", ports: [port("", 18507)]))
-      #expect(try await !network.firewall.publishFirst("b", address: "10.254.7.3", ports: [port("127.0.0.1", 18508), port("127.0.0.1", 18507)]))
+      #expect(
+        try await !network.firewall.publishFirst(
+          "b", address: "10.254.7.3", ports: [port("127.0.0.1", 18508), port("127.0.0.1", 18507)]))
       #expect(try await network.firewall.publishFirst("c", address: "10.254.7.4", ports: [port("127.0.0.1", 18508)]))
       let rules = try await Self.shell("nft list chain ip wtest7 publish")
-      #expect(rules.contains("10.254.7.2 . 80") && !rules.contains("10.254.7.3") && rules.contains("10.254.7.4 . 80"), "\(rules)")
+      #expect(
+        rules.contains("10.254.7.2 . 80") && !rules.contains("10.254.7.3") && rules.contains("10.254.7.4 . 80"),
+        "\(rules)")
     }
   }
 
@@ -52,7 +56,9 @@ import Testing
     try await withNetwork(8) { network in
       let port = { [PublishedPort(hostPort: $0, containerPort: 80)] }
       try await network.firewall.publish("a", address: "10.254.8.2", ports: port(18509))
-      await #expect(throws: WarrenError.self) { try await network.firewall.publish("b", address: "no address", ports: port(18510)) }
+      await #expect(throws: WarrenError.self) {
+        try await network.firewall.publish("b", address: "no address", ports: port(18510))
+      }
       #expect(try await !network.firewall.withdraw("b"))
       #expect(try await network.firewall.withdraw("a"))
       #expect(try await !Self.shell("nft list chain ip wtest8 publish").contains("10.254.8.2"))
@@ -61,7 +67,8 @@ import Testing
 
   @Test func whatAReloadedFirewallTookIsPutBack() async throws {
     try await withNetwork(9) { network in
-      try await network.firewall.publish("a", address: "10.254.9.2", ports: [PublishedPort(hostPort: 18512, containerPort: 80)])
+      try await network.firewall.publish(
+        "a", address: "10.254.9.2", ports: [PublishedPort(hostPort: 18512, containerPort: 80)])
       let rules = try await Self.shell("nft -a list table ip wtest9")
       try await network.firewall.reopen()
       #expect(try await Self.shell("nft -a list table ip wtest9") == rules, "what is there is not written again")
@@ -75,12 +82,14 @@ import Testing
     try await TestNetwork.with(2) { network in
       try await network.serving(["a", "b"]) { addresses in
         for (id, address) in addresses {
-          try await network.node.firewall.publish(id, address: address, ports: [PublishedPort(hostPort: 18082, containerPort: 80)])
+          try await network.node.firewall.publish(
+            id, address: address, ports: [PublishedPort(hostPort: 18082, containerPort: 80)])
         }
         // A client on another machine: a namespace with a link to this one.
         _ = try await Self.shell(
           "ip netns add wtest2c; ip link add wtest2v type veth peer name eth0 netns wtest2c; ip addr add 198.51.100.1/24 dev wtest2v; ip link set wtest2v up;"
-            + " ip -n wtest2c addr add 198.51.100.2/24 dev eth0; ip -n wtest2c link set eth0 up; ip -n wtest2c link set lo up")
+            + " ip -n wtest2c addr add 198.51.100.2/24 dev eth0; ip -n wtest2c link set eth0 up; ip -n wtest2c link set lo up"
+        )
         var answers: [String] = []
         for _ in 1...4 { answers.append(try await TestNetwork.ask("198.51.100.1", 18082, from: "wtest2c")) }
         _ = try await Self.shell("ip netns delete wtest2c; ip link delete wtest2v")
@@ -112,7 +121,8 @@ import Testing
         async let answers = Tool.check("python3", ["-c", client])
         // About one change in a hundred meets a packet that is in the old rules.
         for _ in 1...600 {
-          try await network.node.firewall.publish("b", address: "10.254.30.99", ports: [PublishedPort(hostPort: 18601, containerPort: 80)])
+          try await network.node.firewall.publish(
+            "b", address: "10.254.30.99", ports: [PublishedPort(hostPort: 18601, containerPort: 80)])
         }
         try Data().write(to: URL(filePath: over))
         let seen = try await answers.trimmed
@@ -147,7 +157,8 @@ import Testing
               ], timeout: .seconds(3600))
           }
           try await network.firewall.publish(
-            id, address: attachment.address, ports: [PublishedPort(hostPort: 18053, containerPort: 53, transport: .udp)])
+            id, address: attachment.address, ports: [PublishedPort(hostPort: 18053, containerPort: 53, transport: .udp)]
+          )
           #expect(try await Tool.run("python3", ["-c", client, id]).output.trimmed == id)
           group.cancelAll()
         }
@@ -175,8 +186,10 @@ import Testing
   }
 
   @Test func theNamespacesOfABridgeWhoseNameGoesOnAreNotOurs() async throws {
-    let configuration = NetworkConfiguration(bridge: "wname", subnet: try IPv4Subnet("10.254.20.0/24"), stateDirectory: "/nowhere")
-    let network = NodeNetwork(configuration: configuration, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+    let configuration = NetworkConfiguration(
+      bridge: "wname", subnet: try IPv4Subnet("10.254.20.0/24"), stateDirectory: "/nowhere")
+    let network = NodeNetwork(
+      configuration: configuration, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     _ = try await Self.shell("ip netns add wname-task-0; ip netns add wname-b-task-0")
     let found = network.list()
     _ = try await Self.shell("ip netns delete wname-task-0; ip netns delete wname-b-task-0")
@@ -224,7 +237,9 @@ import Testing
     let error = try #require(throws: WarrenError.self) {
       try HostPorts.check([PublishedPort(hostIP: "203.0.113.77", hostPort: 18098, containerPort: 80)])
     }
-    #expect(error.code == .failedPrecondition && error.message.contains("203.0.113.77") && error.message.contains("127.0.0.1"))
+    #expect(
+      error.code == .failedPrecondition && error.message.contains("203.0.113.77") && error.message.contains("127.0.0.1")
+    )
   }
 
   @Test func packetsAreAsLargeAsTheNodesLinkTakes() async throws {
@@ -239,11 +254,16 @@ import Testing
   @Test func anotherSubnetIsTakenWhenNothingIsAttached() async throws {
     try await TestNetwork.with(7) { network in
       let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-      let (earlier, later) = (try TestNetwork.configuration(7), try TestNetwork.configuration(7, subnet: "10.254.107.0/24"))
+      let (earlier, later) = (
+        try TestNetwork.configuration(7), try TestNetwork.configuration(7, subnet: "10.254.107.0/24")
+      )
       _ = try await network.node.attach("a")
-      let refusal = try await #require(throws: WarrenError.self) { try await NodeNetwork.change(from: earlier, to: later, logger: logger) }
+      let refusal = try await #require(throws: WarrenError.self) {
+        try await NodeNetwork.change(from: earlier, to: later, logger: logger)
+      }
       #expect(
-        refusal.code == .failedPrecondition && refusal.message.contains("1 container is") && refusal.message.contains("--cni-subnet 10.254.7.0/24"))
+        refusal.code == .failedPrecondition && refusal.message.contains("1 container is")
+          && refusal.message.contains("--cni-subnet 10.254.7.0/24"))
       #expect(network.node.list() == ["a"])
       try await network.node.detach("a")
       try await NodeNetwork.change(from: earlier, to: earlier, logger: logger)

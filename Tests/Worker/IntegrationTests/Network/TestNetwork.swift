@@ -25,7 +25,9 @@ struct TestNetwork: Sendable {
   /// Runs the body with a network that is removed afterwards, whatever happens; nothing may be left of it then.
   static func with(_ number: Int, _ body: (TestNetwork) async throws -> Void) async throws {
     let network = TestNetwork(
-      number: number, node: NodeNetwork(configuration: try configuration(number), logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }))
+      number: number,
+      node: NodeNetwork(
+        configuration: try configuration(number), logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }))
     let bridge = network.bridge
     defer { try? FileManager.default.removeItem(atPath: network.node.configuration.stateDirectory) }
     try await network.node.restore(published: [:])
@@ -34,7 +36,8 @@ struct TestNetwork: Sendable {
     try await network.node.remove()
     #expect(network.node.list().isEmpty)
     #expect(
-      try await shell("ip -o link show | grep -c \(bridge) ; nft list tables | grep -c \(bridge) ; ls /run/netns | grep -c \(bridge)")
+      try await shell(
+        "ip -o link show | grep -c \(bridge) ; nft list tables | grep -c \(bridge) ; ls /run/netns | grep -c \(bridge)")
         == "0\n0\n0")
     try outcome.get()
   }
@@ -56,7 +59,8 @@ struct TestNetwork: Sendable {
 
   /// - Parameter namespace: nil is the test's own.
   static func serve(
-    _ name: String, in namespace: String?, address: String = "", ports: [Int], _ group: inout ThrowingTaskGroup<Void, any Error>
+    _ name: String, in namespace: String?, address: String = "", ports: [Int],
+    _ group: inout ThrowingTaskGroup<Void, any Error>
   ) async throws {
     let server = """
       import select, socket
@@ -69,14 +73,20 @@ struct TestNetwork: Sendable {
     group.addTask {
       _ = try? await Tool.run("sh", ["-c", "exec \(inside)python3 -c \"$0\"", server], timeout: .seconds(3600))
     }
-    for port in ports { _ = try await shell("for i in $(seq 600); do \(inside)ss -ltn | grep -q :\(port) && break; sleep 0.05; done") }
+    for port in ports {
+      _ = try await shell("for i in $(seq 600); do \(inside)ss -ltn | grep -q :\(port) && break; sleep 0.05; done")
+    }
   }
 
-  /// What a server there answers to a client in the namespace (nil is the test's own); empty when the client gets no answer.
-  static func ask(_ address: String, _ port: Int, from namespace: String? = nil, patience: Int = 20) async throws -> String {
+  /// What a server there answers to a client in the namespace (nil is the test's own); empty when the client gets no
+  /// answer.
+  static func ask(_ address: String, _ port: Int, from namespace: String? = nil, patience: Int = 20) async throws
+    -> String
+  {
     let inside = namespace.map { "ip netns exec \($0) " } ?? ""
     return try await shell(
-      "\(inside)python3 -c 'import socket; print(socket.create_connection((\"\(address)\", \(port)), \(patience)).recv(100).decode())' 2>/dev/null")
+      "\(inside)python3 -c 'import socket; print(socket.create_connection((\"\(address)\", \(port)), \(patience)).recv(100).decode())' 2>/dev/null"
+    )
   }
 }
 

@@ -6,8 +6,8 @@ import TestKit
 import Testing
 import Worker
 
-/// The worker in a process of its own that is killed with SIGKILL right after a step. The steps are those that a first, undisturbed run
-/// takes, so none is forgotten here that is added there. Needs what `WorkerTaskTests` needs.
+/// The worker in a process of its own that is killed with SIGKILL right after a step. The steps are those that a first,
+/// undisturbed run takes, so none is forgotten here that is added there. Needs what `WorkerTaskTests` needs.
 @Suite("A worker on real containerd: killed after each step", .serialized) struct WorkerCrashTests {
   @Test func ofAStart() async throws {
     try await WorkerNode.with(16) { node in
@@ -15,9 +15,13 @@ import Worker
         let status = try await node.told(.running, of: "task")
         let container = status.containerID
         #expect(
-          try await node.inventory() == ["container \(container)", "logs task", "network \(container)", "tasks \(container)"], "after \(step)")
+          try await node.inventory() == [
+            "container \(container)", "logs task", "network \(container)", "tasks \(container)",
+          ], "after \(step)")
         let surroundings = try await node.surroundings()
-        #expect(surroundings.prefix(2) == ["links 1", "leases 0"] && surroundings[2].contains("\(status.address) . 80"), "\(step): \(surroundings)")
+        #expect(
+          surroundings.prefix(2) == ["links 1", "leases 0"] && surroundings[2].contains("\(status.address) . 80"),
+          "\(step): \(surroundings)")
         #expect(surroundings.filter { $0.hasPrefix("mount") }.count == 2, "after \(step): \(surroundings)")
         #expect(status.attempt <= 1, "after \(step) nothing but the attempt that was cut short is lost")
       }
@@ -39,7 +43,8 @@ import Worker
       let image = try TestImage.busybox(name: "test/pulled:v1", extra: ["etc/mark": "pulled"])
       try registry.storage.put(image, repository: "test/pulled", tag: "v1")
       try await WorkerNode.with(18) { node in
-        try await Self.killAfterEachStep(of: Scenario(kind: .pull, image: "\(registry.address)/test/pulled:v1"), node) { step, _ in
+        try await Self.killAfterEachStep(of: Scenario(kind: .pull, image: "\(registry.address)/test/pulled:v1"), node) {
+          step, _ in
           try await node.told(.running, of: "task")
           #expect(try await node.surroundings()[1] == "leases 0", "after \(step)")
         }

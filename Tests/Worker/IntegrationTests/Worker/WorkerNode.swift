@@ -9,7 +9,8 @@ import TestKit
 import Testing
 import Worker
 
-/// A node with a worker on a containerd and a network of its own. The worker can be dropped and made anew, as by a restart of Warren.
+/// A node with a worker on a containerd and a network of its own. The worker can be dropped and made anew, as by a
+/// restart of Warren.
 struct WorkerNode: Sendable {
   /// Where it is to be found, for another process.
   struct Place: Sendable, Codable {
@@ -51,21 +52,24 @@ struct WorkerNode: Sendable {
 
   func network() throws -> NodeNetwork {
     NodeNetwork(
-      configuration: NetworkConfiguration(bridge: bridge, subnet: try IPv4Subnet(subnet), stateDirectory: "\(box.directory)/network"), logger: logger)
+      configuration: NetworkConfiguration(
+        bridge: bridge, subnet: try IPv4Subnet(subnet), stateDirectory: "\(box.directory)/network"), logger: logger)
   }
 
   /// One life of the worker. It is dropped where it stands at the end of `body`.
   ///
   /// - Parameter sweepInterval: nil keeps it from looking for leftovers between the returns of containerd.
   func life<R>(
-    clock: any Clock<Duration> = .continuous, sweepInterval: Duration? = nil, _ body: (WorkerOperations) async throws -> R
+    clock: any Clock<Duration> = .continuous, sweepInterval: Duration? = nil,
+    _ body: (WorkerOperations) async throws -> R
   ) async throws -> R {
     await manager.workerRestarted()
     let runtime = try runtime()
     let volumes = volumes()
     let copies = DataCopier(volumes: volumes, containers: box.containers, now: { Self.now() }, logger: logger)
     try FileManager.default.createDirectory(atPath: dataDirectory, withIntermediateDirectories: true)
-    var configuration = Agent.Configuration(node: ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1")))
+    var configuration = Agent.Configuration(
+      node: ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1")))
     configuration.sweepInterval = sweepInterval
     configuration.diskInterval = nil
     // Tests that move the clock are about the sweep.
@@ -113,12 +117,15 @@ struct WorkerNode: Sendable {
   func runtime() throws -> ContainerdRuntime {
     let configuration = ContainerdRuntime.Configuration(cluster: "c1", node: "n1", dataDirectory: dataDirectory)
     return ContainerdRuntime(
-      configuration: configuration, client: box.client, containers: box.containers, images: box.images, network: try network(), logger: logger)
+      configuration: configuration, client: box.client, containers: box.containers, images: box.images,
+      network: try network(), logger: logger)
   }
 
   var journalPath: String { "\(dataDirectory)/worker.sqlite" }
 
-  func loseJournal() { for suffix in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: journalPath + suffix) } }
+  func loseJournal() {
+    for suffix in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: journalPath + suffix) }
+  }
 
   private static func now() -> Timestamp {
     Timestamp(nanosecondsSinceEpoch: Int64(Date().timeIntervalSince1970 * 1_000_000) * 1000)
@@ -159,19 +166,24 @@ struct WorkerNode: Sendable {
     return result.sorted()
   }
 
-  /// What is there beside the inventory: links, rules, mounts, leases, cgroups without a container. It does not tell names that are drawn by chance.
+  /// What is there beside the inventory: links, rules, mounts, leases, cgroups without a container. It does not tell
+  /// names that are drawn by chance.
   func surroundings() async throws -> [String] {
     let links = Self.names(in: "/sys/class/net/\(bridge)/brif").count
     let leases = try await box.client.leaseCount()
     let mounts = KernelFile.text("/proc/self/mounts").split(separator: "\n")
-      .compactMap { $0.split(separator: " ").dropFirst().first }.filter { $0.hasPrefix(box.directory) || $0.hasPrefix("/run/netns/\(bridge)-") }
+      .compactMap { $0.split(separator: " ").dropFirst().first }.filter {
+        $0.hasPrefix(box.directory) || $0.hasPrefix("/run/netns/\(bridge)-")
+      }
     let rules = try await shell("nft -s list table ip \(bridge) | grep dnat | grep -v 'ct status'")
     let strays = box.containers.cgroups().subtracting(try await box.containers.list().map(\.id))
     return ["links \(links)", "leases \(leases)", "rules \(rules)"] + mounts.map { "mount \($0)" }.sorted()
       + strays.map { "cgroup \($0)" }.sorted()
   }
 
-  private static func names(in folder: String) -> [String] { (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? [] }
+  private static func names(in folder: String) -> [String] {
+    (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
+  }
 
   func nothingLeft() async throws {
     let nothing = ["links 0", "leases 0", "rules "]
@@ -186,7 +198,8 @@ struct WorkerNode: Sendable {
   }
 
   func shell(_ command: String) async throws -> String {
-    let result = try await run(.name("sh"), arguments: ["-c", command], output: .string(limit: 1 << 20), error: .discarded)
+    let result = try await run(
+      .name("sh"), arguments: ["-c", command], output: .string(limit: 1 << 20), error: .discarded)
     return result.standardOutput.trimmingCharacters(in: .whitespacesAndNewlines)
   }
 }
@@ -195,7 +208,9 @@ extension WorkerOperations {
   /// What a command in the task prints.
   func output(of command: [String], in task: TaskID) async throws -> String {
     var bytes: [UInt8] = []
-    for try await output in try await exec(in: task, ExecCommand(arguments: command), input: AsyncStream { $0.finish() }) {
+    for try await output in try await exec(
+      in: task, ExecCommand(arguments: command), input: AsyncStream { $0.finish() })
+    {
       if case .stdout(let more) = output { bytes += more }
     }
     return String(decoding: bytes, as: UTF8.self)
@@ -203,7 +218,9 @@ extension WorkerOperations {
 
   func log(of task: TaskID) async throws -> [String] {
     var lines: [String] = []
-    for try await line in try await logs(of: task, LogQuery()) { lines.append(String(decoding: line.bytes, as: UTF8.self)) }
+    for try await line in try await logs(of: task, LogQuery()) {
+      lines.append(String(decoding: line.bytes, as: UTF8.self))
+    }
     return lines
   }
 }

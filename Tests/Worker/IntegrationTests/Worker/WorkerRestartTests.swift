@@ -21,11 +21,15 @@ import Worker
         return try await node.told(.running, of: "runs").pid
       }
       #expect(FileManager.default.createFile(atPath: "\(node.box.directory)/open", contents: nil))
-      try await eventually("it ended unseen") { try await node.box.containers.list().first { $0.id == "ends-0" }?.state == .stopped }
+      try await eventually("it ended unseen") {
+        try await node.box.containers.list().first { $0.id == "ends-0" }?.state == .stopped
+      }
       try await node.life { operations in
         let ended = try await node.told(.failed, of: "ends")
         #expect(ended.lastExit?.code == 42)
-        try await eventually("the other is adopted") { (try? await operations.output(of: ["hostname"], in: "runs")) == "web-1\n" }
+        try await eventually("the other is adopted") {
+          (try? await operations.output(of: ["hostname"], in: "runs")) == "web-1\n"
+        }
         let status = try await node.told(.running, of: "runs")
         #expect(status.pid == pid && status.attempt == 0)
         kill(Int32(pid), SIGKILL)
@@ -60,13 +64,17 @@ import Worker
       node.loseJournal()
       await node.manager.refuse(WarrenError(.unavailable, "no manager here; try another"))
       try await node.life { operations in
-        try await eventually("it is adopted") { (try? await operations.output(of: ["hostname"], in: "runs")) == "web-1\n" }
+        try await eventually("it is adopted") {
+          (try? await operations.output(of: ["hostname"], in: "runs")) == "web-1\n"
+        }
         let after = try await (node.inventory(), node.surroundings())
         #expect(after == before)
       }
 
       kill(Int32(other), SIGKILL)
-      try await eventually("it ended unseen") { try await node.box.containers.list().first { $0.id == "ends-0" }?.state == .stopped }
+      try await eventually("it ended unseen") {
+        try await node.box.containers.list().first { $0.id == "ends-0" }?.state == .stopped
+      }
       node.loseJournal()
       await node.manager.refuse(nil)
       try await node.life { _ in
@@ -93,7 +101,10 @@ import Worker
         var expected: [String] = []
         for task in tasks {
           let status = try await node.told(.running, of: task)
-          expected += ["container \(status.containerID)", "network \(status.containerID)", "logs \(task)", "tasks \(status.containerID)"]
+          expected += [
+            "container \(status.containerID)", "network \(status.containerID)", "logs \(task)",
+            "tasks \(status.containerID)",
+          ]
         }
         #expect(try await node.inventory() == expected.sorted())
         for task in tasks { await node.manager.want(.remove, of: task) }

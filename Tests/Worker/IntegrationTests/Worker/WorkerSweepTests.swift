@@ -10,7 +10,8 @@ import Worker
 @Suite("A worker on real containerd: leftovers", .serialized) struct WorkerSweepTests {
   /// A way in which something is left behind, or taken away.
   enum Leftover: CaseIterable {
-    case runningContainer, createdContainer, snapshot, namespace, connectedNamespace, address, link, rule, missingRules, lease, files, logs,
+    case runningContainer, createdContainer, snapshot, namespace, connectedNamespace, address, link, rule, missingRules,
+      lease, files, logs,
       cgroup
   }
 
@@ -49,7 +50,9 @@ import Worker
         await node.manager.assign(node.task("keeps"))
         let pid = try await node.told(.running, of: "keeps").pid
         let before = try await Self.state(node)
-        for leftover in [Leftover.runningContainer, .snapshot, .connectedNamespace, .lease] { try await Self.leave(leftover, node) }
+        for leftover in [Leftover.runningContainer, .snapshot, .connectedNamespace, .lease] {
+          try await Self.leave(leftover, node)
+        }
         try node.box.killDaemon()
         do { try await eventually("all is gone") { (try? await Self.state(node)) == before } } catch {
           throw WorkerNode.NeverHappened(what: "\(error): \(before) \(try await Self.state(node))")
@@ -66,7 +69,9 @@ import Worker
       try await node.life(clock: clock, sweepInterval: .seconds(600)) { _ in
         await node.manager.assign(node.task("keeps") { $0.ports = [PublishedPort(hostPort: 18482, containerPort: 80)] })
         try await node.told(.running, of: "keeps")
-        try await eventually("its start is written down") { try await node.shell("sync; echo ok") == "ok" && clock.nextWakeup == .seconds(600) }
+        try await eventually("its start is written down") {
+          try await node.shell("sync; echo ok") == "ok" && clock.nextWakeup == .seconds(600)
+        }
         let written = try Self.bytesWritten(by: try node.box.daemonProcess)
         let files = try await Self.files(node)
         for _ in 1...5 {
@@ -84,10 +89,13 @@ import Worker
   }
 
   private static func bytesWritten(by pid: Int32) throws -> Substring? {
-    try String(contentsOfFile: "/proc/\(pid)/io", encoding: .utf8).split(separator: "\n").first { $0.hasPrefix("write_bytes") }
+    try String(contentsOfFile: "/proc/\(pid)/io", encoding: .utf8).split(separator: "\n").first {
+      $0.hasPrefix("write_bytes")
+    }
   }
 
-  /// Every file of the node with its size and the time of its last change, but for containerd's socket and temporary files.
+  /// Every file of the node with its size and the time of its last change, but for containerd's socket and temporary
+  /// files.
   private static func files(_ node: WorkerNode) async throws -> String {
     try await node.shell("find \(node.box.directory) -xdev -type f -printf '%p %s %T@\\n' | grep -v /rootfs/ | sort")
   }
@@ -103,9 +111,11 @@ import Worker
     case .runningContainer:
       try await node.box.start("gone-0", "sleep 1000") { $0.labels = labels("gone", 0) }
     case .createdContainer:
-      try await node.box.containers.create(try await node.box.recipe("gone-1", "sleep 1000") { $0.labels = labels("gone", 1) })
+      try await node.box.containers.create(
+        try await node.box.recipe("gone-1", "sleep 1000") { $0.labels = labels("gone", 1) })
     case .snapshot:
-      _ = try await node.box.containers.prepare(try await node.box.recipe("gone-2", "sleep 1000") { $0.labels = labels("gone", 2) })
+      _ = try await node.box.containers.prepare(
+        try await node.box.recipe("gone-2", "sleep 1000") { $0.labels = labels("gone", 2) })
       try await node.box.client.removeRecord(of: "gone-2")
     case .namespace: _ = try await network.makeNamespace("gone-3")
     case .connectedNamespace: _ = try await network.attach("gone-4")
@@ -125,9 +135,13 @@ import Worker
       _ = try await node.shell("nft add rule ip \(node.bridge) publish tcp dport 18481 dnat ip to 10.253.20.99:80")
     case .missingRules: _ = try await node.shell("nft delete table ip \(node.bridge)")
     case .lease: try await node.box.client.leaveLease()
-    case .files: try FileManager.default.createDirectory(atPath: "\(node.dataDirectory)/tasks/gone-6", withIntermediateDirectories: true)
+    case .files:
+      try FileManager.default.createDirectory(
+        atPath: "\(node.dataDirectory)/tasks/gone-6", withIntermediateDirectories: true)
     case .cgroup: try node.box.makeCgroups("gone-7")
-    case .logs: try FileManager.default.createDirectory(atPath: "\(node.dataDirectory)/logs/gone", withIntermediateDirectories: true)
+    case .logs:
+      try FileManager.default.createDirectory(
+        atPath: "\(node.dataDirectory)/logs/gone", withIntermediateDirectories: true)
     }
   }
 

@@ -23,7 +23,9 @@ import Testing
           let status = try await node.told(.running, of: TaskID("t\(slot)"))
           #expect(status.address.hasPrefix("10.253.1.") && status.pid > 0)
           let hosts = try await operations.output(of: ["cat", "/etc/hosts"], in: TaskID("t\(slot)"))
-          #expect(hosts.contains("\(status.address)\tweb-\(slot)") || hosts.contains("\(status.address) web-\(slot)"), "\(hosts)")
+          #expect(
+            hosts.contains("\(status.address)\tweb-\(slot)") || hosts.contains("\(status.address) web-\(slot)"),
+            "\(hosts)")
         }
         try await eventually("both answer on the port") {
           let answers = try await node.shell(
@@ -50,7 +52,9 @@ import Testing
           })
         try await node.told(.running, of: "t")
         try await eventually("it answers") {
-          try await node.shell("python3 -c 'import urllib.request as u; print(u.urlopen(\"http://127.0.0.1:18478/\", timeout=2).read().decode())'")
+          try await node.shell(
+            "python3 -c 'import urllib.request as u; print(u.urlopen(\"http://127.0.0.1:18478/\", timeout=2).read().decode())'"
+          )
             == "1000"
         }
       }
@@ -60,9 +64,12 @@ import Testing
   @Test func anAddressThatTheNodeDoesNotHaveIsTold() async throws {
     try await WorkerNode.with(9) { node in
       try await node.life { _ in
-        await node.manager.assign(node.task("t") { $0.ports = [PublishedPort(hostIP: "203.0.113.77", hostPort: 18479, containerPort: 80)] })
+        await node.manager.assign(
+          node.task("t") { $0.ports = [PublishedPort(hostIP: "203.0.113.77", hostPort: 18479, containerPort: 80)] })
         let status = try await node.told(.waiting, of: "t")
-        #expect(status.message.contains("does not have that address") && status.message.contains("203.0.113.77"), "\(status.message)")
+        #expect(
+          status.message.contains("does not have that address") && status.message.contains("203.0.113.77"),
+          "\(status.message)")
         await node.manager.want(.remove, of: "t")
         try await node.nothingLeft()
       }
@@ -146,7 +153,8 @@ import Testing
               })
             let status = try await node.told(.rejected, of: task)
             #expect(
-              status.message.contains("cannot run image") && status.message.contains("linux/s390x") && status.message.contains("\(Platform.current)"),
+              status.message.contains("cannot run image") && status.message.contains("linux/s390x")
+                && status.message.contains("\(Platform.current)"),
               "\(status.message)")
             await node.manager.want(.remove, of: task)
           }
@@ -178,7 +186,9 @@ import Testing
       address.sin_family = sa_family_t(AF_INET)
       address.sin_port = port.bigEndian
       let size = socklen_t(MemoryLayout<sockaddr_in>.size)
-      let bound = withUnsafePointer(to: &address) { $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(descriptor, $0, size) } }
+      let bound = withUnsafePointer(to: &address) {
+        $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(descriptor, $0, size) }
+      }
       guard bound == 0, listen(descriptor, 1) == 0 else { return nil }
     }
 
@@ -195,7 +205,9 @@ import Testing
         #expect(try await runtime.probe(container, HealthCheck(.exec(["true"])), for: .liveness).isSuccess)
         let daemon = try node.box.daemonProcess
         kill(daemon, SIGSTOP)
-        await #expect(throws: WarrenError.self) { try await runtime.probe(container, HealthCheck(.exec(["true"])), for: .liveness) }
+        await #expect(throws: WarrenError.self) {
+          try await runtime.probe(container, HealthCheck(.exec(["true"])), for: .liveness)
+        }
         kill(daemon, SIGCONT)
         await node.manager.want(.remove, of: "t")
         try await node.nothingLeft()
@@ -214,9 +226,13 @@ import Testing
         await node.manager.assign(task)
         task.status = try await node.told(.running, of: "t")
         let (runtime, container) = (try node.runtime(), TaskContainer(task: task, attempt: 0))
-        try await eventually("it is alive") { try await runtime.probe(container, HealthCheck(.tcp(port: 80)), for: .liveness).isSuccess }
+        try await eventually("it is alive") {
+          try await runtime.probe(container, HealthCheck(.tcp(port: 80)), for: .liveness).isSuccess
+        }
         #expect(try await !runtime.probe(container, HealthCheck(.tcp(port: 80)), for: .readiness).isSuccess)
-        #expect(try await runtime.probe(container, HealthCheck(.tcp(port: 81)), for: .readiness).isSuccess, "that one is not published")
+        #expect(
+          try await runtime.probe(container, HealthCheck(.tcp(port: 81)), for: .readiness).isSuccess,
+          "that one is not published")
         await node.manager.want(.remove, of: "t")
         try await node.nothingLeft()
       }
@@ -241,7 +257,9 @@ import Testing
       try await withThrowingTaskGroup(of: Void.self) { group in
         var containers: [TaskContainer] = []
         for id in ["a", "b"] {
-          var task = node.task(TaskID(id)) { $0.ports = [PublishedPort(hostPort: 18514, containerPort: 53, transport: .udp)] }
+          var task = node.task(TaskID(id)) {
+            $0.ports = [PublishedPort(hostPort: 18514, containerPort: 53, transport: .udp)]
+          }
           task.status.address = try await network.attach("\(id)-0").address
           containers.append(TaskContainer(task: task, attempt: 0))
           let server = """

@@ -4,15 +4,22 @@ import Synchronization
 
 /// Undoes the compression of an archive, recognised by its first bytes.
 ///
-/// By the gzip and zstd programs: gzip is on every Linux machine, neither library has a maintained Swift binding that streams, and a
-/// decompressor fed with outside data is better off in a process of its own. Memory is bounded by the pipes.
+/// By the gzip and zstd programs: gzip is on every Linux machine, neither library has a maintained Swift binding that
+/// streams, and a decompressor fed with outside data is better off in a process of its own. Memory is bounded by the
+/// pipes.
 enum Decompression: String, Sendable {
   case gzip, zstd
 
   static let magicBytes = 4
 
   init?(magic: [UInt8]) {
-    if magic.starts(with: [0x1f, 0x8b]) { self = .gzip } else if magic.starts(with: [0x28, 0xb5, 0x2f, 0xfd]) { self = .zstd } else { return nil }
+    if magic.starts(with: [0x1f, 0x8b]) {
+      self = .gzip
+    } else if magic.starts(with: [0x28, 0xb5, 0x2f, 0xfd]) {
+      self = .zstd
+    } else {
+      return nil
+    }
   }
 
   /// What to call a layer with this compression, after `application/vnd.oci.image.layer.v1.tar`.

@@ -119,8 +119,10 @@ struct ImageArchive: Sendable {
     return try order.map { name in
       let entries = byName[name] ?? []
       if entries.count == 1 { return Image(name: name, source: .descriptor(entries[0])) }
-      do { return Image(name: name, source: .descriptor(try Index(manifests: entries).manifest(for: platform))) } catch {
-        throw WarrenError(.failedPrecondition, "cannot run image \(name) on this node: \(error). Build it for \(platform).")
+      do { return Image(name: name, source: .descriptor(try Index(manifests: entries).manifest(for: platform))) } catch
+      {
+        throw WarrenError(
+          .failedPrecondition, "cannot run image \(name) on this node: \(error). Build it for \(platform).")
       }
     }
   }
@@ -130,7 +132,9 @@ struct ImageArchive: Sendable {
     let annotations = entry.annotations ?? [:]
     let written =
       annotations["io.containerd.image.name"]
-      ?? annotations["org.opencontainers.image.ref.name"].flatMap { $0.contains(where: { $0 == ":" || $0 == "/" }) ? $0 : nil }
+      ?? annotations["org.opencontainers.image.ref.name"].flatMap {
+        $0.contains(where: { $0 == ":" || $0 == "/" }) ? $0 : nil
+      }
     return try written.map(reference)
   }
 
@@ -138,7 +142,9 @@ struct ImageArchive: Sendable {
     try entries.flatMap { entry in
       let config = try file(entry.Config)
       let layers = try entry.Layers.map(file)
-      return try (entry.RepoTags ?? []).map { Image(name: try Self.reference($0), source: .docker(config: config, layers: layers)) }
+      return try (entry.RepoTags ?? []).map {
+        Image(name: try Self.reference($0), source: .docker(config: config, layers: layers))
+      }
     }
   }
 
@@ -159,7 +165,9 @@ struct ImageArchive: Sendable {
 
   private func decode<T: Decodable>(_ type: T.Type, _ bytes: [UInt8], _ name: String) throws -> T {
     do { return try JSONDecoder().decode(type, from: Data(bytes)) } catch {
-      throw WarrenError(.invalidArgument, "the image archive cannot be read: \(name) in it is not valid. Make the archive again.", cause: error)
+      throw WarrenError(
+        .invalidArgument, "the image archive cannot be read: \(name) in it is not valid. Make the archive again.",
+        cause: error)
     }
   }
 }

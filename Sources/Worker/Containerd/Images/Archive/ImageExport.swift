@@ -36,7 +36,9 @@ actor ImageExport {
     case .bytes(let bytes): bytes
     case .blob(let digest, let offset, let size):
       try await client.call("read content \(digest)") { [client] metadata, options in
-        try await client.content.read(.with { ($0.digest, $0.offset, $0.size) = ("\(digest)", offset, size) }, metadata: metadata, options: options) {
+        try await client.content.read(
+          .with { ($0.digest, $0.offset, $0.size) = ("\(digest)", offset, size) }, metadata: metadata, options: options
+        ) {
           try await $0.messages.reduce(into: [UInt8]()) { $0 += $1.data }
         }
       }
@@ -67,8 +69,12 @@ actor ImageExport {
   /// A ustar header: https://www.gnu.org/software/tar/manual/html_node/Standard.html
   static func header(_ name: String, size: Int64) -> [UInt8] {
     var header = [UInt8](repeating: 0, count: 512)
-    func put(_ text: String, at offset: Int) { header.replaceSubrange(offset..<offset + text.utf8.count, with: text.utf8) }
-    for (text, offset) in [(name, 0), ("0000644", 100), (String(size, radix: 8), 124), ("        0", 148), ("ustar\u{0}00", 257)] {
+    func put(_ text: String, at offset: Int) {
+      header.replaceSubrange(offset..<offset + text.utf8.count, with: text.utf8)
+    }
+    for (text, offset) in [
+      (name, 0), ("0000644", 100), (String(size, radix: 8), 124), ("        0", 148), ("ustar\u{0}00", 257),
+    ] {
       put(text, at: offset)
     }
     put(String(header.reduce(0) { $0 + Int($1) }, radix: 8) + "\0", at: 148)

@@ -2,7 +2,8 @@ import ClusterModel
 import NIOCore
 import OCI
 
-/// Loads image archives into containerd: everything under one lease, so that of an archive that turns out broken nothing stays.
+/// Loads image archives into containerd: everything under one lease, so that of an archive that turns out broken
+/// nothing stays.
 struct ImageLoader: Sendable {
   let installer: ImageInstaller
 
@@ -23,14 +24,17 @@ struct ImageLoader: Sendable {
         ready.append(("\(image.name)", target, try await checkedParts(of: target, name: image.name)))
       }
       for image in ready {
-        _ = try await installer.install(image.parts, as: image.name, target: image.target, from: .archive, lease: lease, meter: PullMeter { _ in })
+        _ = try await installer.install(
+          image.parts, as: image.name, target: image.target, from: .archive, lease: lease, meter: PullMeter { _ in })
       }
       return ready.map(\.name).sorted()
     }
   }
 
   /// Streams one file into the content store. A blob of a layout is checked against the digest that is its name.
-  private func store(_ entry: TarReader.Entry, _ reader: TarReader, lease: String) async throws -> ImageArchive.StoredFile {
+  private func store(_ entry: TarReader.Entry, _ reader: TarReader, lease: String) async throws
+    -> ImageArchive.StoredFile
+  {
     let expected = ImageArchive.digest(ofBlobAt: entry.path)
     var head = try await reader.read() ?? ByteBuffer()
     // The manifest's digest depends on the compression, and must not depend on where a chunk ends.
@@ -67,14 +71,18 @@ struct ImageLoader: Sendable {
   /// - Throws: `WarrenError` naming what the archive lacks.
   private func checkedParts(of target: Descriptor, name: ImageReference) async throws -> ImageInstaller.Parts {
     let parts: ImageInstaller.Parts
-    do { parts = try await installer.parts(of: target, name: "\(name)") } catch let error as WarrenError where error.code == .notFound {
+    do { parts = try await installer.parts(of: target, name: "\(name)") } catch let error as WarrenError
+      where error.code == .notFound
+    {
       throw TarReader.damaged("a manifest or the configuration of image \(name) is missing from it")
     }
     for layer in parts.manifest.layers {
       guard let size = try await content.size(of: layer.digest) else {
         throw TarReader.damaged("layer \(layer.digest) of image \(name) is missing from it")
       }
-      guard size == layer.size else { throw TarReader.damaged("layer \(layer.digest) of image \(name) has \(size) bytes instead of \(layer.size)") }
+      guard size == layer.size else {
+        throw TarReader.damaged("layer \(layer.digest) of image \(name) has \(size) bytes instead of \(layer.size)")
+      }
     }
     return parts
   }

@@ -1,13 +1,15 @@
 import ClusterModel
 
-/// One 512-byte header of a tar archive: ustar, with GNU's large numbers. https://www.gnu.org/software/tar/manual/html_node/Standard.html
+/// One 512-byte header of a tar archive: ustar, with GNU's large numbers.
+/// https://www.gnu.org/software/tar/manual/html_node/Standard.html
 struct TarHeader: Hashable, Sendable {
   static let size = 512
 
   var path: String
   var link: String
   var size: Int64
-  /// The type flag: `0` file, `1` hard link, `2` symbolic link, `5` directory, `x` `g` pax records, `L` `K` GNU's long names.
+  /// The type flag: `0` file, `1` hard link, `2` symbolic link, `5` directory, `x` `g` pax records, `L` `K` GNU's long
+  /// names.
   var type: UInt8
 
   /// - Returns: nil for the block of zeros that ends an archive.
@@ -16,7 +18,9 @@ struct TarHeader: Hashable, Sendable {
     guard block.count == Self.size else { throw TarReader.truncated }
     guard block.contains(where: { $0 != 0 }) else { return nil }
     let sum = block.enumerated().reduce(0) { $0 + ((148..<156).contains($1.offset) ? 32 : Int64($1.element)) }
-    guard (try? Self.number(block[148..<156])) == sum else { throw TarReader.damaged("it is not a tar archive, or a header in it is damaged") }
+    guard (try? Self.number(block[148..<156])) == sum else {
+      throw TarReader.damaged("it is not a tar archive, or a header in it is damaged")
+    }
     size = try Self.number(block[124..<136])
     guard size >= 0 else { throw TarReader.damaged("a size is negative") }
     type = block[156] == 0 ? UInt8(ascii: "0") : block[156]
@@ -31,7 +35,9 @@ struct TarHeader: Hashable, Sendable {
   private static func number(_ field: ArraySlice<UInt8>) throws -> Int64 {
     guard let first = field.first else { return 0 }
     if first & 0x80 != 0 {
-      guard first == 0x80, field.dropFirst().dropLast(8).allSatisfy({ $0 == 0 }) else { throw TarReader.damaged("a number is too large") }
+      guard first == 0x80, field.dropFirst().dropLast(8).allSatisfy({ $0 == 0 }) else {
+        throw TarReader.damaged("a number is too large")
+      }
       let value = field.suffix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
       guard let signed = Int64(exactly: value) else { throw TarReader.damaged("a number is too large") }
       return signed

@@ -3,8 +3,8 @@ import NIOCore
 
 /// Reads a tar archive as it streams by, in memory bounded by one chunk of the source.
 ///
-/// Ours, because no maintained package reads tar from an asynchronous stream. Understands ustar, pax (path, linkpath, size) and GNU's
-/// long names; sparse files are refused. Paths come out normalised and cannot leave the archive.
+/// Ours, because no maintained package reads tar from an asynchronous stream. Understands ustar, pax (path, linkpath,
+/// size) and GNU's long names; sparse files are refused. Paths come out normalised and cannot leave the archive.
 actor TarReader {
   struct Entry: Hashable, Sendable {
     enum Kind: Hashable, Sendable { case file, directory, hardLink, symbolicLink, other }
@@ -53,7 +53,9 @@ actor TarReader {
         records.merge(globalRecords) { $1 }
       case UInt8(ascii: "L"): longPath = try await longName(header)
       case UInt8(ascii: "K"): longLink = try await longName(header)
-      default: return try entry(header, path: records["path"] ?? longPath, link: records["linkpath"] ?? longLink, size: records["size"])
+      default:
+        return try entry(
+          header, path: records["path"] ?? longPath, link: records["linkpath"] ?? longLink, size: records["size"])
       }
     }
   }
@@ -97,7 +99,9 @@ actor TarReader {
       case UInt8(ascii: "S"): throw Self.damaged("it holds a sparse file, which is not supported")
       default: .other
       }
-    guard let length = size.map({ Int64($0) }) ?? header.size, length >= 0 else { throw Self.damaged("a size is not a number") }
+    guard let length = size.map({ Int64($0) }) ?? header.size, length >= 0 else {
+      throw Self.damaged("a size is not a number")
+    }
     begin(kind == .file || kind == .other ? length : 0)
     let normal = try Self.normalize(path ?? header.path)
     let target = link ?? header.link
@@ -116,8 +120,10 @@ actor TarReader {
     var bytes = try await record(header)[...]
     var records: [String: String] = [:]
     while !bytes.isEmpty {
-      guard let space = bytes.firstIndex(of: UInt8(ascii: " ")), let length = Int(String(decoding: bytes[..<space], as: UTF8.self)),
-        length > space - bytes.startIndex + 1, length <= bytes.count, bytes[bytes.startIndex + length - 1] == UInt8(ascii: "\n"),
+      guard let space = bytes.firstIndex(of: UInt8(ascii: " ")),
+        let length = Int(String(decoding: bytes[..<space], as: UTF8.self)),
+        length > space - bytes.startIndex + 1, length <= bytes.count,
+        bytes[bytes.startIndex + length - 1] == UInt8(ascii: "\n"),
         let equals = bytes[space...].firstIndex(of: UInt8(ascii: "=")), equals < bytes.startIndex + length
       else { throw Self.damaged("an extended header is malformed") }
       let end = bytes.startIndex + length
@@ -173,7 +179,9 @@ actor TarReader {
   }
 
   static func damaged(_ reason: String) -> WarrenError {
-    WarrenError(.invalidArgument, "the image archive cannot be read: \(reason). Make it again, for example with docker save or skopeo copy.")
+    WarrenError(
+      .invalidArgument,
+      "the image archive cannot be read: \(reason). Make it again, for example with docker save or skopeo copy.")
   }
 
   static var truncated: WarrenError { damaged("it ends too early or is not a tar archive") }

@@ -7,7 +7,9 @@ import WarrenAPI
   @Test func aCallThatIsCancelledAtAnyMomentOfItsConnectionEnds() async throws {
     try await NetworkFixture.run { fixture in
       let credentials = CurrentCredentials(try await fixture.member(.worker, "w1"))
-      let calls = CertificateCalls(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now }) { [fixture.address] }
+      let calls = CertificateCalls(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now }) {
+        [fixture.address]
+      }
       try await withThrowingDiscardingTaskGroup { group in
         for caller in 0..<8 {
           group.addTask {

@@ -36,7 +36,8 @@ import WarrenAPI
       var random = SeededGenerator(seed: seed)
       for _ in 0..<25 {
         let channel = try await Self.connect(fixture)
-        var bytes = (0..<Int.random(in: 1...2000, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random) }
+        var bytes = (0..<Int.random(in: 1...2000, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random)
+        }
         // Some begin as a handshake does.
         if Bool.random(using: &random) { bytes = [0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3] + bytes }
         try? await channel.writeAndFlush(ByteBuffer(bytes: bytes))
@@ -55,9 +56,11 @@ import WarrenAPI
       for round in 0..<20 {
         let tls =
           round % 2 == 0
-          ? try fixture.strangersTLS() : ManagerTLS(CurrentCredentials(worker), patience: NetworkFixture.patience, now: { fixture.clock.now })
+          ? try fixture.strangersTLS()
+          : ManagerTLS(CurrentCredentials(worker), patience: NetworkFixture.patience, now: { fixture.clock.now })
         let channel = try await Self.connect(fixture) { try tls.secure($0) }
-        let bytes = (0..<Int.random(in: 1...4000, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random) }
+        let bytes = (0..<Int.random(in: 1...4000, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random)
+        }
         try? await channel.writeAndFlush(ByteBuffer(bytes: Bool.random(using: &random) ? preface + bytes : bytes))
         try? await channel.close()
       }
@@ -76,7 +79,9 @@ import WarrenAPI
         let context = try NIOSSLContext(configuration: configuration)
         let failure = Failure()
         let channel = try await Self.connect(fixture) { channel in
-          try channel.pipeline.syncOperations.addHandlers([try NIOSSLClientHandler(context: context, serverHostname: nil), failure])
+          try channel.pipeline.syncOperations.addHandlers([
+            try NIOSSLClientHandler(context: context, serverHostname: nil), failure,
+          ])
         }
         try await channel.closeFuture.get()
         #expect(failure.text.withLockedValue { $0 }.contains("ALERT_PROTOCOL_VERSION"))
@@ -151,12 +156,15 @@ import WarrenAPI
       try await fixture.connected(admin) { stub in
         let huge = String(repeating: "x", count: RequestLimit.mostBytes + 1)
         // Where it is read, there is no such service.
-        #expect(await status { _ = try await stub.getService(.with { $0.id = huge }) }.map { $0.code != .notFound } == true)
+        #expect(
+          await status { _ = try await stub.getService(.with { $0.id = huge }) }.map { $0.code != .notFound } == true)
         _ = try await stub.getClusterInfo(.init())
       }
       let joining = try fixture.strangersTLS()
       try await fixture.connected(joining) { stub in
-        let refusal = await status { _ = try await stub.joinCluster(.with { $0.node.labels = ["a": String(repeating: "x", count: 70_000)] }) }
+        let refusal = await status {
+          _ = try await stub.joinCluster(.with { $0.node.labels = ["a": String(repeating: "x", count: 70_000)] })
+        }
         #expect(refusal?.code == .invalidArgument && refusal?.message.contains("bytes, more than") == true)
       }
     }

@@ -16,10 +16,14 @@ import Testing
   @Test func aWorkerJoinsAndThenIsKnown() async throws {
     try await NetworkFixture.run { fixture in
       let member = try await fixture.join("w1", token: try await fixture.token()).run()
-      #expect(member.cluster == NetworkFixture.cluster && member.credentials.identity.role == .worker && member.sealingKeys == nil)
+      #expect(
+        member.cluster == NetworkFixture.cluster && member.credentials.identity.role == .worker
+          && member.sealingKeys == nil)
       #expect(member.managers == [.init(node: "m1", apiAddress: "m1:8080", raftAddress: "m1:7946")])
       let stored = try #require(fixture.store.view.node("w1"))
-      #expect(stored.roles == [.worker] && stored.state == .down && stored.keys == [member.credentials.certificate.keyFingerprint])
+      #expect(
+        stored.roles == [.worker] && stored.state == .down
+          && stored.keys == [member.credentials.certificate.keyFingerprint])
       let seen = try await fixture.connected(member.credentials) { try await $0.getNode(.with { $0.id = "w1" }) }
       #expect(seen.node.id == "w1")
     }
@@ -30,7 +34,8 @@ import Testing
       let member = try await fixture.join("m2", .manager, token: try await fixture.token(.manager)).run()
       let keys = try #require(member.sealingKeys)
       #expect(keys == fixture.keys && member.credentials.identity.role == .manager)
-      _ = try CertificateAuthority(#require(fixture.store.view.cluster?.authority), cluster: NetworkFixture.cluster, sealedWith: keys)
+      _ = try CertificateAuthority(
+        #require(fixture.store.view.cluster?.authority), cluster: NetworkFixture.cluster, sealedWith: keys)
     }
   }
 
@@ -54,12 +59,15 @@ import Testing
         (manager.memberID, manager.state) = (1, .ready)
         try transaction.put(manager)
       }
-      for (api, raft, option) in [("m1:8080", "m2:7946", "--api-addr"), ("m2:8080", "m1:7946", "--bind-addr"), ("m2:8080", "m2:7946", nil)] {
+      for (api, raft, option) in [
+        ("m1:8080", "m2:7946", "--api-addr"), ("m2:8080", "m1:7946", "--bind-addr"), ("m2:8080", "m2:7946", nil),
+      ] {
         var node = ClusterNode(id: "m2", roles: [.manager], description: NodeDescription(hostname: "m2"))
         (node.apiAddress, node.raftAddress) = (api, raft)
         let join = try fixture.join(node, token: token)
         let refusal = await failure { _ = try await join.run() }
-        #expect(refusal?.message.contains(option ?? "") == (option == nil ? nil : true), "\(String(describing: refusal))")
+        #expect(
+          refusal?.message.contains(option ?? "") == (option == nil ? nil : true), "\(String(describing: refusal))")
         #expect((fixture.store.view.node("m2") == nil) == (option != nil))
       }
     }
@@ -94,7 +102,9 @@ import Testing
       try await NetworkFixture.run { fixture in
         let token = try await fixture.token()
         let refusal = await failure { _ = try await fixture.join("w1", token: token, at: [other.address]).run() }
-        #expect(refusal?.code == .unauthenticated && refusal?.message.contains("this is not the cluster that the token is of") == true)
+        #expect(
+          refusal?.code == .unauthenticated
+            && refusal?.message.contains("this is not the cluster that the token is of") == true)
         #expect(other.store.view.node("w1") == nil)
       }
     }
@@ -106,17 +116,22 @@ import Testing
       close(free.descriptor)
       let dead = "127.0.0.1:\(free.port)"
       let token = try await fixture.token()
-      let refusal = await failure { _ = try await fixture.join("w1", token: token, at: [dead, "nowhere.invalid:8080"]).run() }
+      let refusal = await failure {
+        _ = try await fixture.join("w1", token: token, at: [dead, "nowhere.invalid:8080"]).run()
+      }
       #expect(refusal?.code == .unavailable && refusal?.reason == .notTakenIn)
       #expect(refusal?.message.contains("\(dead): connection refused") == true)
-      #expect(refusal?.message.contains("nowhere.invalid:8080: the host name nowhere.invalid cannot be resolved") == true)
+      #expect(
+        refusal?.message.contains("nowhere.invalid:8080: the host name nowhere.invalid cannot be resolved") == true)
       let member = try await fixture.join("w1", token: token, at: [dead, fixture.address]).run()
       #expect(member.through.description == fixture.address)
     }
   }
 
   /// It then keeps its key, by which the cluster knows it again.
-  @Test(arguments: [(.unavailable, nil), (.deadlineExceeded, nil), (.permissionDenied, .notTakenIn)] as [(WarrenError.Code, WarrenError.Reason?)])
+  @Test(
+    arguments: [(.unavailable, nil), (.deadlineExceeded, nil), (.permissionDenied, .notTakenIn)]
+      as [(WarrenError.Code, WarrenError.Reason?)])
   func whoseQuestionFailedMayHaveBeenTakenIn(_ code: WarrenError.Code, _ reason: WarrenError.Reason?) async throws {
     try await NetworkFixture.run(interceptors: [Failing(code: code)]) { fixture in
       let token = try await fixture.token()
@@ -129,7 +144,9 @@ import Testing
     try await NetworkFixture.run { fixture in
       let plain = try PlainServer("HTTP/1.1 400 Bad Request\r\n\r\n")
       defer { plain.close() }
-      let refusal = await failure { _ = try await fixture.join("w1", token: try await fixture.token(), at: ["127.0.0.1:\(plain.port)"]).run() }
+      let refusal = await failure {
+        _ = try await fixture.join("w1", token: try await fixture.token(), at: ["127.0.0.1:\(plain.port)"]).run()
+      }
       #expect(refusal?.message.contains("not a Warren manager") == true)
     }
   }
@@ -138,7 +155,9 @@ import Testing
     try await NetworkFixture.run { fixture in
       let good = try await fixture.token()
       let bad = String(good.prefix(32)) + String(repeating: "7", count: 32)
-      for _ in 0..<JoinThrottle.burst { #expect(await failure { _ = try await fixture.join("w1", token: bad).run() }?.code == .unauthenticated) }
+      for _ in 0..<JoinThrottle.burst {
+        #expect(await failure { _ = try await fixture.join("w1", token: bad).run() }?.code == .unauthenticated)
+      }
       #expect(await failure { _ = try await fixture.join("w1", token: good).run() }?.code == .resourceExhausted)
       fixture.clock.now = fixture.clock.now + .seconds(-300)
       fixture.pass(.seconds(60))
@@ -160,13 +179,19 @@ import Testing
         return refusal
       }
       // So far that it does not take the manager's certificate.
-      #expect(try await refusal(day * -2)?.message.contains("this machine's clock is at least 47 h behind that of manager m1") == true)
+      #expect(
+        try await refusal(day * -2)?.message.contains("this machine's clock is at least 47 h behind that of manager m1")
+          == true)
       #expect(try await refusal(day * 100)?.message.contains("this machine's clock is at least 10 days ahead") == true)
       // Less, but so far that others would not take the certificates of one another.
       let ahead = try await refusal(day * 3)
-      #expect(ahead?.code == .failedPrecondition && ahead?.message.contains("the clock of node w1 is 3 days ahead of that of manager m1") == true)
+      #expect(
+        ahead?.code == .failedPrecondition
+          && ahead?.message.contains("the clock of node w1 is 3 days ahead of that of manager m1") == true)
       fixture.clock.now = fixture.clock.now + day * 10
-      #expect(try await refusal(.seconds(-660))?.message.contains("the clock of node w1 is 11 min behind that of manager m1") == true)
+      #expect(
+        try await refusal(.seconds(-660))?.message.contains("the clock of node w1 is 11 min behind that of manager m1")
+          == true)
       _ = try await fixture.join("w1", token: try await fixture.token(), lead: .seconds(-540)).run()
       _ = try await fixture.join("w2", token: try await fixture.token(), lead: .seconds(540)).run()
     }
@@ -177,7 +202,9 @@ import Testing
       let token = try await fixture.token()
       let newer = APIVersion.spoken.upperBound + 1
       let index = fixture.store.view.index
-      let refusal = await failure { _ = try await fixture.join("w1", token: token, apiVersions: newer...newer + 1).run() }
+      let refusal = await failure {
+        _ = try await fixture.join("w1", token: token, apiVersions: newer...newer + 1).run()
+      }
       #expect(refusal?.code == .failedPrecondition)
       #expect(
         refusal?.message
@@ -189,7 +216,8 @@ import Testing
       try await fixture.connected(fixture.strangersTLS()) { stub in
         let request = try CertificateRequest.make(for: "w2", key: P256.Signing.PrivateKey())
         let node = ClusterNode(id: "w2", roles: [.worker], description: NodeDescription(hostname: "w2"))
-        let answer = try await stub.joinCluster(.with { ($0.token, $0.certificateRequest, $0.node) = (token, Data(request), node.wire) })
+        let answer = try await stub.joinCluster(
+          .with { ($0.token, $0.certificateRequest, $0.node) = (token, Data(request), node.wire) })
         #expect(!answer.issued.chain.isEmpty)
       }
     }

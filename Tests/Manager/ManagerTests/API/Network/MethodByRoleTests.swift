@@ -14,7 +14,9 @@ import WarrenProto
 @Suite(.timeLimit(.minutes(10))) struct MethodByRoleTests {
   private struct Bytes: MessageSerializer, MessageDeserializer {
     func serialize<Target: GRPCContiguousBytes>(_ message: [UInt8]) throws -> Target { Target(message) }
-    func deserialize<Source: GRPCContiguousBytes>(_ bytes: Source) throws -> [UInt8] { bytes.withUnsafeBytes { Array($0) } }
+    func deserialize<Source: GRPCContiguousBytes>(_ bytes: Source) throws -> [UInt8] {
+      bytes.withUnsafeBytes { Array($0) }
+    }
   }
 
   /// What a call with an empty message ends with, as far as it is refused; nil when it was let through.
@@ -23,7 +25,8 @@ import WarrenProto
   ) async -> (code: RPCError.Code, message: String)? {
     do {
       try await client.bidirectionalStreaming(
-        request: StreamingClientRequest { try await $0.write([]) }, descriptor: method, serializer: Bytes(), deserializer: Bytes(),
+        request: StreamingClientRequest { try await $0.write([]) }, descriptor: method, serializer: Bytes(),
+        deserializer: Bytes(),
         options: .defaults
       ) { response in
         if case .failure(let error) = response.accepted { throw error }
@@ -40,7 +43,9 @@ import WarrenProto
   private static func sessions(_ store: ClusterStore) -> [any RegistrableRPCService] {
     let dispatcher = Dispatcher(store: store, logger: APIFixture.logger)
     return [
-      WorkerSessionService(dispatcher: { dispatcher }, workers: ConnectedWorkers(), managers: ManagerListFeed(store: store)) { _ in
+      WorkerSessionService(
+        dispatcher: { dispatcher }, workers: ConnectedWorkers(), managers: ManagerListFeed(store: store)
+      ) { _ in
         try AuthorizedCall.callingNode()
       }
     ]
@@ -68,7 +73,9 @@ import WarrenProto
             #expect(refusal?.message.contains("needs") != true, "\(method.method)")
           } else {
             #expect(refusal?.code == (role == nil ? .unauthenticated : .permissionDenied), "\(method.method)")
-            if let role { #expect(refusal?.message.contains("x1 has the role \(role.rawValue)") == true, "\(method.method)") }
+            if let role {
+              #expect(refusal?.message.contains("x1 has the role \(role.rawValue)") == true, "\(method.method)")
+            }
           }
           // So that a stranger's failures are forgotten.
           fixture.pass(.seconds(10))

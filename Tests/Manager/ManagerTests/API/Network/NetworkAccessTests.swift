@@ -20,7 +20,9 @@ import WarrenAPI
     try await NetworkFixture.run { fixture in
       try await fixture.connected(nil) { stub in
         let refusal = await status { try await Self.info(stub) }
-        #expect(refusal?.code == .unauthenticated && refusal?.message.contains("the caller has no certificate of this cluster") == true)
+        #expect(
+          refusal?.code == .unauthenticated
+            && refusal?.message.contains("the caller has no certificate of this cluster") == true)
         // Let through to the exchange, which looks at the token.
         #expect(await status { _ = try await stub.joinCluster(.init()) }?.code == .invalidArgument)
       }
@@ -88,7 +90,8 @@ import WarrenAPI
             guard let cluster = transaction.view.cluster else { return }
             let certificate = credentials.certificate
             let entry = RevokedCertificate(
-              serial: certificate.serialText, subject: "alice", expiresAt: fixture.clock.now + AdminContext.defaultValidity)
+              serial: certificate.serialText, subject: "alice",
+              expiresAt: fixture.clock.now + AdminContext.defaultValidity)
             try transaction.put(cluster.revoking(entry, now: fixture.clock.now))
           }
           try await eventually("the connection is cut") { fixture.gate.counts.all < before }
@@ -140,7 +143,8 @@ import WarrenAPI
       _ = try await fixture.member(.worker, "w2")
       for (id, node) in [("t1", "w1"), ("t2", "w2")] as [(TaskID, NodeID)] {
         var task = ClusterTask(
-          id: id, serviceID: "s1", serviceName: "web", slot: 1, revision: 1, spec: TaskSpec(container: ContainerSpec(image: "nginx")))
+          id: id, serviceID: "s1", serviceName: "web", slot: 1, revision: 1,
+          spec: TaskSpec(container: ContainerSpec(image: "nginx")))
         task.nodeID = node
         let new = task
         try await fixture.store.update { try $0.put(new) }
@@ -149,7 +153,8 @@ import WarrenAPI
         #expect(try await stub.listTasks(.init()).tasks.map(\.id) == ["t1"])
         #expect(try await stub.getTask(.with { $0.id = "t1" }).task.id == "t1")
         let others = [
-          await status { _ = try await stub.getTask(.with { $0.id = "t2" }) }, await status { _ = try await stub.getTask(.with { $0.id = "t3" }) },
+          await status { _ = try await stub.getTask(.with { $0.id = "t2" }) },
+          await status { _ = try await stub.getTask(.with { $0.id = "t3" }) },
           await status { _ = try await stub.listTasks(.with { $0.nodeID = "w2" }) },
           await status { _ = try await stub.getNode(.with { $0.id = "w2" }) },
         ]
@@ -173,14 +178,20 @@ import WarrenAPI
       let metadata: Metadata = [Caller.forwardedKey: .string(identity.uri)]
       let (worker, manager) = (try await fixture.member(.worker, "w1"), try await fixture.member(.manager, "m2"))
       let refusal = await status {
-        try await fixture.connected(worker) { _ = try await $0.generateJoinToken(.with { $0.role = .worker }, metadata: metadata) }
+        try await fixture.connected(worker) {
+          _ = try await $0.generateJoinToken(.with { $0.role = .worker }, metadata: metadata)
+        }
       }
       #expect(refusal?.code == .permissionDenied && refusal?.message.contains("only managers forward calls") == true)
-      let token = try await fixture.connected(manager) { try await $0.generateJoinToken(.with { $0.role = .worker }, metadata: metadata) }
+      let token = try await fixture.connected(manager) {
+        try await $0.generateJoinToken(.with { $0.role = .worker }, metadata: metadata)
+      }
       #expect(token.token.count == 64)
       // Its own word is not enough for what is for people.
       #expect(
-        await status { try await fixture.connected(manager) { _ = try await $0.generateJoinToken(.with { $0.role = .worker }) } }?.code
+        await status {
+          try await fixture.connected(manager) { _ = try await $0.generateJoinToken(.with { $0.role = .worker }) }
+        }?.code
           == .permissionDenied)
     }
   }

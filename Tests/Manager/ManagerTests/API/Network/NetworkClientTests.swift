@@ -13,9 +13,12 @@ import WarrenProto
 
 /// `WarrenClient` over TLS, to several managers.
 @Suite(.timeLimit(.minutes(10))) struct NetworkClientTests {
-  private static func info(_ fixture: NetworkFixture, _ credentials: NodeCredentials, at addresses: [String]) async throws -> String {
+  private static func info(_ fixture: NetworkFixture, _ credentials: NodeCredentials, at addresses: [String])
+    async throws -> String
+  {
     let tls = ManagerTLS(CurrentCredentials(credentials), patience: NetworkFixture.patience, now: { fixture.clock.now })
-    return try await WarrenClient.connected(to: try ManagerReach(addresses), tls: tls, patience: .milliseconds(500)) { client in
+    return try await WarrenClient.connected(to: try ManagerReach(addresses), tls: tls, patience: .milliseconds(500)) {
+      client in
       try await client.call { try await $0.getClusterInfo(.init()) }.clusterID
     }
   }
@@ -92,7 +95,9 @@ import WarrenProto
       let key = P256.Signing.PrivateKey()
       let request = try CertificateRequest.make(for: "laptop", key: key)
       let context = try await WarrenClient.connected(to: fixture.socketPath) { client in
-        let answer = try await client.call { try await $0.issueAdminCertificate(.with { $0.certificateRequest = Data(request) }) }
+        let answer = try await client.call {
+          try await $0.issueAdminCertificate(.with { $0.certificateRequest = Data(request) })
+        }
         #expect(answer.addresses == ["m1:8080"])
         for seconds: Int64 in [0, 59, 11 * 365 * 86_400] {
           let unfit = Warren_V1_IssueAdminCertificateRequest.with {
@@ -110,7 +115,9 @@ import WarrenProto
       #expect(try await Self.info(fixture, imported.credentials, at: imported.addresses) == "c1")
       try await WarrenClient.connected(to: fixture.socketPath) { client in
         for bad in ["", "xyz", String(context.serial.prefix(16)), String(repeating: "a", count: 41)] {
-          #expect(await failure { _ = try await client.call { try await $0.revokeCertificate(.with { $0.serial = bad }) } }?.code == .invalidArgument)
+          #expect(
+            await failure { _ = try await client.call { try await $0.revokeCertificate(.with { $0.serial = bad }) } }?
+              .code == .invalidArgument)
         }
         _ = try await client.call { try await $0.revokeCertificate(.with { $0.serial = context.serial }) }
       }

@@ -51,7 +51,8 @@ struct NetworkFixture: Sendable {
 
   static func run(
     limits: ConnectionGate.Limits = patientLimits, interceptors: [any ServerInterceptor] = [],
-    services: (ClusterStore) -> [any RegistrableRPCService] = { _ in [] }, _ body: @Sendable (NetworkFixture) async throws -> Void
+    services: (ClusterStore) -> [any RegistrableRPCService] = { _ in [] },
+    _ body: @Sendable (NetworkFixture) async throws -> Void
   ) async throws {
     let directory = try APIFixture.temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
@@ -70,17 +71,22 @@ struct NetworkFixture: Sendable {
     let trust = StoredTrust(store)
     let credentials = CurrentCredentials(nil)
     let gate = ConnectionGate(
-      credentials: credentials, limits: limits, now: { clock.now }, logger: APIFixture.logger, standing: { trust.standing }
+      credentials: credentials, limits: limits, now: { clock.now }, logger: APIFixture.logger,
+      standing: { trust.standing }
     ) { trust.verifier }
     let admission = NodeAdmission(store: store, now: { clock.now }) { keys }
     let api = ManagerAPI(
-      store: store, log: log, identity: .init(node: "m1", raftAddress: "m1:7946", version: "1.2.3"), localNode: nil, nodes: admission)
+      store: store, log: log, identity: .init(node: "m1", raftAddress: "m1:7946", version: "1.2.3"), localNode: nil,
+      nodes: admission)
     let listener = try TCPListener(host: "127.0.0.1", port: 0)
     let server = try APIServer(
-      api: api, services: services(store), interceptors: interceptors, socketPath: "\(directory)/s", network: .init(listener: listener, gate: gate),
-      shutdownGrace: .milliseconds(10), now: { clock.now }, uptime: { uptime.withLockedValue { $0 } }, logger: APIFixture.logger)
+      api: api, services: services(store), interceptors: interceptors, socketPath: "\(directory)/s",
+      network: .init(listener: listener, gate: gate),
+      shutdownGrace: .milliseconds(10), now: { clock.now }, uptime: { uptime.withLockedValue { $0 } },
+      logger: APIFixture.logger)
     let fixture = NetworkFixture(
-      store: store, log: log, clock: clock, uptime: uptime, keys: keys, gate: gate, admission: admission, serverCredentials: credentials,
+      store: store, log: log, clock: clock, uptime: uptime, keys: keys, gate: gate, admission: admission,
+      serverCredentials: credentials,
       socketPath: "\(directory)/s", port: listener.port)
     credentials.replace(try await fixture.member(.manager, "m1"))
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -95,11 +101,15 @@ struct NetworkFixture: Sendable {
   func pass(_ time: Duration) { uptime.withLockedValue { $0 += time } }
 
   var authority: CertificateAuthority {
-    get throws { try CertificateAuthority(#require(store.view.cluster?.authority), cluster: Self.cluster, sealedWith: keys) }
+    get throws {
+      try CertificateAuthority(#require(store.view.cluster?.authority), cluster: Self.cluster, sealedWith: keys)
+    }
   }
 
   /// Somebody with a certificate of the cluster; for a node, one that the store knows.
-  func member(_ role: NodeIdentity.Role, _ name: NodeID, validity: Duration = CertificateAuthority.nodeValidity) async throws -> NodeCredentials {
+  func member(_ role: NodeIdentity.Role, _ name: NodeID, validity: Duration = CertificateAuthority.nodeValidity)
+    async throws -> NodeCredentials
+  {
     let credentials = try Self.credentials(role, name, by: authority, now: clock.now, validity: validity)
     if role == .admin { return credentials }
     if role.isLimitedContext {
@@ -112,7 +122,10 @@ struct NetworkFixture: Sendable {
     }
     try await store.update { transaction in
       let stored = transaction.view.node(name)
-      var node = stored ?? ClusterNode(id: name, roles: [role == .manager ? .manager : .worker], description: NodeDescription(hostname: "\(name)"))
+      var node =
+        stored
+        ?? ClusterNode(
+          id: name, roles: [role == .manager ? .manager : .worker], description: NodeDescription(hostname: "\(name)"))
       node.keys = [credentials.certificate.keyFingerprint]
       node.apiAddress = role == .manager ? "\(name):8080" : ""
       node.raftAddress = role == .manager ? "\(name):7946" : ""
@@ -143,7 +156,9 @@ struct NetworkFixture: Sendable {
     return try NodeCredentials(chain: chain, key: key, trust: authority.trust)
   }
 
-  func token(_ role: ClusterNode.Role = .worker, life: Duration = JoinTokens.defaultLife, rotate: Bool = false) async throws -> String {
+  func token(_ role: ClusterNode.Role = .worker, life: Duration = JoinTokens.defaultLife, rotate: Bool = false)
+    async throws -> String
+  {
     try await admission.token(for: role, life: life, rotate: rotate).secret.text
   }
 
@@ -153,18 +168,21 @@ struct NetworkFixture: Sendable {
     apiVersions: ClosedRange<UInt32> = APIVersion.spoken, lead: Duration = .zero
   ) throws -> ClusterJoin {
     try join(
-      ClusterNode(id: node, roles: [role], description: NodeDescription(hostname: "")), token: token, at: addresses, apiVersions: apiVersions,
+      ClusterNode(id: node, roles: [role], description: NodeDescription(hostname: "")), token: token, at: addresses,
+      apiVersions: apiVersions,
       lead: lead)
   }
 
   func join(
-    _ node: ClusterNode, token: String, at addresses: [String]? = nil, apiVersions: ClosedRange<UInt32> = APIVersion.spoken,
+    _ node: ClusterNode, token: String, at addresses: [String]? = nil,
+    apiVersions: ClosedRange<UInt32> = APIVersion.spoken,
     lead: Duration = .zero
   ) throws -> ClusterJoin {
     var wanted = node
     wanted.description = NodeDescription(hostname: "\(node.id)", warrenVersion: "9.9.9")
     return try ClusterJoin(
-      addresses ?? [address], token: token, node: wanted, version: "9.9.9", apiVersions: apiVersions, patience: Self.patience,
+      addresses ?? [address], token: token, node: wanted, version: "9.9.9", apiVersions: apiVersions,
+      patience: Self.patience,
       now: { [clock] in clock.now + lead })
   }
 
@@ -178,10 +196,13 @@ struct NetworkFixture: Sendable {
   func strangersTLS() throws -> ManagerTLS {
     let pin = try #require(try authority.trust.pins.first)
     return ManagerTLS(
-      joiningWith: try JoinSecret(pin.text + String(repeating: "0", count: 32)), patience: Self.patience, now: { [clock] in clock.now })
+      joiningWith: try JoinSecret(pin.text + String(repeating: "0", count: 32)), patience: Self.patience,
+      now: { [clock] in clock.now })
   }
 
-  func connected<Result: Sendable>(_ tls: ManagerTLS, _ body: @Sendable (Stub) async throws -> Result) async throws -> Result {
+  func connected<Result: Sendable>(_ tls: ManagerTLS, _ body: @Sendable (Stub) async throws -> Result) async throws
+    -> Result
+  {
     try await withClient(tls) { try await body(Stub(wrapping: $0)) }
   }
 
@@ -189,7 +210,8 @@ struct NetworkFixture: Sendable {
     _ credentials: NodeCredentials?, _ body: @Sendable (GRPCClient<HTTP2ClientTransport.Posix>) async throws -> Result
   ) async throws -> Result {
     try await withClient(
-      try credentials.map { [clock] in ManagerTLS(CurrentCredentials($0), patience: Self.patience, now: { clock.now }) } ?? strangersTLS(), body)
+      try credentials.map { [clock] in ManagerTLS(CurrentCredentials($0), patience: Self.patience, now: { clock.now }) }
+        ?? strangersTLS(), body)
   }
 
   private func withClient<Result: Sendable>(

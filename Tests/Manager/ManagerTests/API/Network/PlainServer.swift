@@ -19,7 +19,9 @@ final class PlainServer: Sendable {
       while true {
         let connection = accept(listener.descriptor, nil, nil)
         guard connection >= 0 else { return }
-        _ = answer.utf8.withContiguousStorageIfAvailable { send(connection, $0.baseAddress, $0.count, CInt(MSG_NOSIGNAL)) }
+        _ = answer.utf8.withContiguousStorageIfAvailable {
+          send(connection, $0.baseAddress, $0.count, CInt(MSG_NOSIGNAL))
+        }
         Glibc.close(connection)
       }
     }

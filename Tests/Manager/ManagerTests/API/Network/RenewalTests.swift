@@ -21,13 +21,18 @@ import WarrenAPI
 
   /// The service of a worker, on a clock that the test turns.
   private static func renewing(
-    _ fixture: NetworkFixture, _ credentials: CurrentCredentials, kept: NIOLockedValueBox<[NodeCredentials]>, clock: ManualClock,
+    _ fixture: NetworkFixture, _ credentials: CurrentCredentials, kept: NIOLockedValueBox<[NodeCredentials]>,
+    clock: ManualClock,
     _ body: () async throws -> Void
   ) async throws {
-    let calls = CertificateCalls(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now }) { [fixture.address] }
+    let calls = CertificateCalls(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now }) {
+      [fixture.address]
+    }
     let service = CertificateRenewal(
-      credentials, look: .seconds(60), now: { fixture.clock.now }, clock: clock, random: { 0 }, logger: APIFixture.logger,
-      keep: { new in kept.withLockedValue { $0.append(new) } }, authority: { await calls.authority().map { .init(pin: $0, isBeingReplaced: true) } }
+      credentials, look: .seconds(60), now: { fixture.clock.now }, clock: clock, random: { 0 },
+      logger: APIFixture.logger,
+      keep: { new in kept.withLockedValue { $0.append(new) } },
+      authority: { await calls.authority().map { .init(pin: $0, isBeingReplaced: true) } }
     ) { request, key in try await calls.renew(request, key).credentials }
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await service.run() }
@@ -42,7 +47,9 @@ import WarrenAPI
     try await NetworkFixture.run { fixture in
       let credentials = CurrentCredentials(try await fixture.member(.worker, "w1"))
       let (first, kept, clock) = (Self.serial(credentials), NIOLockedValueBox<[NodeCredentials]>([]), ManualClock())
-      try await fixture.connected(ManagerTLS(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now })) { stub in
+      try await fixture.connected(
+        ManagerTLS(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now })
+      ) { stub in
         _ = try await stub.getClusterInfo(.init())
         try await Self.renewing(fixture, credentials, kept: kept, clock: clock) {
           fixture.clock.now = fixture.clock.now + Self.day * 46
@@ -56,7 +63,9 @@ import WarrenAPI
       }
       #expect(kept.withLockedValue { $0.last?.certificate.serialText } == Self.serial(credentials))
       #expect(fixture.store.view.node("w1")?.keys.count == 2)
-      try await fixture.connected(ManagerTLS(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now })) {
+      try await fixture.connected(
+        ManagerTLS(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now })
+      ) {
         _ = try await $0.getClusterInfo(.init())
       }
     }
@@ -65,7 +74,9 @@ import WarrenAPI
   @Test func aPromotedNodeGetsTheCertificateOfItsNewRole() async throws {
     try await NetworkFixture.run { fixture in
       let worker = try await fixture.member(.worker, "w1")
-      let calls = CertificateCalls(CurrentCredentials(worker), patience: NetworkFixture.patience, now: { fixture.clock.now }) { [fixture.address] }
+      let calls = CertificateCalls(
+        CurrentCredentials(worker), patience: NetworkFixture.patience, now: { fixture.clock.now }
+      ) { [fixture.address] }
       #expect(await calls.authority() != "")
       try await fixture.store.update { transaction in
         guard var node = transaction.view.node("w1") else { return }
@@ -84,7 +95,8 @@ import WarrenAPI
   /// Returns when the manager knows who it is.
   private static func connect(_ credentials: NodeCredentials, _ fixture: NetworkFixture) async throws -> any Channel {
     let tls = ManagerTLS(CurrentCredentials(credentials), patience: NetworkFixture.patience, now: { fixture.clock.now })
-    let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).channelInitializer { channel in
+    let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).channelInitializer {
+      channel in
       channel.eventLoop.makeCompletedFuture { try tls.secure(channel) }
     }.connect(host: "127.0.0.1", port: fixture.port).get()
     try await eventually("the connection is known") {
@@ -98,8 +110,12 @@ import WarrenAPI
     return channel
   }
 
-  private static func renew(_ node: NodeID, _ credentials: CurrentCredentials, _ fixture: NetworkFixture) async throws -> NodeCredentials {
-    let calls = CertificateCalls(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now }) { [fixture.address] }
+  private static func renew(_ node: NodeID, _ credentials: CurrentCredentials, _ fixture: NetworkFixture) async throws
+    -> NodeCredentials
+  {
+    let calls = CertificateCalls(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now }) {
+      [fixture.address]
+    }
     let key = P256.Signing.PrivateKey()
     return try await calls.renew(try CertificateRequest.make(for: node, key: key), key).credentials
   }
@@ -114,7 +130,8 @@ import WarrenAPI
       try await fixture.connected(admin) { stub in
         let state = try await stub.rotateAuthority(.with { $0.begin = true })
         #expect(state.underWay && state.waitingFor == ["m1", "w1", "w2"] && state.pin != old.text)
-        #expect(try await stub.rotateAuthority(.with { $0.begin = true }) == state, "it asks again when the answer was lost")
+        #expect(
+          try await stub.rotateAuthority(.with { $0.begin = true }) == state, "it asks again when the answer was lost")
       }
       // Both count: a token of the old, and certificates of the old at a manager with a new one.
       fixture.serverCredentials.replace(try await fixture.renewed("m1"))
@@ -129,7 +146,9 @@ import WarrenAPI
           return kept.withLockedValue { $0.count } == 2
         }
       }
-      #expect(try !AuthorityRotation.State(fixture.store.view).waitingFor.contains("w1"), "it has shown the first when it asked for the second")
+      #expect(
+        try !AuthorityRotation.State(fixture.store.view).waitingFor.contains("w1"),
+        "it has shown the first when it asked for the second")
       #expect(try credentials.value?.trust.pins.first == fixture.authority.pin)
       let loops = LoopContext(store: fixture.store, logger: APIFixture.logger)
       // Whoever has a copy of the old authority's key may have made a certificate, too.
@@ -148,7 +167,9 @@ import WarrenAPI
       try await open.closeFuture.get()
       let refusal = await status { try await fixture.connected(admin) { _ = try await $0.getClusterInfo(.init()) } }
       #expect(refusal?.code == .unauthenticated && refusal?.message.contains("is not trusted here") == true)
-      try await fixture.connected(ManagerTLS(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now })) {
+      try await fixture.connected(
+        ManagerTLS(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now })
+      ) {
         _ = try await $0.getClusterInfo(.init())
       }
     }

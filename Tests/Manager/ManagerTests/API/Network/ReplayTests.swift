@@ -13,7 +13,9 @@ import WarrenProto
 
 /// What was sent once and is sent again by somebody who recorded it.
 @Suite(.timeLimit(.minutes(10))) struct ReplayTests {
-  private static func request(_ node: NodeID, _ role: ClusterNode.Role = .worker, token: String, key: P256.Signing.PrivateKey) throws
+  private static func request(
+    _ node: NodeID, _ role: ClusterNode.Role = .worker, token: String, key: P256.Signing.PrivateKey
+  ) throws
     -> Warren_V1_JoinClusterRequest
   {
     let der = try CertificateRequest.make(for: node, key: key)
@@ -24,11 +26,15 @@ import WarrenProto
     }
   }
 
-  private static func send(_ request: Warren_V1_JoinClusterRequest, to fixture: NetworkFixture) async throws -> Warren_V1_JoinClusterResponse {
+  private static func send(_ request: Warren_V1_JoinClusterRequest, to fixture: NetworkFixture) async throws
+    -> Warren_V1_JoinClusterResponse
+  {
     try await fixture.connected(fixture.strangersTLS()) { try await $0.joinCluster(request) }
   }
 
-  @Test(arguments: [ClusterNode.Role.worker, .manager]) func aRequestToJoinMakesOneNodeOfItsOwnKey(_ role: ClusterNode.Role) async throws {
+  @Test(arguments: [ClusterNode.Role.worker, .manager]) func aRequestToJoinMakesOneNodeOfItsOwnKey(
+    _ role: ClusterNode.Role
+  ) async throws {
     try await NetworkFixture.run { fixture in
       let key = P256.Signing.PrivateKey()
       let request = try Self.request("n2", role, token: try await fixture.token(role), key: key)
@@ -79,9 +85,14 @@ import WarrenProto
       }
       _ = try await fixture.connected(own) { try await $0.requestCertificate(recorded) }
       let keys = fixture.store.view.node("w1")?.keys
-      let refusal = await status { try await fixture.connected(other) { _ = try await $0.requestCertificate(recorded) } }
-      #expect(refusal?.code == .permissionDenied && refusal?.message.contains("a node can only ask for its own") == true)
-      #expect(await status { try await fixture.connected(nil) { _ = try await $0.requestCertificate(recorded) } }?.code == .unauthenticated)
+      let refusal = await status {
+        try await fixture.connected(other) { _ = try await $0.requestCertificate(recorded) }
+      }
+      #expect(
+        refusal?.code == .permissionDenied && refusal?.message.contains("a node can only ask for its own") == true)
+      #expect(
+        await status { try await fixture.connected(nil) { _ = try await $0.requestCertificate(recorded) } }?.code
+          == .unauthenticated)
       #expect(fixture.store.view.node("w1")?.keys == keys)
     }
   }
