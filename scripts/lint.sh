@@ -26,7 +26,9 @@ python_files() {
 lint_swift() {
   local long
   scripts/swift-files.sh | xargs -0 swift format lint --strict --parallel || status=1
-  long=$(scripts/swift-files.sh | xargs -0 wc -l | awk '$2 != "total" && $1 > 400 { print $2 ": " $1 " lines" }')
+  # SwiftPM's manifest cannot be split.
+  long=$(scripts/swift-files.sh | grep -zvx Package.swift | xargs -0 wc -l |
+    awk '$2 != "total" && $1 > 400 { print $2 ": " $1 " lines" }')
   if [ -n "$long" ]; then
     printf 'error: files over 400 lines; split them:\n%s\n' "$long" >&2
     status=1
