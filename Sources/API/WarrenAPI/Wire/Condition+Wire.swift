@@ -68,6 +68,7 @@ extension NodeFaults {
     isDiskLow = wire.diskLow
     isMeshDown = wire.meshDown
     isFirewallClosed = wire.firewallClosed
+    dockerCopies = wire.dockerCopies
     if wire.hasCertificateExpiresAt { certificateExpiresAt = Timestamp(wire: wire.certificateExpiresAt) }
     unreachablePeers = wire.unreachablePeers.map { NodeID($0) }
   }
@@ -77,6 +78,7 @@ extension NodeFaults {
       $0.diskLow = isDiskLow
       $0.meshDown = isMeshDown
       $0.firewallClosed = isFirewallClosed
+      $0.dockerCopies = dockerCopies
       if let certificateExpiresAt { $0.certificateExpiresAt = certificateExpiresAt.wire }
       $0.unreachablePeers = unreachablePeers.map(\.rawValue)
     }

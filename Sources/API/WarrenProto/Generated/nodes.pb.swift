@@ -631,6 +631,9 @@ package nonisolated struct Warren_V1_NodeFaults: Sendable {
   /// a firewall that Warren cannot open drops the packets of containers
   package var firewallClosed: Bool = false
 
+  /// the node's services of which Docker runs a copy too
+  package var dockerCopies: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1560,7 +1563,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeFaults"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1573,6 +1576,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.unreachablePeers) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.meshDown) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.firewallClosed) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.dockerCopies) }()
       default: break
       }
     }
@@ -1598,6 +1602,9 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if self.firewallClosed != false {
       try visitor.visitSingularBoolField(value: self.firewallClosed, fieldNumber: 5)
     }
+    if !self.dockerCopies.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.dockerCopies, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1607,6 +1614,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.unreachablePeers != rhs.unreachablePeers {return false}
     if lhs.meshDown != rhs.meshDown {return false}
     if lhs.firewallClosed != rhs.firewallClosed {return false}
+    if lhs.dockerCopies != rhs.dockerCopies {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

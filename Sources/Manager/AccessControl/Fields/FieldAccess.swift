@@ -175,7 +175,7 @@ enum FieldAccess {
       clock_problem blocks relay_lane network_problem restart_deadline restarts_for_role
     NodeDescription: hostname os architecture resources runtime_version warren_version kernel feature_level underlay
       own_ports data_directory floating_address
-    NodeFaults: disk_low certificate_expires_at unreachable_peers mesh_down firewall_closed
+    NodeFaults: disk_low certificate_expires_at unreachable_peers mesh_down firewall_closed docker_copies
     ObjectName: kind name
     Operation: id meta kind subject state step findings error_code error requested_node_id target_node_id volumes
       attempts drain_grace service_ids pruned deletes_volumes skips_trash restore staged_paths switched_paths failover

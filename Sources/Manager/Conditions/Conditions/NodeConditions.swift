@@ -65,7 +65,18 @@ enum NodeConditions {
       let running = view.tasks(onNode: node.id).filter(\.isMeantToRun)
       found[index].services = Set(running.map(\.serviceName)).sorted()
     }
-    return found
+    return found + dockerCopies(on: node, in: view)
+  }
+
+  /// Clients may reach Docker's container and its old data, and both may write to the same paths.
+  private static func dockerCopies(on node: ClusterNode, in view: StoreView) -> [Condition] {
+    let services = node.reportedFaults.dockerCopies.compactMap { view.service(named: $0)?.spec.name }
+    if services.isEmpty { return [] }
+    var condition = node.warning(
+      "docker-copy-running", "runs \(services.abridgedList) in Docker too",
+      next: "run 'warren doctor' on \(node.id), which prints the commands that stop Docker's containers")
+    condition.services = services
+    return [condition]
   }
 
   private static func brokenPaths(of node: ClusterNode, in view: StoreView) -> Condition? {

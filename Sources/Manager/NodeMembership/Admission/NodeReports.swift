@@ -16,6 +16,9 @@ package enum NodeReports {
     faults.unreachablePeers = faults.unreachablePeers.prefix(NodeFaults.mostPeers).filter {
       transaction.view.node($0) != nil
     }
+    faults.dockerCopies = faults.dockerCopies.prefix(NodeFaults.mostDockerCopies).filter {
+      transaction.view.service(named: $0) != nil
+    }
     node.faults = faults == NodeFaults() ? nil : faults
     if node != transaction.view.node(id) { try transaction.put(node) }
   }
