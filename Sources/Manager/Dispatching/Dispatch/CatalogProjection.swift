@@ -14,7 +14,8 @@ package enum CatalogProjection {
     view.tasks(onNode: node).contains { $0.spec.usesDockerAPI && !$0.status.state.isTerminal }
   }
 
-  /// What these changes do to the catalog, with each record as it is in this view.
+  /// Returns the catalog records that these store changes update or remove. Each record is taken from `view`, which may
+  /// be newer than the changes.
   static func catalogChanges(_ changes: [StoreChange], in view: StoreView) -> Changes<CatalogRecord> {
     var latest: [String: CatalogRecord?] = [:]
     for change in changes {
@@ -26,7 +27,7 @@ package enum CatalogProjection {
         records = [old, new, (new ?? old).flatMap { view.networks[$0.id] }].map { $0.map(CatalogRecord.init) }
       case .service(let old, let new):
         records = [old, new, (new ?? old).flatMap { view.service($0.id) }].map { $0.map(CatalogRecord.init) }
-      // A proxy would send requests to it.
+      // Runs (one-off commands and jobs) stay out of the catalog, or a proxy would route requests to them.
       case .task(let old, let new) where (new ?? old)?.run != nil: continue
       case .task(let old, let new):
         records = [old, new, (new ?? old).flatMap { view.task($0.id) }].map { $0.map(CatalogRecord.init) }
@@ -37,8 +38,11 @@ package enum CatalogProjection {
     return Changes(updated: latest.values.compactMap(\.self), removed: latest.filter { $0.value == nil }.map(\.key))
   }
 
-  /// Whether a proxy may still send to a task that is to stop, and has another to send to instead.
-  /// Proxies choose services by label.
+  /// Whether a task that is to stop should keep serving for a moment: a proxy may still route to it, and has another
+  /// task to switch to.
+  ///
+  /// Proxies select services by label, so a service with only Warren's own labels counts only if the ingress publishes
+  /// it.
   static func lingers(_ task: ClusterTask, reach: IngressReach, in view: StoreView) -> Bool {
     if task.run != nil { return false }
     guard !task.isMeantToRun, task.status.isServing, let labels = view.service(task.serviceID)?.spec.labels,
@@ -46,7 +50,7 @@ package enum CatalogProjection {
         || !Set(labels.keys).isSubset(of: ServiceSpec.ownLabels),
       view.tasks(ofService: task.serviceID).contains(where: { $0.isMeantToRun && $0.status.isServing })
     else { return false }
-    // The ingress stops sending at once, but its open requests need time to end.
+    // The ingress stops routing to the task at once, but requests in flight need time to finish.
     if reach.contains(task.serviceID) { return true }
     let own = Set(task.spec.memberships.map(\.name))
     return view.services.contains {

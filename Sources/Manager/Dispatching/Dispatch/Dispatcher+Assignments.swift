@@ -5,7 +5,8 @@ import Logging
 import Protection
 
 extension Dispatcher {
-  /// Tells workers what the store says about their tasks, until the store closes or the task is cancelled.
+  /// Watches the store and sends each worker the changes to its desired state, until the store closes or the task is
+  /// cancelled.
   func followStore() async {
     while !Task.isCancelled {
       let (view, changes) = store.watch([
@@ -23,7 +24,7 @@ extension Dispatcher {
           tell(events)
         }
       } catch {
-        // This reader fell behind, or the state was replaced: each worker gets its complete set again.
+        // The watch fell behind, or the store's state was replaced. The next iteration sends the complete state again.
         logger.warning("dispatch.restarted", metadata: ["reason": "\(error)"])
       }
     }
@@ -38,7 +39,8 @@ extension Dispatcher {
         case .task(let old, let new):
           if isNews(event, to: new?.nodeID ?? old?.nodeID) { NodeChanges.note(old: old, new: new, in: &changes) }
         case .secret(let old, let new):
-          // Only these reach a node without a change of its tasks.
+          // Registry logins and the memory-only setting are the only secret changes that reach a node without a change
+          // to its tasks.
           guard (new ?? old)?.kind == .registry || old?.isMemoryOnly != new?.isMemoryOnly else { break }
           for node in sessions.keys where changes[node] == nil { changes[node] = NodeChanges() }
         case .volume where change.changesCredentials:
@@ -46,21 +48,22 @@ extension Dispatcher {
         case .node(let old?, nil):
           if isNews(event, to: old.id) { endSession(ofRemoved: old.id) }
         case .node(let old?, let new?) where old.state != .down && new.state == .down:
-          // That was decided while its worker was away, and stored after it had returned. With another session it is
-          // ready again.
+          // The node was judged down while its worker was away, but the write committed after the worker had returned.
+          // Ending the session makes the worker register again, which marks the node ready.
           if isNews(event, to: new.id) {
             sessions[new.id]?.end(
               WarrenError(.unavailable, "Node \(new.id) was marked down just as it returned. Open another session."))
           }
         case .node(let old?, let new?) where old.isManager != new.isManager:
-          // It opens another, and learns that its certificate is of the former role.
+          // When the worker reconnects, it learns that its certificate names the former role.
           if isNews(event, to: new.id) {
             sessions[new.id]?.end(
               WarrenError(
                 .unavailable,
                 "Node \(new.id) has another role now. Renew its certificate, and open a session with that."))
           }
-          // One that was a manager only is to open its first, and may never do so.
+          // A node that was only a manager now has to open its first session, and needs a grace period in case it never
+          // does.
           isAnyExpected = true
         case .node(let old?, let new?) where old.state == .down && new.state == .ready: isAnyExpected = true
         default: break
@@ -70,11 +73,11 @@ extension Dispatcher {
     if isAnyExpected { expectAll(store.view) }
     guard let last = events.last?.index else { return }
     let view = store.view
-    // Before the tasks, which may need the lease of a plan.
+    // Standby plans go out before the tasks, which may need a plan's lease.
     if events.contains(where: { $0.changes.contains { [.standbyGroup, .volume].contains($0.kind) } }) {
       for node in Array(sessions.keys) { sessions[node]?.sendStandbyPlans(view, of: node) }
     }
-    // Before the tasks, so that a new proxy starts with its routes.
+    // Ingress records go out before the tasks, so that a new proxy starts with its routes.
     if events.contains(where: { $0.changes.contains { $0.affectsIngress(in: view) } }) {
       let ingress = IngressProjection(view, sealer: sealer)
       for node in sessions.keys where sessions[node]?.sendIngress(ingress, of: node, in: view) == true {
@@ -94,7 +97,8 @@ extension Dispatcher {
     }
   }
 
-  /// A session that began with a later view has this event in it already.
+  /// Whether the node's session has yet to be sent this event. A session that began from a later view already includes
+  /// it.
   private func isNews(_ event: StoreEvent, to node: NodeID?) -> Bool {
     guard let node, let session = sessions[node] else { return false }
     return event.index > session.toldUntil

@@ -2,11 +2,12 @@ package import ClusterModel
 import Protection
 
 extension Dispatcher {
-  /// - Returns: an answer for each request, in their order.
+  /// Answers a worker's lease requests. Without a grantor, all are refused.
+  /// - Returns: one answer for each request, in the same order.
   package func answer(_ requests: [LeaseRequest], of node: NodeID) async throws -> [LeaseAnswer] {
     try await grantor?.answer(requests, of: node) ?? requests.map { _ in .refused }
   }
 
-  /// Nil without a session.
+  /// How long the node's current session has been open; nil without a session.
   package func sessionAge(of node: NodeID) -> Duration? { sessions[node]?.age?.elapsed }
 }

@@ -5,14 +5,17 @@ import ManagerCore
 import NodeMembership
 
 extension Dispatcher {
-  /// A worker that lost all managers tries them again after 8 s at the latest, and each that is silent costs it 2 s
-  /// more: a new leader must not expect it earlier. With a leader, those that are silent are a minority.
+  /// The least time that a new leader gives workers to reconnect.
+  ///
+  /// A worker that lost all managers retries within 8 s, and each silent manager that it dials costs it 2 s more. While
+  /// there is a leader, only a minority of the managers can be silent.
   static func freshGrace(managers: Int) -> Duration { .seconds(10 + 2 * ((max(managers, 1) - 1) / 2)) }
-  /// After a recovery or restoration people may have to tell workers where the manager is now.
+  /// The grace period after a cluster was recovered or restored. It is long because an administrator may have to give
+  /// the workers the manager's new address.
   private static let refoundedGrace = Duration.seconds(600)
 
-  /// What is left of that: the number of a new group of managers is the time in milliseconds when it was founded, by
-  /// the clock of its founder.
+  /// The part of that grace period that is left. `Cluster.founder` is the time of the recovery in milliseconds, by the
+  /// clock of the manager that performed it.
   static func refoundedGrace(of view: StoreView, now: Timestamp) -> Duration {
     guard let founder = view.cluster?.founder, founder > 0 else { return .zero }
     let age = now - Timestamp(seconds: Int64(clamping: founder / 1000))
@@ -25,19 +28,21 @@ extension Dispatcher {
     await waitForOrderedRestart(of: node)
     try? await clock.sleep(for: absence.grace)
     await LeaderLoop("mark-node-down", of: node.rawValue, in: loops, retryDelay: .seconds(1)).run {
-      // What was decided for another node may be about this one too; decided again, it would be stored after the first
-      // of them had returned.
+      // Decide for one node at a time. The decision for another node may already cover this one, and a second write
+      // could commit after the first of those workers had returned.
       let turn = await decisions.enter()
       defer { turn.leave() }
       guard !Task.isCancelled, absences[node]?.number == absence.number else { return .done }
-      // With no worker left it may be this manager that is cut off: none of those is a place for another one's tasks.
+      // If no worker has a session, this manager may be the one that is cut off. Mark all absent nodes down together,
+      // so that none is given another's tasks.
       var missing = [node: absence]
       for (other, its) in absences where sessions.isEmpty && its.grace <= max(absence.grace, usualGrace) {
         if !isRestarting(other) { missing[other] = its }
       }
       try await markDown(missing.keys.sorted())
       for (node, absence) in missing where absences[node]?.number == absence.number { absences[node] = nil }
-      // One of them may be ready again by now, with the first that returned, and still away.
+      // The first worker to return may already have made the others ready again. Those that are still absent need a new
+      // grace period.
       expectAll(store.view)
       return .done
     }
@@ -49,7 +54,8 @@ extension Dispatcher {
     store.view.node(node)?.restartTimeLeft(at: store.now()) ?? .zero
   }
 
-  /// Returns when the order ends or its time is up. Renewing the order does not extend a wait that has begun.
+  /// Waits until a restart that the cluster ordered for the node has ended or timed out. Renewing the order does not
+  /// extend a wait that has begun.
   private func waitForOrderedRestart(of node: NodeID) async {
     let timeLeft = restartTimeLeft(of: node)
     guard timeLeft > .zero else { return }
@@ -70,8 +76,8 @@ extension Dispatcher {
     for node in nodes { logger.warning("node.down", metadata: ["node": "\(node)"]) }
   }
 
-  /// After a start (and after a change of leader) every worker gets a fresh grace. A node that is a manager only has no
-  /// session to miss.
+  /// Starts a grace period for each ready worker that has neither a session nor a grace period, as after a start or a
+  /// change of leader. Nodes that are only managers have no session, and are skipped.
   func expectAll(_ view: StoreView) {
     let grace = max(usualGrace, Self.refoundedGrace(of: view, now: store.now()))
     for node in view.nodes where node.state == .ready && node.isWorker {
@@ -79,13 +85,13 @@ extension Dispatcher {
     }
   }
 
-  /// The first worker is there after a time without any: it was this manager that was away, and the others are on their
-  /// way.
+  /// Extends short grace periods when the first session opens after a time without any. This manager was probably the
+  /// one cut off, and the other workers are about to reconnect.
   func expectOthers() {
     for (node, absence) in absences where absence.grace < usualGrace { noteAbsence(of: node, grace: usualGrace) }
   }
 
-  /// Of a worker that may have lost all managers.
+  /// The grace period for a worker that may have lost all managers: `downAfter`, but at least `freshGrace`.
   var usualGrace: Duration {
     max(downAfter, Self.freshGrace(managers: store.view.nodes.count(where: \.isLastingManager)))
   }

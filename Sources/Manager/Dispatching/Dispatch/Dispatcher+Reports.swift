@@ -6,11 +6,11 @@ import ManagerCore
 import Orchestration
 
 extension Dispatcher {
-  /// Stores what a worker says about its tasks; returns once it is durable.
+  /// Stores a worker's task statuses, and returns once they are durable.
   ///
-  /// Only steps forward are taken (`TaskStatus.mayBeFollowed`). A task that is to be removed and has ended is removed.
-  /// For a task that does not exist the worker is told to remove it.
-  /// - Throws: `permissionDenied`, and stores nothing, when one of the tasks is another node's.
+  /// A status only moves forward (`TaskStatus.mayBeFollowed`). A task whose desired state is `remove` is deleted once
+  /// it has ended. If a reported task is not in the store, the worker is told to remove it.
+  /// - Throws: `permissionDenied`, and stores nothing, when one of the tasks belongs to another node.
   package func report(node: NodeID, _ updates: [TaskStatusUpdate]) async throws {
     if updates.isEmpty { return }
     let view = store.view
@@ -24,7 +24,7 @@ extension Dispatcher {
     }
     try await withCheckedThrowingContinuation { continuation in
       if reports.add(ReportQueue.Report(node: node, updates: updates, continuation: continuation)) {
-        // Not the reporter's own task: its cancellation must not take the others' reports along.
+        // An unstructured task, so that cancelling this caller does not fail the other reports in the batch.
         Task { await commitReports() }
       }
     }
@@ -39,7 +39,7 @@ extension Dispatcher {
       try await commit(batch)
       for report in batch { report.continuation.resume() }
     } catch let error as WarrenError where error.code == .invalidArgument && batch.count > 1 {
-      // Something in it cannot be stored, for which the others' reports are not to blame.
+      // One report in the batch is invalid. Commit them one by one, so that only that report fails.
       for report in batch { await settle([report]) }
     } catch {
       for report in batch { report.continuation.resume(throwing: error) }
@@ -61,12 +61,13 @@ extension Dispatcher {
   }
 }
 
-/// One worker's word on one task.
+/// One task's status, and the node that reported it.
 struct StatusReport {
   var node: NodeID
   var update: TaskStatusUpdate
 
-  /// Applies reports in order as far as one transaction can hold them; returns how many were dealt with.
+  /// Applies reports in order until the transaction is full.
+  /// - Returns: the number of reports that were consumed.
   static func apply(_ reports: some Collection<StatusReport>, to transaction: inout StoreTransaction, now: Timestamp)
     throws -> Int
   {
@@ -79,7 +80,8 @@ struct StatusReport {
       switch task.after(report: report.update.status, at: now) {
       case .same: continue
       case .changed(var next):
-        // A restart by hand does not show that a crash loop is over.
+        // Keep the crash streak: an exit that the task did not cause, such as a manual restart, does not show that its
+        // crash loop is over.
         if next.status.lastExit?.isOwnFault == false, task.isInCrashLoop(at: now) { next.crashes = task.crashes }
         guard budget.take(next) else { return position }
         try transaction.put(next)

@@ -7,16 +7,26 @@ import NodeMembership
 package import Protection
 import ServiceLifecycle
 
-/// Connects workers with the store: assignments go out as the store changes, reports come in and are stored in batches,
-/// and a worker that stays away has its node marked down.
+/// The leader's end of all worker sessions. Each leadership has its own dispatcher.
 ///
-/// Who is connected is known here only, never in the store: an idle cluster writes nothing.
+/// - Assignments: the dispatcher watches the store and projects it to each node's desired state (`NodeState`). A
+///   session gets the complete state first and then changes; `WorkerSession` tracks what it was sent.
+/// - Reports: task statuses from all workers are queued and committed in batches (`ReportQueue`).
+/// - Liveness: when a session ends, the node gets a grace period, and is marked down unless its worker returns in time.
+///   If no worker has a session, all are marked down together, since the leader may be the one cut off.
+///
+/// Remote workers reach the dispatcher through `WorkerSessionService`, which handles gRPC and heartbeats. A worker in
+/// the leader's own process calls it directly. Sessions and grace periods live only in memory, so an idle cluster
+/// writes nothing, and a new leader gives every worker a fresh grace period.
+///
+/// The protocol is described in docs/design/worker-sessions.md.
 package actor Dispatcher {
   /// Stores the results of a node's backups, and returns once they are durable.
   package typealias ReportBackups = @Sendable ([BackupRecord], NodeID) async throws -> Void
 
   let store: ClusterStore
-  /// In which this manager leads: what only a leader may decide is stored in no other.
+  /// The Raft term of this leadership. Task statuses and `down` marks are committed only in this term, so a deposed
+  /// leader cannot store them.
   let term: UInt64?
   let clock: any Clock<Duration>
   let downAfter: Duration
@@ -31,10 +41,10 @@ package actor Dispatcher {
     didSet { if sessions.count != oldValue.count { sessionCount.record(sessions.count) } }
   }
   package var connectedNodes: Set<NodeID> { Set(sessions.keys) }
-  /// Nodes whose worker is away.
+  /// The running grace periods of nodes whose worker has no session.
   var absences: [NodeID: Absence] = [:]
   var reports = ReportQueue()
-  /// Of which nodes are down.
+  /// Serializes the decisions to mark nodes down.
   let decisions = TurnQueue()
 
   private var lastNumber: UInt64 = 0
@@ -43,7 +53,7 @@ package actor Dispatcher {
   private let eventSink: AsyncStream<Event>.Continuation
 
   struct Absence: Sendable {
-    /// A later one has another.
+    /// Identifies this absence, so that the timer of an earlier one has no effect.
     let number: UInt64
     let grace: Duration
   }
@@ -54,8 +64,8 @@ package actor Dispatcher {
   }
 
   /// - Parameters:
-  ///   - term: the leadership that this serves; nil where there is but one.
-  ///   - clock: for the grace of absent workers.
+  ///   - term: the Raft term of the leadership that this dispatcher serves; nil if leadership never changes.
+  ///   - clock: times the grace periods of absent workers.
   ///   - downAfter: how long a worker may be away before its node counts as down.
   package init(
     store: ClusterStore, term: UInt64? = nil, clock: any Clock<Duration> = .continuous,
@@ -75,28 +85,28 @@ package actor Dispatcher {
     (events, eventSink) = AsyncStream.makeStream()
   }
 
-  /// Registers the node and starts telling its worker what to run: the complete set first, then changes.
+  /// Registers the node and streams its desired state: the complete state first, then changes.
   ///
-  /// A session the node already has ends: the newer one is the worker's.
+  /// The new session replaces any that the node already has.
   /// - Parameters:
-  ///   - isHere: whether it is this machine's worker. Others come only after they were admitted, and not after they
-  ///     were removed.
-  ///   - isManager: what the certificate of the session says.
-  ///   - silence: asked when the session ends: how long nothing had been heard of the worker by then. The grace of its
-  ///     node is shorter by that.
-  /// - Throws: `invalidArgument` when the node's id or labels are not valid; `failedPrecondition` when it is no node of
-  ///   the cluster; what storing the node throws.
+  ///   - isHere: whether the worker runs on this machine. Only such a worker may add its node to the store; a remote
+  ///     one must have been admitted, and not removed since.
+  ///   - isManager: whether the session's certificate has the manager role; nil without a certificate.
+  ///   - silence: called when the session ends, and returns how long the worker had been silent by then. That time is
+  ///     deducted from the node's grace period.
+  /// - Throws: `invalidArgument` when the node's id or labels are not valid, `failedPrecondition` when the node is not
+  ///   in the cluster, or the store's error.
   package func openSession(
     node: ClusterNode, isHere: Bool = true, isManager: Bool? = nil,
     silence: @escaping @Sendable () -> Duration = { .zero }
   ) async throws -> AsyncThrowingStream<Assignment, any Error> {
-    // Marking the node down may have been decided before, and stored after the node was found ready here.
+    // An earlier decision to mark the node down may commit after `register` has found it ready, so register again.
     repeat {
       try await register(node, isHere: isHere, isManager: isManager)
     } while store.view.node(node.id)?.state == .down
     try checkRunning()
-    // The role may have changed since the certificate was checked. That change would not end this session, which is
-    // how a node learns of it.
+    // The role may have changed since the certificate was checked. A node learns of a new role by losing its session,
+    // and this session would begin too late for that.
     if let isManager, store.view.node(node.id)?.isManager == !isManager {
       throw WarrenError(
         .unavailable, "Node \(node.id) has another role now. Renew its certificate, and open a session with that.")
@@ -130,10 +140,9 @@ package actor Dispatcher {
     return stream
   }
 
-  /// Takes in what a worker with a session found out about its node since.
+  /// Stores changes to the node that its worker reports during a session.
   /// - Parameter isHere: as for `openSession`.
-  /// - Throws: `failedPrecondition` when the node has no session, or is no node of the cluster any more; what storing
-  ///   the node throws.
+  /// - Throws: `failedPrecondition` when the node has no session or is no longer in the cluster, or the store's error.
   package func update(node: ClusterNode, isHere: Bool = true) async throws {
     guard sessions[node.id] != nil else {
       throw WarrenError(.failedPrecondition, "Node \(node.id) has no session here. Open one.")
@@ -187,7 +196,7 @@ package actor Dispatcher {
 }
 
 extension Dispatcher: Service {
-  /// Serves until cancelled or shut down; sessions end then, and their nodes are not taken for down.
+  /// Serves until cancelled or shut down. The sessions then end, but their nodes are not marked down.
   package func run() async throws {
     await withTaskCancellationOrGracefulShutdownHandler {
       await serve()
@@ -226,7 +235,7 @@ extension Dispatcher: Service {
     noteAbsence(of: node, grace: isRestarting(node) ? usualGrace : max(downAfter - silence, .zero))
   }
 
-  /// Starts the grace of a node without a session.
+  /// Starts the grace period of a node that has no session, replacing any earlier one.
   func noteAbsence(of node: NodeID, grace: Duration) {
     let absence = Absence(number: nextNumber(), grace: grace)
     absences[node] = absence

@@ -9,7 +9,7 @@ struct NetworkChange {
   /// The record in the newest view, which may be later than the change.
   private let latest: NetworkRecord?
 
-  /// Nil for a change that leaves the view as it is, as most status reports do.
+  /// Returns nil if the change affects no network record, as is the case for most status reports.
   init?(_ change: StoreChange, in view: StoreView) {
     let records: [NetworkRecord?]
     switch change {
@@ -26,8 +26,8 @@ struct NetworkChange {
     (versions, latest) = (records.prefix(2).compactMap(\.self), records[2])
   }
 
-  /// What a node with tasks in these networks has to be told.
-  /// - Parameter left: other networks of which it may still have records.
+  /// Returns the record changes to send to a node that has tasks in `networks`.
+  /// - Parameter left: networks that the node has left, but of which it may still hold records.
   static func filter(
     _ changes: [NetworkChange], for networks: Set<String>, left: Set<String> = [], reach: IngressReach = .init()
   ) -> Changes<NetworkRecord> {
@@ -41,9 +41,9 @@ struct NetworkChange {
   }
 }
 
-/// What a node has to know of its networks.
+/// Projects the store to the network records that nodes are sent.
 enum NetworkProjection {
-  /// The whole view of the cluster network. Empty while that is off.
+  /// Returns all records of the cluster network, or none while the cluster network is off.
   static func networkRecords(reach: IngressReach, in view: StoreView) -> [NetworkRecord] {
     guard let range = view.cluster?.networkRecord else { return [] }
     let members = view.services.compactMap(\.networkRecord) + view.tasks.compactMap(\.networkRecord)

@@ -7,19 +7,19 @@ import Orchestration
 struct NodeState: Equatable {
   /// Sorted by id.
   var tasks: [ClusterTask] = []
-  /// The values that the node may have, each with the setting of it that can change.
+  /// The secret values that the node may hold. A value is sent again when its grant changes.
   var secrets: [SecretValue.ID: SecretGrant] = [:]
 
   struct SecretGrant: Equatable {
     var isMemoryOnly: Bool
-    /// Of a volume's credentials, which change under the same id.
+    /// For a volume's credentials: their sealed bytes, because they can change under the same id.
     var sealed: [UInt8] = []
   }
 
   init(of node: NodeID, in view: StoreView) {
     let level = view.node(node)?.description.featureLevel ?? .base
     tasks = view.tasks(onNode: node).filter { $0.isPlaced && $0.requiredFeatureLevel <= level }.sorted { $0.id < $1.id }
-    // Until it has stopped, not only while it is meant to run.
+    // A task needs its secrets until it has stopped, not only while it is meant to run.
     let live = tasks.filter { !$0.status.state.isTerminal }
     for binding in live.flatMap(\.sealedVolumes) where level >= .dataRecords {
       guard let volume = view.volume(binding.volumeID) else { continue }

@@ -1,7 +1,7 @@
 import ClusterModel
 
-/// Reports waiting to be stored. While one batch is being committed the next one collects, so a burst costs few commits
-/// and a single report no waiting.
+/// Status reports that wait to be stored (group commit). The next batch collects while one is being committed, so a
+/// burst needs few commits, and a lone report does not wait.
 struct ReportQueue {
   struct Report {
     var node: NodeID
@@ -14,14 +14,15 @@ struct ReportQueue {
 
   var count: Int { waiting.count }
 
-  /// True when the caller has to start committing.
+  /// Queues a report.
+  /// - Returns: true when no commit is in progress, so the caller has to start one.
   mutating func add(_ report: Report) -> Bool {
     waiting.append(report)
     defer { isCommitting = true }
     return !isCommitting
   }
 
-  /// The next batch; nil when there is none, and committing has ended.
+  /// Takes all waiting reports. Returns nil when there are none; the next `add` then starts a new commit.
   mutating func next() -> [Report]? {
     if waiting.isEmpty {
       isCommitting = false

@@ -2,7 +2,8 @@ import ClusterModel
 import ClusterStore
 
 extension WorkerSession {
-  /// The tasks as this node's worker understands them. One of 0.2.0 reads a volume's credentials from its binding.
+  /// Returns the tasks in a form that this node's worker understands. A 0.2.0 worker expects a volume's credentials in
+  /// clear text in the binding, not as a secret.
   func readable(_ tasks: [ClusterTask], by node: NodeID, in view: StoreView) -> [ClusterTask] {
     guard view.node(node)?.description.featureLevel ?? .base < .dataRecords else { return tasks }
     return tasks.map { task in

@@ -7,37 +7,37 @@ import Orchestration
 import Protection
 import Raft
 
-/// A worker's open stream of assignments.
+/// One worker's stream of assignments, and the record of what it has been sent, from which changes are computed.
 struct WorkerSession {
   typealias Stream = AsyncThrowingStream<Assignment, any Error>
 
-  /// Messages a worker may leave unread before its session is ended; it opens another then and starts from the complete
-  /// set.
+  /// The most assignments that a worker may leave unread before its session is ended. It then opens another, which
+  /// starts from the complete state.
   static let unreadLimit = 1024
 
   /// Unique among the sessions of this manager.
   let number: UInt64
   let continuation: Stream.Continuation
-  /// How long nothing has been heard of the worker.
+  /// Returns how long the worker has been silent.
   let silence: @Sendable () -> Duration
-  /// Everything up to here has been told.
+  /// The log index up to which the worker has been sent all changes.
   var toldUntil: LogIndex = 0
-  /// Nil when the value cannot be opened. It is tried again with the node's next change.
+  /// Decrypts a secret value. Returns nil on failure; the value is tried again with the node's next change.
   let openSecret: @Sendable (SecretValue.ID, StoreView) -> NodeSecret?
   /// The secrets that the worker has been sent.
   var granted: [SecretValue.ID: NodeState.SecretGrant] = [:]
 
-  /// The networks whose records the worker has been sent; nil for a version that knows none.
+  /// The networks whose records the worker has been sent; nil if its feature level predates networks.
   var networks: Set<String>?
-  /// Networks that the node has left, each with the index of the view that showed it. That view may be ahead of the
-  /// events, and then lacks records whose removal the worker has yet to be sent.
+  /// Networks that the node has left, each with the index of the view that showed this. That view may be ahead of the
+  /// watch's events, so removals of these networks' records are still sent until the events catch up.
   var leftNetworks: [String: LogIndex] = [:]
   var hasCatalog = false
   var age: Stopwatch?
-  /// What the network records that the worker has been sent were made with.
+  /// The ingress reach from which the network records sent so far were computed.
   var reach = IngressReach()
   var sentIngress: Set<IngressRecord> = []
-  /// Opens the credentials in backup plans.
+  /// Decrypts the credentials in the plans and ingress records that are sent.
   var sealer = SecretSealer.unavailable
   var sentPlans: [BackupPlan] = []
   var sentStandbys: [StandbyPlan] = []
@@ -68,14 +68,15 @@ struct WorkerSession {
     send(assignment)
   }
 
+  /// Sends the changes up to the log index `index`.
   /// - Parameters:
-  ///   - changes: nil when nothing of the node's own changed.
-  ///   - view: at `index` or later.
+  ///   - changes: nil when none of the node's own tasks or secrets changed.
+  ///   - view: the store at `index` or later.
   mutating func send(
     _ changes: NodeChanges?, shared: [NetworkChange], catalog: Changes<CatalogRecord>, until index: LogIndex,
     of node: NodeID, in view: StoreView
   ) {
-    // A node gets and loses the catalog as a whole, with the rest of its state.
+    // When a node starts or stops needing the catalog, its complete state is sent again.
     if changes != nil, hasCatalog != CatalogProjection.needsCatalog(node, in: view) { return sendAll(view, of: node) }
     toldUntil = max(toldUntil, index)
     var assignment = Assignment()
@@ -120,8 +121,8 @@ struct WorkerSession {
     send(assignment)
   }
 
-  /// Sends the ingress records that have changed, or everything if the proxy's reach has.
-  /// - Returns: whether it sent everything.
+  /// Sends the ingress records that have changed, or the complete state if the proxy's reach has changed.
+  /// - Returns: whether it sent the complete state.
   mutating func sendIngress(_ ingress: IngressProjection, of node: NodeID, in view: StoreView) -> Bool {
     guard ingress.reach == reach else {
       sendAll(view, of: node)
@@ -143,12 +144,12 @@ struct WorkerSession {
     let differing = NetworkProjection.networkRecords(reach: reach, in: view).filter {
       $0.isVisible(in: old) != $0.isVisible(in: new)
     }
-    // A worker applies removals first.
+    // A worker applies removals before updates, so an update to a record that is no longer visible must be dropped.
     changes.updated = changes.updated.filter { $0.isVisible(in: new) } + differing.filter { $0.isVisible(in: new) }
     changes.removed += differing.filter { !$0.isVisible(in: new) }.map(\.id)
   }
 
-  /// Records that the worker is to have these secrets, and returns the difference to what it has.
+  /// Records `wanted` as the worker's secrets, and returns the changes from those that it had.
   private mutating func grant(_ wanted: [SecretValue.ID: NodeState.SecretGrant], _ view: StoreView) -> Changes<
     NodeSecret
   > {
@@ -171,16 +172,17 @@ struct WorkerSession {
   func end(_ error: WarrenError) { continuation.finish(throwing: error) }
 }
 
-/// What one node's worker has to be told after a stretch of the log.
+/// The changes to one node's tasks within a batch of store events.
 struct NodeChanges {
   private(set) var updated: [TaskID: ClusterTask] = [:]
   private(set) var removed: Set<TaskID> = []
 
-  /// Notes one task's change as far as it matters to its worker: the worker's own reports coming back do not.
+  /// Records a task's change if its worker needs to know of it. A change of the status alone, which is usually the
+  /// worker's own report, does not send the task again.
   static func note(old: ClusterTask?, new: ClusterTask?, in changes: inout [NodeID: NodeChanges]) {
     let was = old.flatMap { $0.isPlaced ? $0 : nil }
     if let new, new.isPlaced, let node = new.nodeID {
-      // A task that has ended no longer needs its secrets and networks.
+      // Recompute the node's state, because a task that has ended no longer needs its secrets and networks.
       if new.status.state.isTerminal, changes[node] == nil { changes[node] = NodeChanges() }
       if let was, was.desiredState == new.desiredState, was.revision == new.revision, was.spec == new.spec,
         was.isStandby == new.isStandby,

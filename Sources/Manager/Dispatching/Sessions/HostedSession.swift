@@ -29,9 +29,10 @@ struct HostedSession: Sendable {
     gate = NIOLockedValueBox(SessionGate(peer: peer, timing: service.timing))
   }
 
-  /// - Throws: why the session is over, unless the worker ended it.
+  /// Runs the session until it ends.
+  /// - Throws: the reason for the end, unless the worker ended the session.
   func run(_ messages: Messages) async throws {
-    // It beats from the first moment: a worker that waits to be registered knows by this that the manager lives.
+    // Heartbeats start at once, so that a worker waiting for its registration knows that the manager is alive.
     try await firstToEnd(beat, watch, { try await converse(SerialIterator(messages.makeAsyncIterator())) })
   }
 
@@ -42,7 +43,8 @@ struct HostedSession: Sendable {
     }
   }
 
-  /// Apart from `beat()`, which waits while the worker does not read.
+  /// Checks the worker's silence on each tick. This is separate from `beat()`, which blocks while the worker does not
+  /// read.
   private func watch() async throws {
     while true {
       try await service.clock.sleep(for: service.timing.managerInterval)
@@ -65,11 +67,11 @@ struct HostedSession: Sendable {
         $0.opened.founder = dispatcher.store.view.cluster?.founder ?? 0
       })
     let (requests, queue) = AsyncStream<(SessionGate.Request, UInt64)>.makeStream()
-    // Only the worker and the dispatcher end by themselves.
+    // Only the first two of these end by themselves: the worker's messages and the dispatcher's assignments.
     try await firstToEnd(
       {
         while let message = try await messages.next() {
-          // The gate lets only a few requests wait here.
+          // The queue stays short, because the gate limits unanswered requests.
           if case .request(let request, let number) = try take(message) { queue.yield((request, number)) }
         }
       },

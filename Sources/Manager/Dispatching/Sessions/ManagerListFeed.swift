@@ -4,7 +4,7 @@ import NIOConcurrencyHelpers
 import NodeMembership
 import ServiceLifecycle
 
-/// Tells sessions which managers there are, whenever that changes. Follows the store once for all of them.
+/// Sends sessions the list of managers whenever it changes. One watch of the store serves all sessions.
 package final class ManagerListFeed: Service {
   private struct State {
     var list: [ManagerAddress]
@@ -29,7 +29,8 @@ package final class ManagerListFeed: Service {
       continuation.yield(state.list)
       return state.lastReader
     }
-    // Not in `onTermination`: cancellation calls that with the task's lock held, which `tell` needs under our lock.
+    // Unregistering in `onTermination` could deadlock: cancellation calls it with the task's lock held, and `tell`
+    // takes that lock while it holds ours.
     defer { state.withLockedValue { $0.readers[reader] = nil } }
     for await list in stream { try await send(list) }
   }
@@ -49,7 +50,7 @@ package final class ManagerListFeed: Service {
 }
 
 extension StoreView {
-  /// Those that a worker can dial; one that is known to be down is dialled last.
+  /// The managers that a worker can dial. One that is known to be down has weight 0, so it is dialled last.
   package var managerAddresses: [ManagerAddress] {
     nodes.filter { $0.isLastingManager && !$0.apiAddress.isEmpty }.sorted { $0.id < $1.id }.map {
       ManagerAddress(node: $0.id, address: $0.apiAddress, weight: $0.state == .down ? 0 : 1)

@@ -2,8 +2,8 @@ import ClusterModel
 package import GRPCCore
 
 extension ServerContext {
-  /// Runs `body` and cancels it when the client is gone, its deadline passes, or the server stops: gRPC tells, but does
-  /// not cancel the task.
+  /// Runs `body`, and cancels it when the client disconnects, the deadline passes or the server stops. gRPC signals
+  /// these events, but does not cancel the handler's task.
   package func whileConnected<Result: Sendable>(_ body: @Sendable @escaping () async throws -> Result) async throws
     -> Result
   {

@@ -3,14 +3,15 @@ import GRPCSupport
 import WarrenAPI
 import WarrenProto
 
-/// What is made of a worker's messages and of its silence: the rules of a session, without its connection.
+/// The manager's rules for one session, as a state machine without I/O. It validates the worker's messages, limits
+/// their rate, and decides when the worker has been silent for too long.
 struct SessionGate {
-  /// What a worker asks for and waits to be answered.
+  /// A message for which the worker awaits an answer.
   enum Request {
     case update(ClusterNode)
     case report([TaskStatusUpdate], backups: [BackupRecord])
     case leases([LeaseRequest])
-    /// Cannot be read; only this is answered.
+    /// A request that cannot be decoded or accepted. It is answered with the error, and the session goes on.
     case invalid(WarrenError)
   }
 
@@ -20,19 +21,20 @@ struct SessionGate {
     case request(Request, number: UInt64)
   }
 
-  /// Requests a worker may leave unanswered: ours sends the next report when the last was taken in, and now and then
-  /// its node beside it. Two more are for its leases and its backups.
+  /// The most unanswered requests that a worker may have. Warren's worker has one status report in flight at a time,
+  /// and sometimes a node update beside it. Two more are allowed for its leases and its backups.
   static let mostRequests = 6
-  /// Heartbeats between two of ours: four times as many as a worker sends that is told to send as often as we do.
+  /// The most heartbeats that a worker may send within one manager interval. This is generous even for a worker whose
+  /// interval is as short as the manager's.
   static let mostHeartbeats = 16
 
-  /// Who the connection belongs to.
+  /// The node that the connection's certificate names.
   let peer: NodeID
   private let timing: SessionTiming
   private var isOpen = false
   private var requests = 0
   private var heartbeats = 0
-  /// Our own heartbeats since the worker was last heard.
+  /// Ticks since the worker was last heard.
   private var missed = 0
   private var receivedBytes = 0
   /// Ticks in which data arrived, since the last heartbeat. Heartbeats may have queued behind that data.
@@ -43,10 +45,11 @@ struct SessionGate {
     self.timing = timing
   }
 
-  /// At least how long the worker has been silent.
+  /// A lower bound on how long the worker has been silent.
   var silence: Duration { timing.managerInterval * max(missed - 1, 0) }
 
-  /// - Throws: what ends the session.
+  /// Checks a message from the worker, and returns what to do with it.
+  /// - Throws: when the message breaks the protocol or a limit, which ends the session.
   mutating func take(_ message: Warren_V1_WorkerMessage) throws(WarrenError) -> Action {
     missed = 0
     switch message.message {
@@ -60,7 +63,7 @@ struct SessionGate {
     case .node(let update): return try admit(read(update), number: update.number)
     case .report(let report): return try admit(read(report), number: report.number)
     case .leases(let asked): return try admit(.leases(asked.requests.map(LeaseRequest.init)), number: asked.number)
-    // A message of a later version means nothing here.
+    // An unknown message, from a later version, counts as a heartbeat.
     case .heartbeat, nil:
       heartbeats += 1
       if heartbeats > Self.mostHeartbeats + busyTicks { throw flood("heartbeats") }
@@ -68,12 +71,12 @@ struct SessionGate {
     }
   }
 
-  /// A request was answered.
+  /// Records that a request was answered, which makes room for another.
   mutating func answered() { requests -= 1 }
 
-  /// Once every `managerInterval`.
-  /// - Parameter total: what the connection has received so far.
-  /// - Throws: when the worker is gone.
+  /// Counts one `managerInterval`. Bytes of an incomplete message also count as a sign of life.
+  /// - Parameter total: the bytes that the connection has received so far.
+  /// - Throws: when the worker has been silent for too long.
   mutating func tick(receivedBytes total: Int = 0) throws(WarrenError) {
     if heartbeats > 0 { busyTicks = 0 }
     if total - receivedBytes >= ConnectionTraffic.leastProgress {
@@ -118,7 +121,7 @@ struct SessionGate {
   private func own(_ node: ClusterNode) throws(WarrenError) -> ClusterNode {
     if node.id == peer {
       var node = node
-      // Which keys are the node's, its admission says.
+      // A node's keys are set when it is admitted. Its worker may not change them.
       node.keys = []
       return node
     }

@@ -1,18 +1,19 @@
-/// How often the two ends of a worker's session let each other know that they are there.
+/// The heartbeat intervals of both ends of a worker's session.
 package struct SessionTiming: Sendable, Equatable {
-  /// Who hears nothing for so many of the other's intervals takes it for gone. The worker counts so, too: see
-  /// worker.proto.
+  /// The number of heartbeat intervals of silence after which one end takes the other for gone. The worker uses the
+  /// same number; see worker.proto.
   static let patience = 3
 
-  /// Rarely: what a worker's silence leads to has to wait for the grace of its node anyway.
+  /// The worker's interval can be long, because a silent worker is marked down only after its grace period anyway.
   package var workerInterval = Duration.seconds(2)
-  /// Often: a worker leaves a manager that has fallen silent within less than 2 s.
+  /// The manager's interval is short, so that a worker leaves a silent manager in less than 2 s.
   package var managerInterval = Duration.milliseconds(500)
 
   package init() {}
 
   /// - Parameters:
-  ///   - downAfter: how long a worker may be away before its node counts as down: its silence is noticed well before.
+  ///   - downAfter: how long a worker may be away before its node counts as down. The worker's interval is at most a
+  ///     quarter of it, so that silence is noticed earlier.
   ///   - savesTraffic: halves the manager's heartbeats, so a worker leaves a silent manager after 3 s.
   package init(downAfter: Duration, savesTraffic: Bool = false) {
     workerInterval = min(workerInterval, downAfter / 4)

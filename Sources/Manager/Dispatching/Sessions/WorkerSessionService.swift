@@ -5,12 +5,12 @@ package import ManagerCore
 import WarrenAPI
 package import WarrenProto
 
-/// `warren.v1.WorkerSessions` as a manager serves it: the sessions of workers on other machines.
+/// The manager's implementation of the gRPC service `warren.v1.WorkerSessions`, for workers on other machines.
 ///
-/// Serve it on a transport that knows who connects, that bounds the size of messages (`RequestLimit.mostBytes`), and
-/// beneath the interceptor that turns errors into statuses.
+/// Serve it on a transport that authenticates peers and limits the size of messages (`RequestLimit.mostBytes`), and
+/// behind the interceptor that turns errors into gRPC statuses.
 package struct WorkerSessionService: Warren_V1_WorkerSessions.SimpleServiceProtocol {
-  /// The node whose worker makes a call; throws when the caller is no worker.
+  /// Returns the node that makes a call. Throws when the caller is not a worker.
   package typealias Identify = @Sendable (ServerContext) throws -> NodeID
 
   let dispatcher: @Sendable () throws -> Dispatcher
@@ -23,12 +23,12 @@ package struct WorkerSessionService: Warren_V1_WorkerSessions.SimpleServiceProto
   private let identify: Identify
 
   /// - Parameters:
-  ///   - dispatcher: the one that acts now; throws while this manager does not lead.
-  ///   - workers: learns which workers can be asked for logs, commands and images.
-  ///   - managers: has to run.
-  ///   - clock: for heartbeats.
-  ///   - isCallerManager: by the certificate of the current call; nil when there is none.
-  ///   - traffic: of the current call's connection.
+  ///   - dispatcher: returns the current leadership's dispatcher; throws while this manager is not the leader.
+  ///   - workers: the registry of connected workers, through which logs, commands and images are requested.
+  ///   - managers: the feed of manager addresses. The caller must run it.
+  ///   - clock: times the heartbeats.
+  ///   - isCallerManager: whether the current call's certificate has the manager role; nil without a certificate.
+  ///   - traffic: returns the traffic counter of the current call's connection.
   package init(
     dispatcher: @escaping @Sendable () throws -> Dispatcher, workers: ConnectedWorkers, managers: ManagerListFeed,
     timing: SessionTiming = SessionTiming(),
