@@ -2,12 +2,13 @@ package import ClusterModel
 import Logging
 
 extension Agent {
-  /// A session is not kept waiting by an engine that does not answer.
+  /// The timeout of the engine check before a session opens. It is short, so that a hung engine does not hold up the
+  /// session.
   static let firstLook = Duration.milliseconds(500)
-  /// Longer than a busy machine needs.
+  /// The timeout of later engine checks, long enough for a busy machine.
   private static let nextLook = Duration.seconds(5)
 
-  /// The node with what is known of its engine.
+  /// The node as it is reported to the manager, with the current state of its engine, its disk pressure and its faults.
   var node: ClusterNode {
     var node = configuration.node
     node.diskPressure = diskPressure
@@ -23,8 +24,8 @@ extension Agent {
     return node
   }
 
-  /// Looks again and again whether the engine answers, and tells the manager when that changes: a containerd that hangs
-  /// says nothing itself.
+  /// Polls the engine, and tells the manager when it stops or resumes answering. Polling is needed because a hung
+  /// containerd reports nothing.
   func watchEngine() async {
     guard let looks = configuration.engineLooks else { return await untilCancelled() }
     while !Task.isCancelled {
@@ -52,7 +53,7 @@ extension Agent {
     engine = before.after(look) { WarrenError.message(of: $0) }
     if let problem = engine.problem {
       if before.problem == nil { logger.warning("runtime.not-answering", metadata: ["reason": "\(problem)"]) }
-      // What is being made waits for the engine, and for nothing else.
+      // A task that is being created now waits for the engine, so show that as its progress message.
       for supervisor in supervisors.values { supervisor.send(.progress(problem)) }
     } else if before.problem != nil {
       logger.notice("runtime.answers", metadata: ["version": "\(node.description.runtimeVersion)"])

@@ -2,7 +2,8 @@ import ClusterModel
 import Logging
 
 extension Agent {
-  /// Finds out what of the journal still runs, adopts what runs without being in it, and removes what nobody wants.
+  /// Reconciles the journal with the engine at startup: adopts the containers that still run, also those that the
+  /// journal lacks, removes leftovers, and starts a supervisor for each task.
   func recover(_ births: AsyncStream<TaskSupervisor>.Continuation) async throws {
     let journaled = try await journal.load()
     let found = try await patiently { try await self.runtime.containers() }
@@ -30,15 +31,16 @@ extension Agent {
     logger.info("worker.recovered", metadata: ["tasks": "\(records.count)", "containers": "\(found.count)"])
   }
 
-  /// Whether published ports lead to its container. The journal may have no health of what was never ready.
+  /// Whether published ports should lead to the task's container. A task that was never ready may have no health in the
+  /// journal; it then serves only if it has no readiness check.
   private static func isServing(_ record: TaskRecord) -> Bool {
     let status = record.status
     return status.state != .stopping && !status.isStandby
       && status.health?.isReady ?? (record.task.readinessCheck == nil)
   }
 
-  /// The journal's records, brought up to date by containers that are newer: it may have been lost, or be an older
-  /// copy. A container carries its task, so neither a manager nor a restart is needed for it.
+  /// Returns the journal's records, updated from containers that are newer, since the journal may have been lost or
+  /// restored from an old copy. Each container stores its task, so this needs no manager and restarts nothing.
   static func complete(_ journaled: [TaskRecord], by found: [RuntimeContainer]) -> [TaskRecord] {
     var records = journaled.indexed(by: \.task.id)
     for container in found {
@@ -56,9 +58,8 @@ extension Agent {
     return records.values.sorted(on: \.task.id)
   }
 
-  /// Looks for leftovers whenever the engine is back and every now and then: a removal may have been cut short, and
-  /// others may have killed or made things behind our back. Beside that, collects images when their disk is nearly
-  /// full.
+  /// Sweeps for leftovers periodically and whenever the engine reconnects: a removal may have been interrupted, or
+  /// another program may have killed or created containers. Also removes unused images when their disk is nearly full.
   func keepClean() async {
     let signal = ChangeSignal()
     await withDiscardingTaskGroup { group in

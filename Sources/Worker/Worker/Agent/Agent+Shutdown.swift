@@ -4,8 +4,8 @@ import Logging
 extension Agent {
   /// Stops every container with its own signal and timeout, because the machine is shutting down.
   ///
-  /// Nothing of this is journaled or reported. After the boot the tasks count as lost with their machine, so they start
-  /// at once, whatever their exit codes were.
+  /// The stops are neither journaled nor reported. After the next boot the tasks count as lost with their machine, so
+  /// they restart at once, whatever their exit codes were.
   package func stopContainersForShutdown() async {
     isShuttingDown = true
     for supervisor in supervisors.values { supervisor.detach() }
@@ -23,12 +23,13 @@ extension Agent {
     await reconcilers.shutDown()
   }
 
-  /// Groups to stop one after the other: a service's containers come before those of the services it starts after.
+  /// Returns groups of containers to stop one after the other, in reverse start order: dependants before their
+  /// dependencies.
   static func stopOrder(_ containers: [TaskContainer]) -> [[TaskContainer]] {
     if containers.isEmpty { return [] }
     let needed = Set(containers.flatMap(\.task.startsAfter).map { $0.lowercased() })
     let later = containers.filter { needed.contains($0.task.serviceName.lowercased()) }
-    // A journal that missed an update can hold a cycle.
+    // The dependencies form a cycle, which can happen if the journal missed an update. Stop the rest together.
     if later.count == containers.count { return [containers] }
     return [containers.filter { !needed.contains($0.task.serviceName.lowercased()) }] + stopOrder(later)
   }

@@ -1,12 +1,13 @@
 import ClusterModel
 import VolumeStorage
 
-// The managers count a task as ended as soon as its node is down. Only the node knows when its container has let go of
-// its data.
+// The managers count a task as ended as soon as its node is down. Only the node knows when the container has really
+// stopped using its data, so the waits for that are here.
 extension Agent {
   private static let pollInterval = Duration.milliseconds(100)
 
-  /// - Parameter progress: told which task it waits for, and an empty text when the wait is over.
+  /// Waits until no stopping task conflicts with `task` over a volume, a written path or a slot.
+  /// - Parameter progress: receives the reason for the wait, and an empty string when the wait is over.
   func awaitPredecessors(of task: ClusterTask, progress: @Sendable (String) -> Void) async throws {
     var reported = ""
     while true {
@@ -19,7 +20,7 @@ extension Agent {
     }
   }
 
-  /// Returns when no container has the directory.
+  /// Waits until no task on this node has a container that uses the data with this id.
   func awaitRelease(of data: String, exceptByStoppedTasks: Bool = false) async throws {
     while !hasRecovered { try await clock.sleep(for: Self.pollInterval) }
     func isUser(_ supervisor: TaskSupervisor) -> Bool {
@@ -33,7 +34,8 @@ extension Agent {
 }
 
 extension ClusterTask {
-  /// From the spec, because a task of 0.2.0 has no bindings for its paths.
+  /// The host paths that the task can write to. Bind mounts are read from the spec, because a task created by 0.2.0 has
+  /// no bindings for its paths.
   fileprivate var writtenHostPaths: [String] {
     let writable = volumes.filter {
       spec.container.mount(at: $0.target)?.readOnly != true && !$0.options.mountOptions.contains("ro")
@@ -41,14 +43,14 @@ extension ClusterTask {
     return spec.writtenPaths + writable.compactMap(\.hostPath)
   }
 
-  /// Nil when this task may start while the old one stops.
+  /// Returns why this task must wait for `old` to stop, or nil if it may start meanwhile.
   fileprivate func reasonToWait(for old: ClusterTask) -> String? {
     let waiting = "waiting for \(old.displayName) (task \(old.id)) to stop"
     let own = writtenHostPaths
     if let path = old.writtenHostPaths.first(where: { own.contains(where: $0.overlaps) }) {
       return "\(waiting); it still writes to \(path)"
     }
-    // After a restore, the task that made an anonymous volume starts again while its successor still has it.
+    // After a restore, the task that created an anonymous volume starts again while its successor still mounts it.
     let inherited = old.volumes.first { uses(data: $0.dataID) }
     if let volume = volumes.first(where: { old.uses(data: $0.dataID) }) ?? inherited {
       return "\(waiting); it still uses volume \(volume.name)"

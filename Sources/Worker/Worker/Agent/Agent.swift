@@ -2,23 +2,32 @@ package import ClusterModel
 package import Logging
 import ServiceLifecycle
 
-/// The worker of a node: keeps a session to a manager and the assigned tasks running.
+/// The worker of a node: it keeps a session to a manager, and keeps the assigned tasks running.
 ///
-/// It trusts its journal. Losing every manager stops and delays nothing; the session is only where changes come from
-/// and reports go to.
+/// - Assignments arrive on a `ManagerSession`: the node's complete desired state, then changes. What tasks depend on
+///   (secrets, network records, plans) is written to the `Journal` and then given to the `NodeReconciler`s.
+/// - Each task has a `TaskSupervisor`. It runs the pure `TaskMachine`, which decides on starts, health checks and
+///   restarts, and journals the task's progress.
+/// - To create a container, the reconcilers prepare its inputs in order, and the `ContainerRuntime` (the "engine")
+///   creates it.
+/// - Statuses return through the `ReportOutbox`, which keeps the newest of each task until a manager has stored it.
+///
+/// At startup the agent loads the journal, adopts the containers that still run, and removes leftovers. None of this
+/// needs a manager: without a session tasks keep running and restarting, and only changes and reports wait. Containers
+/// also outlive the agent itself. For the tasks that need a lease to run, see `LeaseReconciler`.
 package actor Agent {
   package struct Configuration: Sendable {
     package var node: ClusterNode
     package var boot = BootID.current()
-    /// Between two attempts to open a session: doubles from the first to the second.
+    /// The bounds of the exponential backoff between attempts to open a session.
     package var reconnectDelay: ClosedRange<Duration> = .milliseconds(100)...(.seconds(8))
-    /// What part of that delay is waited, drawn anew each time: workers that lost the same manager return at different
-    /// moments.
+    /// Returns the fraction of the backoff delay to wait, so that workers that lost the same manager do not all
+    /// reconnect at once.
     package var jitter: @Sendable () -> Double = { .random(in: 0.5...1) }
-    /// How often the engine is asked whether it answers: normally, and while it does not; nil only asks with each
-    /// session.
+    /// The intervals between health checks of the engine, while it answers and while it does not. Nil turns these
+    /// periodic checks off; the engine is still checked before each session.
     package var engineLooks: (whileWell: Duration, whileIll: Duration)? = (.seconds(5), .seconds(1))
-    /// How often leftovers are looked for beside the start and each return of the engine; nil for never.
+    /// The interval between sweeps for leftovers. With nil they run only at startup and when the engine reconnects.
     package var sweepInterval: Duration? = .seconds(600)
     /// How often the free space for images is checked; nil for never.
     package var diskInterval: Duration? = .seconds(10)
@@ -39,23 +48,23 @@ package actor Agent {
   let outbox = ReportOutbox()
 
   var supervisors: [TaskID: TaskSupervisor] = [:]
-  /// Whether the worker knows what runs here: before that, nothing can be said about a task.
+  /// Whether startup recovery is complete. Until then the agent does not know which tasks run here.
   private(set) var hasRecovered = false
-  /// What came while the worker was still finding that out.
+  /// Assignments that arrived during recovery. Their tasks are applied when it is complete.
   private var backlog: [Assignment] = []
-  /// Since when a manager takes reports; nil while none does.
+  /// When the current session opened; nil without a session.
   private var sessionSince: Timestamp?
   var hasSession: Bool { sessionSince != nil }
-  /// Whether the worker has recovered and holds a session: what readiness means for a worker.
+  /// Whether the worker has recovered and has a session. This is the worker's readiness.
   package var isConnected: Bool { hasRecovered && hasSession }
   var engine = EngineState.unknown
   var diskPressure = ""
   var faults: NodeFaults?
-  /// With what the reconcilers have added.
+  /// The node's description, including what the reconcilers have added.
   var description: NodeDescription
-  /// The machine is shutting down: no task is supervised any more.
+  /// Whether the machine is shutting down, in which case no task is supervised any more.
   var isShuttingDown = false
-  /// The node as the manager of this session was told of it.
+  /// The node as it was last reported to a manager.
   private(set) var told: ClusterNode?
 
   package init(
@@ -76,8 +85,8 @@ package actor Agent {
     self.logger = logger
   }
 
-  /// The container that a task has now, for looking into it.
-  /// - Throws: `WarrenError(.notFound)` when this node has no such task, `.unavailable` while it does not know yet.
+  /// Returns the id of the task's current container and the task's state, for operations such as logs and exec.
+  /// - Throws: `notFound` when this node has no such task, or `unavailable` until recovery is complete.
   package func container(of task: TaskID) throws -> (id: String, state: TaskState) {
     guard let supervisor = supervisors[task] else { throw missing(task) }
     let status = latestStatus(of: supervisor)
@@ -97,7 +106,8 @@ package actor Agent {
     }
   }
 
-  /// Of the service that the task names in `networkOf`: the container of its own slot, else of the lowest.
+  /// Returns the running container whose network namespace the task is to join: of the service named in `networkOf`,
+  /// the one in the task's own slot, or else in the lowest slot.
   private func networkOwner(for task: ClusterTask) -> TaskContainer? {
     let running = supervisors.values.compactMap { other -> TaskContainer? in
       let status = latestStatus(of: other)
@@ -113,18 +123,18 @@ package actor Agent {
 
   package func has(_ task: TaskID) -> Bool { supervisors[task] != nil }
 
-  /// The error about a task that is not here.
+  /// The error for a task that this node does not have, or has not recovered yet.
   func missing(_ task: TaskID) -> WarrenError {
     hasRecovered
       ? WarrenError(.notFound, "This node has no task \(task); look for it with 'warren task list'")
       : WarrenError(.unavailable, "This node is still recovering its tasks; try again")
   }
 
-  /// Stops what runs here and forgets it, for a node that is no longer of the cluster.
-  /// - Returns: whether nothing is left.
+  /// Stops and forgets all tasks, for a node that has been removed from the cluster.
+  /// - Returns: whether all were gone within `patience`.
   package func dismiss(within patience: Duration) async -> Bool {
     let pause = Duration.milliseconds(100)
-    // Looked at instead of waited for: it is over in a few rounds, once in the life of a process.
+    // Polling is enough: this takes a few rounds, and happens once in the life of a process.
     for _ in 0..<Int(patience / pause) {
       for supervisor in supervisors.values { supervisor.send(.forgotten) }
       if hasRecovered, supervisors.isEmpty {
@@ -178,7 +188,7 @@ package actor Agent {
         await self.reportEngine()
         await self.keepClean()
       },
-      // Before it has recovered, too: with an engine that does not answer it is the session that says so.
+      // The session does not wait for recovery: if the engine hangs, the session is how the manager learns of it.
       { await self.keepSession(births) },
       { await self.watchEngine() },
       {
@@ -189,7 +199,7 @@ package actor Agent {
       })
   }
 
-  /// A session that was longer shows that the managers are well.
+  /// A session that lasted longer than this resets the reconnect backoff.
   private static let lasting = Duration.seconds(1)
 
   private func keepSession(_ births: AsyncStream<TaskSupervisor>.Continuation) async {
@@ -198,7 +208,8 @@ package actor Agent {
       var loss: (any Error)?
       do { try await holdSession(births) } catch { loss = error }
       if Task.isCancelled { return }
-      // A manager that takes a session and drops it at once is not asked ten times a second.
+      // Keep backing off after a short session, or a manager that drops each at once would be dialled ten times a
+      // second.
       if let since = sessionSince, now() - since > Self.lasting { backoff.reset() }
       sessionSince = nil
       var metadata: Logger.Metadata = ["node": "\(configuration.node.id)", "retry_in": "\(backoff.delay)"]
@@ -223,7 +234,7 @@ package actor Agent {
     backlog = []
   }
 
-  /// Repeats until containerd answers.
+  /// Retries `body` with backoff until it succeeds, which is usually when containerd answers.
   func patiently<Result: Sendable>(_ body: @Sendable () async throws -> Result) async throws -> Result {
     var backoff = ExponentialBackoff(.milliseconds(50)...(.seconds(5)))
     while true {
@@ -239,7 +250,7 @@ package actor Agent {
     _ assignments: AsyncThrowingStream<Assignment, any Error>, _ births: AsyncStream<TaskSupervisor>.Continuation
   ) async throws {
     sessionSince = now()
-    // What an earlier session did not take in, or took in and lost with its manager.
+    // The last session's manager may have missed statuses, or been lost with them.
     outbox.sendAllAgain()
     try await firstToEnd(
       { try await self.sendReports() },
@@ -253,7 +264,7 @@ package actor Agent {
       })
   }
 
-  /// Tells the manager when something about the node is not as it was told.
+  /// Sends the node to the manager if it has changed since it was last sent.
   func tellNode() async {
     let node = node
     guard hasSession, node != told else { return }
@@ -291,7 +302,7 @@ package actor Agent {
 
   private func take(_ task: ClusterTask, _ births: AsyncStream<TaskSupervisor>.Continuation) {
     if let supervisor = supervisors[task.id] { return supervisor.send(.assigned(task)) }
-    // History the manager keeps; nothing of it is here, and nothing of it may run again.
+    // The task has ended and is only history on the manager. This node has nothing of it, and must not run it again.
     if task.status.state.isTerminal { return }
     guard task.isMeantToRun else {
       var status = task.status
@@ -299,10 +310,11 @@ package actor Agent {
       status.since = now()
       return outbox.addOnce(TaskStatusUpdate(taskID: task.id, status: status))
     }
-    // Its bindings may name outdated data. The manager sends it again once they are verified.
+    // After a restore the task's bindings may name outdated data. The manager sends it again once they are verified.
     if task.awaitsVerification { return }
     watch(TaskRecord(assigned: task), found: nil, births)
-    // A node that has lost its journal may be asked for the next image already.
+    // If the journal was lost, a task that is new here may already ask for its successor's image. The machine acts on
+    // that only in an `assigned` event.
     if task.nextImage != nil { supervisors[task.id]?.send(.assigned(task)) }
   }
 

@@ -1,18 +1,18 @@
-/// What a worker knows of its container engine.
+/// The result of the worker's health checks of its container engine.
 enum EngineState: Equatable {
   case unknown
   case well(version: String)
-  /// Why it cannot be used; the words of when that was first noticed.
+  /// The engine cannot be used. The message is that of the first failed check.
   case ill(String)
 
   var isWell: Bool { if case .well = self { true } else { false } }
   var problem: String? { if case .ill(let problem) = self { problem } else { nil } }
 
-  /// The state after another look.
+  /// Returns the state after another health check.
   func after(_ look: Result<String, any Error>, words: (any Error) -> String) -> EngineState {
     switch look {
     case .success(let version): .well(version: version)
-    // The same words as long as it lasts, so that nothing is stored again and again.
+    // Keep the first message while the failure lasts, so that the node is not written to the store on every check.
     case .failure(let error): problem == nil ? .ill(words(error)) : self
     }
   }

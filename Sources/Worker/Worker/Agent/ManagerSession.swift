@@ -1,11 +1,11 @@
 package import ClusterModel
 
-/// The worker's way to a manager: in the same process now, over the network later.
+/// The worker's interface to a manager, which may be in the same process or across the network.
 package protocol ManagerSession: Sendable {
-  /// Registers the node and opens its stream of assignments; the first is the complete set. The stream ends, or throws,
-  /// when the session does.
+  /// Registers the node and opens its stream of assignments. The first assignment is the complete state. The stream
+  /// ends, or throws, when the session does.
   func open(_ node: ClusterNode) async throws -> AsyncThrowingStream<Assignment, any Error>
-  /// Tells what changed about the node itself since the session was opened.
+  /// Reports a change to the node itself during the session.
   func update(_ node: ClusterNode) async throws
   func report(_ node: NodeID, _ updates: [TaskStatusUpdate]) async throws
   func report(_ node: NodeID, backups: [BackupRecord]) async throws

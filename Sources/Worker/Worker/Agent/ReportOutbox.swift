@@ -1,12 +1,12 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Reports on their way to the manager: the newest per task, kept until they were taken in.
+/// Task statuses that wait to be sent to the manager. Only the newest of each task is kept, until it is delivered.
 final class ReportOutbox: Sendable {
   private struct State {
     var waiting: [TaskID: TaskStatus] = [:]
     var order: [TaskID] = []
-    /// What was last said of each task that is here.
+    /// The latest status of each task on this node, whether or not it has been sent.
     var latest: [TaskID: TaskStatus] = [:]
     var signal: AsyncStream<Void>.Continuation?
 
@@ -16,11 +16,10 @@ final class ReportOutbox: Sendable {
   }
   private let state = NIOLockedValueBox(State())
 
-  /// Yields when there is something to send; several additions may be one signal. Begins with a signal, since anything
-  /// may be waiting.
+  /// Returns a stream that yields when there is something to send. Several additions may be coalesced into one signal.
+  /// The stream begins with a signal, since statuses may already be waiting.
   ///
-  /// For one session: a stream whose reader was cancelled is over, so each session gets its own, and the last one made
-  /// is signalled.
+  /// Each session needs its own stream, because cancelling the reader ends it. Only the newest stream is signalled.
   func signals() -> AsyncStream<Void> {
     let (stream, signal) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     signal.yield()
@@ -29,7 +28,7 @@ final class ReportOutbox: Sendable {
     return stream
   }
 
-  /// A status of a task that is here.
+  /// Queues the status of a task on this node, and remembers it for later sessions.
   func add(_ update: TaskStatusUpdate) {
     change { state in
       state.latest[update.taskID] = update.status
@@ -37,19 +36,19 @@ final class ReportOutbox: Sendable {
     }
   }
 
-  /// A status of a task that never was here: told once.
+  /// Queues the status of a task that this node never ran. Later sessions do not repeat it.
   func addOnce(_ update: TaskStatusUpdate) { change { $0.queue(update.taskID, update.status) } }
 
   func latest(of task: TaskID) -> TaskStatus? { state.withLockedValue { $0.latest[task] } }
 
-  /// For a new session, which may be one to a manager that heard nothing yet.
+  /// Queues the latest status of every task for a new session, whose manager may have none of them.
   func sendAllAgain() {
     change { state in
       for (task, status) in state.latest { state.queue(task, status) }
     }
   }
 
-  /// The task is no longer here; what is still waiting to be sent of it is sent.
+  /// Stops repeating the task's status in later sessions. A status that is already queued is still sent.
   func forget(_ task: TaskID) { state.withLockedValue { $0.latest[task] = nil } }
 
   func take() -> [TaskStatusUpdate] {
@@ -61,7 +60,7 @@ final class ReportOutbox: Sendable {
     }
   }
 
-  /// Puts back what could not be sent, unless there is something newer by now.
+  /// Queues updates again after a failed send, unless a newer status of the task is already waiting.
   func putBack(_ updates: [TaskStatusUpdate]) {
     change { state in
       for update in updates where state.waiting[update.taskID] == nil {

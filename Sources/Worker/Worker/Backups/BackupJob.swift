@@ -5,7 +5,7 @@ import Orchestration
 import Restic
 import VolumeStorage
 
-/// One pass over a plan. Each item ends with a result in the ledger.
+/// One run of a backup plan. Each of the plan's items ends with a result in the ledger.
 struct BackupJob: Sendable {
   private typealias Item = BackupPlan.Item
 
@@ -17,7 +17,7 @@ struct BackupJob: Sendable {
     let warning: String
   }
 
-  /// A command that hangs must not stop the node's other backups for good.
+  /// The time limit of a dump command, so that one that hangs does not block the node's other backups for ever.
   private static let dumpTimeout = Duration.seconds(12 * 3600)
 
   let plan: BackupPlan
@@ -37,7 +37,7 @@ struct BackupJob: Sendable {
       }
     }
     report("opening the repository", of: plan.items)
-    // Nothing is frozen for a backup that cannot be stored.
+    // Check the repository first, so that no container is frozen for a backup that cannot be stored.
     do { try await restic.probe() } catch { return await fail(plan.items, error) }
     for planned in plan.groups {
       let group = await withoutRepository(planned)
@@ -46,7 +46,7 @@ struct BackupJob: Sendable {
     await confirm(uploads.withLockedValue { $0 })
   }
 
-  /// A snapshot counts as good once the repository is seen to have its packs.
+  /// Records the uploads as successful, but only after checking that the repository has all packs in its index.
   private func confirm(_ uploads: [Upload]) async {
     if uploads.isEmpty { return }
     report("checking the repository", of: uploads.map(\.item))
@@ -66,7 +66,8 @@ struct BackupJob: Sendable {
     }
   }
 
-  /// Fails the paths that contain the repository, since each backup would store the earlier ones again.
+  /// Fails the items whose path contains the repository, since each backup would store the earlier ones again.
+  /// - Returns: the remaining items.
   private func withoutRepository(_ group: [Item]) async -> [Item] {
     guard restic.repository.hasPrefix("/") else { return group }
     let repository = URL(filePath: restic.repository).resolvingSymlinksInPath().path
@@ -82,7 +83,7 @@ struct BackupJob: Sendable {
     return rest
   }
 
-  /// Only copies come in groups of several.
+  /// Backs up one group. Only the `copy` method has groups of several items, so the others use the first.
   private func save(_ group: [Item]) async throws {
     try Task.checkCancellation()
     if let busy = group.first(where: \.isInTransit) {
@@ -112,7 +113,8 @@ struct BackupJob: Sendable {
     }
   }
 
-  /// restic reads only the files that have changed since its parent snapshot.
+  /// Returns the time from which copied files must be compared with the data. restic reads only the files that have
+  /// changed since its parent snapshot.
   /// - Returns: the time of the group's oldest parent; nil if restic may read all files.
   private func lastUpload(of group: [Item]) async throws -> Timestamp? {
     let records = await ledger.records
@@ -149,7 +151,7 @@ struct BackupJob: Sendable {
     }
   }
 
-  /// What the snapshots of one moment have in common.
+  /// Returns the metadata that all snapshots of one point in time share.
   private func snapshot(_ kind: BackupSnapshot.Kind, _ time: Timestamp) -> BackupSnapshot {
     var snapshot = BackupSnapshot(name: "", kind: kind, cluster: plan.cluster, time: time)
     snapshot.generation = plan.generation

@@ -1,10 +1,11 @@
 import ClusterModel
 import Logging
 
-/// The results of the node's backups. Memory has them even while the journal's disk is full.
+/// The results of the node's backups. They are also kept in memory, so a full disk under the journal does not lose
+/// them.
 actor BackupLedger {
   static let interruption = "the backup was interrupted, because Warren stopped on its node; it will be tried again"
-  /// With errors of 2 KiB each, a report stays under 32 KiB, like those of tasks.
+  /// With errors of 2 KiB each, a report of this many records stays under the 32 KiB limit of task reports.
   private static let recordsPerReport = 12
 
   private(set) var records: [BackupRecord.ID: BackupRecord] = [:]
@@ -21,7 +22,7 @@ actor BackupLedger {
     table = JournalTable("backup records", journal.backupRecords, logger: logger)
   }
 
-  /// Reads the journal once. Records that are lost only make their backups due.
+  /// Loads the records from the journal, once. If records were lost, their backups simply become due.
   func load() async {
     if isLoaded { return }
     isLoaded = true
@@ -31,7 +32,8 @@ actor BackupLedger {
     }
   }
 
-  /// Forgets the other records, and reports these again: a new session or plan may find the leader without them.
+  /// Keeps only the records with these ids, and reports them again: after a new session or plan the leader may lack
+  /// them.
   func keep(_ ids: Set<BackupRecord.ID>) async {
     let removed = records.keys.filter { !ids.contains($0) }
     for id in removed { records[id] = nil }
@@ -46,7 +48,7 @@ actor BackupLedger {
     change(&record)
     records[record.id] = record
     if !record.isRunning {
-      // Without the reason, which may quote the output of a dump command.
+      // The log leaves out the error, which may quote the output of a dump command.
       let fields: Logger.Metadata = ["volume": "\(record.subject)", "destination": "\(record.destinationID)"]
       let isGood = record.error.isEmpty
       logger.log(level: isGood ? .info : .error, isGood ? "backup.saved" : "backup.failed", metadata: fields)
@@ -57,7 +59,7 @@ actor BackupLedger {
     return record
   }
 
-  /// Sends each record that changes until the leader acknowledges it. Runs until cancelled.
+  /// Sends each changed record, and retries until the leader acknowledges it. Runs until cancelled.
   func report(to send: BackupReconciler.Report, clock: any Clock<Duration>) async {
     for await _ in wakeUps.stream {
       while !unreported.isEmpty, !Task.isCancelled {

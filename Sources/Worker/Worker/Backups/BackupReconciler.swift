@@ -16,7 +16,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
     var progress: Progress
   }
 
-  /// The wall clock may jump, so it is read again and again.
+  /// The interval between checks for due backups. The wall clock may jump, so one long sleep would not do.
   private static let interval = Duration.seconds(5)
   private static let mostRequests = 32
 
@@ -28,7 +28,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
   private let wakeUps = ChangeSignal()
   private var plans: [String: BackupPlan] = [:]
   private var requests: [Request] = []
-  /// By the id of the plan.
+  /// The running jobs, by plan id.
   private var running: [String: Task<Void, Never>] = [:]
 
   package init(

@@ -32,18 +32,19 @@ package actor CatalogReconciler: NodeReconciler {
     self.logger = logger
   }
 
-  /// Apart from the initializer, because it needs the agent, which needs this.
+  /// Sets the source of resource usage. It cannot be an argument of the initializer: it needs the agent, which needs
+  /// this reconciler.
   package func measure(with usage: @escaping ContainerMonitor.Usage) { measured = usage }
 
   package func take(_ state: Assignment) async {
     _ = catalog.apply(state.catalog, isComplete: state.isComplete)
     containers.apply(state)
-    // After the catalog: requests may be waiting in the socket's backlog.
+    // Adopt the socket only after the catalog is loaded, because requests may be waiting in its backlog.
     if !exchange(&hasLookedForSockets, with: true) { await discovery.adopt(with: server(readsLogs: false)) }
     if state.isComplete, catalog.records.isEmpty { await leave() }
   }
 
-  /// Stops serving when it is cancelled.
+  /// Waits until it is cancelled, and then stops serving both sockets.
   package func run() async {
     // Only waits for the cancellation; the duration does not matter.
     while (try? await Task.sleep(for: .seconds(3600))) != nil {}
@@ -52,11 +53,11 @@ package actor CatalogReconciler: NodeReconciler {
 
   package func restore(_ running: [AdoptedContainer]) async throws -> Set<String> {
     for container in running.map(\.container) { containers.started(container, at: container.task.status.since) }
-    // After the containers, so that a log shipper does not take them for ended.
+    // Serve only after the containers are recorded, so that a log shipper does not see them as ended.
     if await !monitoring.isServing { await monitoring.adopt(with: server(readsLogs: true)) }
     var broken: Set<String> = []
     for container in running.map(\.container) where container.task.spec.usesDockerAPI {
-      // The process that held its socket has ended, and only a new container can have the next one.
+      // The process that kept the socket open has ended. Only a new container can mount the next socket.
       guard container.task.status.state != .stopping, await !endpoint(of: container.task).isServing else { continue }
       logger.warning("docker-api.socket-lost", metadata: ["container": "\(container.id)"])
       broken.insert(container.id)
@@ -73,7 +74,7 @@ package actor CatalogReconciler: NodeReconciler {
       let path = try await endpoint(of: task).open(with: server(readsLogs: task.spec.container.options.readsDockerLogs))
       inputs.mounts.append(Mount(kind: .bind, source: path, target: target, readOnly: true))
     }
-    // Before it exists, so that no stream of events can miss a container that ends at once.
+    // Record the container before it exists, so that an event stream cannot miss one that exits at once.
     await started(request.container)
     return try await create(inputs)
   }
@@ -110,12 +111,12 @@ package actor CatalogReconciler: NodeReconciler {
   }
 
   private func usage(of task: TaskID) async -> ResourceUsage? {
-    // One that is still being made has no figures yet.
+    // A container that is still being created has no usage figures yet.
     await measured(task) ?? (containers.isRunning(task) ? ResourceUsage() : nil)
   }
 
   private func current(isLocal: Bool) -> Catalog? {
-    // A catalog that a manager has sent has a node at least.
+    // An empty catalog means that none has arrived yet: a manager's catalog has at least one node.
     if catalog.records.isEmpty { return nil }
     return isLocal ? containers.catalog(in: catalog) : catalog
   }

@@ -2,7 +2,7 @@ import ClusterModel
 import DockerAPI
 import Logging
 
-/// One socket of the Docker API, which is served from when a container first needs it.
+/// One socket of the Docker API. It is created when the first container needs it.
 actor DockerEndpoint {
   private let socket: KeptSocket
   private let logger: Logger
@@ -32,7 +32,7 @@ actor DockerEndpoint {
     return socket.path
   }
 
-  /// The socket stays for the next daemon.
+  /// Stops serving, but leaves the socket for the next daemon to adopt.
   func stop() { serving?.cancel() }
 
   func close() {

@@ -4,9 +4,9 @@ import ClusterModel
 /// as running before it is ready, and jobs are included: their logs are wanted most.
 struct LocalContainers {
   private var assigned: [TaskID: ClusterTask] = [:]
-  /// By container id.
+  /// The tasks that have a container, by container id.
   private var running: [String: ClusterTask] = [:]
-  /// As their last container ended. An assignment has an older status.
+  /// Tasks with the status in which their last container ended. The status in `assigned` is older.
   private var stopped: [TaskID: ClusterTask] = [:]
   private var changes: UInt64 = 0
   private var cached: Catalog?
@@ -27,7 +27,8 @@ struct LocalContainers {
     changes += 1
   }
 
-  /// - Parameter exit: nil if it never ran.
+  /// Records that a container has ended.
+  /// - Parameter exit: nil if the container never ran.
   mutating func ended(_ containerID: String, with exit: ExitStatus? = nil) {
     guard var task = running.removeValue(forKey: containerID) else { return }
     task.status.state = .shutdown
@@ -36,7 +37,7 @@ struct LocalContainers {
     changes += 1
   }
 
-  /// The cluster's catalog with these tasks in place of its own.
+  /// Returns the cluster's catalog with its tasks replaced by this node's.
   mutating func catalog(in cluster: Catalog) -> Catalog {
     let version = cluster.version + changes
     if let cached, cached.version == version { return cached }
@@ -47,7 +48,7 @@ struct LocalContainers {
     return catalog
   }
 
-  /// Only what the catalog may show of it.
+  /// Returns the task in the given state, reduced to the fields that the catalog may show.
   private static func shown(_ task: ClusterTask, as state: TaskState) -> ClusterTask {
     var copy = CatalogRecord.shown(task)
     copy.status.state = state

@@ -8,8 +8,10 @@ import Sockets
 
 /// Answers ACME HTTP challenges for the node's proxy, on the loopback interface of the proxy's network namespace.
 ///
-/// The answer is the token and the account's thumbprint (RFC 8555, 8.1), so the node needs to know of no order. It is
-/// of use only to the holder of the account's key. The proxy also asks here whether its node is fit.
+/// The answer is the token plus the account key's thumbprint (RFC 8555, 8.1), so the node needs no record of pending
+/// orders. The answer is useful only to the holder of the account key.
+///
+/// The proxy also asks this server whether its node is fit to take traffic (`AddressFitness`).
 package actor ChallengeResponder: NodeReconciler {
   private let namespace: @Sendable (_ containerID: String) -> String
   private let isFit: @Sendable () async -> Bool
@@ -57,7 +59,8 @@ package actor ChallengeResponder: NodeReconciler {
     await server?.value
   }
 
-  /// Only base64url is echoed, so that no page can be made to appear under the site's name.
+  /// Returns the key authorization for a challenge path. Only base64url tokens are echoed, so that nobody can inject
+  /// content under the site's name.
   func answer(toPath path: String) -> String? {
     guard let thumbprint, path.unicodeScalars.allSatisfy(\.isASCII),
       let match = path.wholeMatch(of: /\/\.well-known\/acme-challenge\/([A-Za-z0-9_-]{1,256})/)

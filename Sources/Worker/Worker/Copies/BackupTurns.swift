@@ -1,9 +1,10 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Gives the kept copy of each volume to one backup at a time.
+/// Lets one backup at a time use the point-in-time copy that is kept of each volume.
 struct BackupTurns: Sendable {
-  /// An upload to a slow destination may take hours. After this long, another makes a copy of its own.
+  /// How long a backup waits for the kept copy before it makes its own. An upload to a slow destination may hold that
+  /// copy for hours.
   private static let longestWait = Duration.seconds(10)
   private static let pollInterval = Duration.milliseconds(100)
 

@@ -3,7 +3,7 @@ import ClusterModel
 /// A volume or a path of this node that is to be copied.
 package struct CopiedData: Hashable, Sendable {
   package var dataID: String
-  /// For messages.
+  /// The name to use in messages.
   package var name: String
   /// The user's directory or file; nil for a volume in Warren's own directory.
   package var hostPath: String?

@@ -5,7 +5,8 @@ import NIOConcurrencyHelpers
 import VolumeStorage
 
 extension DataCopier: NodeReconciler {
-  /// Removes the copies that are no longer wanted, and under disk pressure any that is idle.
+  /// Periodically removes idle copies: those that no backup plan keeps, and under disk pressure the kept ones too.
+  /// Copies that are pinned for standbys stay.
   package func run() async {
     while (try? await Task.sleep(for: TrashPolicy.interval)) != nil {
       await removeIdle { id in
@@ -22,7 +23,8 @@ extension DataCopier: NodeReconciler {
     return []
   }
 
-  /// A container that is created during a freeze of its data is not started until that is over.
+  /// Records which data the container mounts. If it would write to data that is being copied under a freeze, its start
+  /// waits for the thaw.
   package func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer {
     let created = try await create(request.inputs)
     guard let user = await user(request.container.task, volumes: request.inputs.volumes) else { return created }
@@ -45,7 +47,7 @@ extension DataCopier: NodeReconciler {
     await containers.endDump(in: container.id)
   }
 
-  /// Nil for a task that mounts no data.
+  /// Returns the paths that the task reads and writes, or nil if it mounts no data.
   private func user(_ task: ClusterTask, volumes: [VolumeBinding]) async -> DataUsers.User? {
     var user = DataUsers.User(service: task.serviceName, isRun: task.run != nil)
     func add(_ path: String, isReadOnly: Bool) async {

@@ -3,7 +3,7 @@ import NIOConcurrencyHelpers
 package import VolumeStorage
 
 extension DataCopier: ReplicaSource {
-  /// A backup may read its copy for hours. After this long a standby makes a second one.
+  /// How long a standby waits for a copy that a backup is reading, which may take hours, before it makes a second one.
   private static let backupWait = Duration.seconds(10)
 
   package func withStandbyCopy(

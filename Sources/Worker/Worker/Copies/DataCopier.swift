@@ -4,7 +4,9 @@ package import Logging
 import NIOConcurrencyHelpers
 package import VolumeStorage
 
-/// Copies the node's data while its services run. As a reconciler it learns which containers write to what.
+/// Makes point-in-time copies of the node's data while its services run. See docs/design/copies.md.
+///
+/// It is also a reconciler, which is how it learns which containers write to which data and must be frozen.
 package struct DataCopier: DataCopying {
   static let pollInterval = Duration.milliseconds(50)
   private static let exportFreeze = Duration.seconds(5)
@@ -15,7 +17,7 @@ package struct DataCopier: DataCopying {
   let containers: Containers
   let logger: Logger
   let users = NIOLockedValueBox(DataUsers())
-  /// Until then `users` lacks the containers of the last daemon.
+  /// Whether `restore` has run. Until then `users` lacks the containers that the previous daemon left running.
   let hasAdopted = NIOLockedValueBox(false)
   let kept = NIOLockedValueBox<Set<String>>([])
   private let turns = BackupTurns()
@@ -65,7 +67,8 @@ package struct DataCopier: DataCopying {
     } catch let error as WarrenError where !isCopied { throw Self.addingRemedies(to: error) }
   }
 
-  /// A copy that differs from the data is corrected, and compared once more.
+  /// Makes a copy, and compares it with the data before calling `body`. A copy that differs is corrected and compared
+  /// once more.
   private func withComparedCopy<Value: Sendable>(
     of originals: [String: OriginalData], maxFreeze: Duration, since: Timestamp?,
     _ body: (DataCopy) async throws -> Value
@@ -90,7 +93,8 @@ package struct DataCopier: DataCopying {
   /// Removes the copies that only speed up the next backup.
   func removeIdleCopies() async { try? await store.removeIdle { _ in false } }
 
-  /// - Parameter originals: by the id under which each copy is kept.
+  /// Makes the copies, freezing their writers for the last pass if needed, and passes them to `body`.
+  /// - Parameter originals: the data to copy, by the id under which each copy is kept.
   func withCopy<Value: Sendable>(
     of originals: [String: OriginalData], maxFreeze: Duration, isOfStandby: Bool = false,
     _ body: (DataCopy) async throws -> Value
@@ -156,7 +160,8 @@ package struct DataCopier: DataCopying {
     return original
   }
 
-  /// A mount stays with its directory when that is renamed, as for a new checkout. The path then has other files.
+  /// Throws if a running container's bind mount no longer matches its source path. A mount follows its directory when
+  /// that is renamed, as for a new checkout, so the path would have other files than the container uses.
   private func requireCurrentMounts(within path: String) async throws {
     for (id, service, mount) in users.withLockedValue({ $0.binds(within: path) }) {
       var wasMoved = false

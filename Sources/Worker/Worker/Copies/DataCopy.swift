@@ -2,9 +2,9 @@ package import ClusterModel
 
 /// Several volumes and paths as they were at one moment.
 package struct DataCopy: Sendable {
-  /// By data id: a directory or a file with the name `data`. It must only be read.
+  /// The path of each copy, by data id: a directory or file named `data`. It must not be modified.
   package var paths: [String: String]
-  /// Zero when nothing had to be frozen.
+  /// How long the writers were frozen; zero if no freeze was needed.
   package var frozenFor: Duration
   package var takenAt: Timestamp
 }

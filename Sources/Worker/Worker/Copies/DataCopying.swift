@@ -2,10 +2,10 @@ package import ClusterModel
 
 /// Gives backups the data of this node in a form that can be read while its services run.
 ///
-/// What a method passes to `body` is valid until that returns.
+/// A path that a method passes to `body` is valid only until `body` returns.
 package protocol DataCopying: Sendable {
-  /// Copies all of `group` as it is at one moment. The containers that write to it are frozen for the last step.
-  /// - Parameter comparingSince: the files that were copied from then on are compared with the data; nil for all.
+  /// Copies all of `group` as of one point in time. The containers that write to it are frozen for the last pass.
+  /// - Parameter comparingSince: files copied since this time are verified against the data; nil verifies all.
   /// - Throws: `dataLoss` when data is missing, `resourceExhausted` without room for the copy, and `deadlineExceeded`
   ///   when `maxFreeze` is not enough.
   func withCopy<Value: Sendable>(
@@ -13,8 +13,8 @@ package protocol DataCopying: Sendable {
     _ body: @Sendable (DataCopy) async throws -> Value
   ) async throws -> Value
 
-  /// Runs a command in a task that mounts the data, with no time limit. `body` gets the file with its standard output,
-  /// and is called only if it exits with 0.
+  /// Runs a dump command, with no time limit, in a task that mounts the data. If the command exits with 0, `body` gets
+  /// the file with its standard output.
   /// - Parameter service: the name of that task's service; nil for any.
   /// - Throws: `notFound` when no such task runs.
   func withDump<Value: Sendable>(
@@ -27,6 +27,6 @@ package protocol DataCopying: Sendable {
     of data: CopiedData, _ body: @Sendable (_ path: String) async throws -> Value
   ) async throws -> Value
 
-  /// Names the data that will be copied again. Its copies are kept, so that only changes need to be copied.
+  /// Sets the data whose copies are kept after use, so that the next backup has to copy only the changes.
   func keepCopies(of dataIDs: Set<String>) async
 }

@@ -1,16 +1,17 @@
 import ClusterModel
 
-/// Which containers mount which paths, and which paths are being read as of one moment.
+/// Tracks which containers mount which paths. A watch on some paths notices their new writers, or blocks them during a
+/// freeze.
 struct DataUsers {
   struct User {
     var service: String
     var isRun = false
-    /// Both without links.
+    /// The paths that the container mounts writable and read-only, with symbolic links resolved.
     var written: [String] = []
     var read: [String] = []
-    /// The written paths that pass through a link, and where they lead.
+    /// The written paths that pass through a symbolic link, each with its resolved path.
     var links: [String: String] = [:]
-    /// The written mounts of paths and of whole volumes.
+    /// The writable mounts of host paths and of whole volumes.
     var binds: [Mount] = []
 
     func writes(toAnyOf paths: [String]) -> Bool { written.contains { paths.contains(where: $0.overlaps(path:)) } }
@@ -39,24 +40,27 @@ struct DataUsers {
 
   func writers(of paths: [String]) -> Set<String> { Set(users.filter { $0.value.writes(toAnyOf: paths) }.keys) }
 
-  /// Leaves out containers that mount a directory above the paths, such as monitors with `/`, which no move stops.
+  /// Whether a container writes at or below one of the paths. Containers that mount a parent directory, such as
+  /// monitors that mount `/`, do not count, because a move does not stop them.
   func hasWriter(within paths: [String]) -> Bool {
     users.values.flatMap(\.written).contains { written in paths.contains { written.isWithin($0) } }
   }
 
-  /// A written mount below `given` that a link leads out of `real`, where `given` itself leads.
+  /// Returns a writable mount below the path `given` that a symbolic link redirects outside `real`, which is `given`
+  /// with its links resolved.
   func escapingMount(below given: String, real: String) -> String? {
     users.values.flatMap(\.links).filter { $0.key.isWithin(given) && !$0.value.isWithin(real) }.map(\.key).min()
   }
 
-  /// The written bind mounts of this path and of those below it.
+  /// Returns the writable bind mounts at or below this path.
   func binds(within path: String) -> [(container: String, service: String, mount: Mount)] {
     users.flatMap { id, user in
       user.binds.filter { $0.source.normalisedPath.isWithin(path) }.map { (id, user.service, $0) }
     }
   }
 
-  /// Where a dump of the path may run, best first. One-off commands and jobs may end at any time, and are left out.
+  /// Returns the containers in which a dump of the path may run, writers first. One-off commands and jobs are left out,
+  /// because they may end at any time.
   func dumpCandidates(for path: String, service: String?) -> [String] {
     let eligible = users.filter { !$0.value.isRun && (service == nil || $0.value.service == service) }
     let writers = eligible.filter { $0.value.written.contains(path) }.keys.sorted()

@@ -7,11 +7,11 @@ struct DumpCommand: Sendable {
   private static let keptErrorBytes = 300
 
   let arguments: [String]
-  /// Of the data, for messages. They leave out the arguments, which may hold a password.
+  /// The name of the data, for messages. Messages never quote the arguments, which may hold a password.
   let name: String
 
-  /// Runs it in the first of the containers that runs and has the program.
-  /// - Throws: unless it prints something and exits with 0.
+  /// Runs the command in the first candidate container that is running and has the program.
+  /// - Throws: unless the command prints something and exits with 0.
   func run(inOneOf candidates: [String], _ containers: Containers, to write: ArchiveWriter) async throws {
     var reason: String?
     for id in candidates {
@@ -31,7 +31,7 @@ struct DumpCommand: Sendable {
       try Task.checkCancellation()
       if code == 0 {
         if hasWritten { return }
-        // As with `pg_dump --file`, whose dump would be in no backup.
+        // For example `pg_dump --file`, which writes a dump that the backup would not contain.
         reason = "its command printed nothing; make it write the dump to its standard output"
         break
       }

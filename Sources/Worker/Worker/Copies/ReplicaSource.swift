@@ -1,19 +1,20 @@
 package import VolumeStorage
 
-/// Gives standbys and moves the data of this node.
+/// Provides this node's data to replication, for standbys and moves.
 package protocol ReplicaSource: Sendable {
-  /// - Throws: `dataLoss` when it is missing.
+  /// Finds the data on this node.
+  /// - Throws: `dataLoss` when the data is missing.
   func locate(_ data: CopiedData) async throws -> OriginalData
 
-  /// As `DataCopying.withCopy`, but it does not wait for a backup of the same data.
+  /// Like `DataCopying.withCopy`, but makes a second copy instead of waiting long for a backup of the same data.
   func withStandbyCopy(
     of originals: [String: OriginalData], maxFreeze: Duration, _ body: @Sendable (DataCopy) async throws -> Void
   ) async throws
 
-  /// Waits until no container writes to the data.
-  /// - Throws: `conflict` when one was created before `body` returned.
+  /// Waits until no container writes to the data, and then runs `body`.
+  /// - Throws: `conflict` when a writing container was created before `body` returned.
   func withoutWriters(of group: [CopiedData], _ body: @Sendable () async throws -> Void) async throws
 
-  /// Names the data whose copies are kept for standbys.
+  /// Sets the data whose copies are kept for standbys.
   func keepStandbyCopies(of dataIDs: Set<String>)
 }

@@ -17,17 +17,18 @@ package actor AddressReconciler: NodeReconciler {
   private let wakeUps = ChangeSignal()
   private let reports = ChangeSignal()
   private var plan: AddressPlan?
-  /// False while a missing plan may only mean a lost journal.
+  /// Whether `plan` can be trusted. Until then, a missing plan may only mean that the journal was lost.
   private var isPlanKnown = false
-  /// The proxy's containers that serve; two during an update. Nil until the running containers are known.
+  /// The proxy containers that are serving; two during an update. Nil until the running containers are known.
   private var proxies: Set<String>?
-  /// Nil for an adopted process: the earlier daemon may have died between writing the file and the reload.
+  /// The configuration that keepalived has loaded. Nil for an adopted process, because the previous daemon may have
+  /// died between writing the file and the reload.
   private var loaded: VRRPInstance?
   private var failure: String?
   private var reported: AddressStatus?
   private var lastPass: Task<Void, Never>?
   private var fitness = AddressFitness()
-  /// Another machine answers for the address, and this node has left it to that one.
+  /// Whether this node has given up the address because another machine answers for it.
   private var hasYielded = false
 
   /// Yields when `describe` has something new.
@@ -54,7 +55,7 @@ package actor AddressReconciler: NodeReconciler {
     for await _ in wakeUps.stream {
       repeat {
         await reconcile()
-        // Also spaces out reloads, which a keepalived that is still starting would miss.
+        // The pause also spaces out reloads, which a keepalived that is still starting would miss.
         do { try await clock.sleep(for: Self.interval) } catch { return }
       } while plan != nil || failure != nil
     }
@@ -73,7 +74,7 @@ package actor AddressReconciler: NodeReconciler {
     case .serving: proxies = (proxies ?? []).union([container.id])
     case .notServing, .stopping, .removing:
       proxies = (proxies ?? []).subtracting([container.id])
-      // The address leaves before the ports close.
+      // Give up the address now, before the last proxy's ports close.
       if proxies == [] { await reconcile() }
     }
   }
@@ -90,10 +91,10 @@ package actor AddressReconciler: NodeReconciler {
     await reconcile()
   }
 
-  /// What the proxy's health URL says.
+  /// Whether the node is fit to take traffic. The proxy's health URL reports this to load balancers.
   package var isFit: Bool { fitness.isFit }
 
-  /// Judges the node every second while it has a proxy, until it is cancelled.
+  /// Evaluates the node's fitness every second while it has a serving proxy. Runs until cancelled.
   package func watch(_ reach: @Sendable () async -> AddressFitness.Reach) async {
     var now = Duration.zero
     while (try? await clock.sleep(for: Self.interval)) != nil {
@@ -122,7 +123,7 @@ package actor AddressReconciler: NodeReconciler {
     return probe
   }
 
-  /// Passes run one after the other, and cancellation does not cut one short.
+  /// Runs one pass. Passes are serialized, and cancellation does not interrupt one.
   func reconcile() async {
     let pass = Task { [previous = lastPass] in
       await previous?.value
@@ -153,7 +154,8 @@ package actor AddressReconciler: NodeReconciler {
     loaded = wanted
   }
 
-  /// VRRP cannot choose between two holders that do not hear each other.
+  /// Checks by ARP whether another machine also answers for the address, if this node is unfit or cut off. VRRP cannot
+  /// resolve such a split brain, because the two holders do not hear each other.
   private func lookForRival() async {
     guard let ip = plan?.ip, proxies != [], fitness.yieldsToOtherHolder, hasYielded || host.heldAddress == ip,
       let lan = host.interfaces.reaching(ip)
@@ -163,7 +165,7 @@ package actor AddressReconciler: NodeReconciler {
 
   private func goal(of plan: AddressPlan) -> Goal {
     let interfaces = host.interfaces
-    // keepalived would remove it from the interface.
+    // keepalived would remove the other program's address from the interface.
     if let own = interfaces.first(where: { $0.address == plan.ip }) {
       return .stop(.failed, detail: "another program has put \(plan.ip) on \(own.name)")
     }

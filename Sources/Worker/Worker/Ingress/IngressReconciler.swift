@@ -25,13 +25,14 @@ package actor IngressReconciler: NodeReconciler {
   }
 
   package func take(_ state: Assignment) async {
-    // A lost journal is empty and not complete. The running proxy then keeps what it has.
+    // After a lost journal the first state is empty and not complete. A running proxy then keeps its configuration.
     guard state.isComplete || !state.ingress.isEmpty else { return }
     state.apply(\.ingress, to: &records) { $0 }
     if !refresh() { failures.send() }
   }
 
-  /// - Parameter backends: by virtual IP, the tasks that this node leads connections to.
+  /// Updates the proxy's backends.
+  /// - Parameter backends: the addresses of the serving tasks behind each virtual IP.
   package func use(_ backends: [IPv4Address: [IPv4Address]]) {
     self.backends = backends
     if !refresh() { failures.send() }
@@ -47,7 +48,7 @@ package actor IngressReconciler: NodeReconciler {
     await serving?.value
   }
 
-  /// A proxy whose directory was deleted would never see another change.
+  /// Reports running proxies as broken if their directory was deleted, because they would never see another change.
   package func restore(_ running: [AdoptedContainer]) async throws -> Set<String> {
     directory.exists ? [] : Set(running.map(\.container).filter(\.task.isIngressProxy).map(\.id))
   }
@@ -69,8 +70,8 @@ package actor IngressReconciler: NodeReconciler {
     directory.remove()
   }
 
-  /// Does nothing on a node that has had no proxy since it booted.
-  /// - Returns: false when it has to be tried again.
+  /// Rewrites the proxy's configuration, unless the node has had no proxy since it booted.
+  /// - Returns: false when the write failed and has to be retried.
   private func refresh() -> Bool {
     do {
       if directory.exists { try publish() }

@@ -4,14 +4,14 @@ import Listeners
 
 /// The files that the proxy has mounted. They hold private keys, so they belong under /run.
 struct ProxyDirectory {
-  /// Only root may enter it, which protects the files on the node.
+  /// The outer directory. Only root may enter it, which protects the files on the node.
   let root: String
 
-  /// What the container sees. Any user of the container may read it.
+  /// The directory that the container mounts. Any user in the container may read it.
   var mounted: String { "\(root)/proxy" }
   var exists: Bool { FileManager.default.fileExists(atPath: root) }
 
-  /// Replaces the configuration by a rename, unless it is the same.
+  /// Replaces the configuration file atomically, unless its content is unchanged.
   func write(_ configuration: Data) throws {
     let files = FileManager.default
     let path = "\(mounted)/config/warren.yml"
@@ -20,7 +20,7 @@ struct ProxyDirectory {
       try files.createDirectory(atPath: directory, withIntermediateDirectories: true)
       try files.setAttributes([.posixPermissions: mode], ofItemAtPath: directory)
     }
-    // Outside the directory that Traefik watches.
+    // Write the draft outside the directory that Traefik watches.
     let draft = "\(root)/draft"
     try configuration.write(to: URL(filePath: draft))
     guard chmod(draft, 0o644) == 0, rename(draft, path) == 0 else {

@@ -1,10 +1,10 @@
 import ClusterModel
 import Foundation
 
-/// What the proxy reads, made from the node's records: a file with certificates and the routes of `https`, and a
-/// catalog of the services that have labels. Pure.
+/// Traefik's dynamic configuration, as a pure function of the node's ingress records. It has two parts: a file with the
+/// certificates and the routes from `https`, and a Docker API catalog of the services that have labels.
 ///
-/// Labels stay out of the file, because Traefik rejects a file as a whole for one bad value.
+/// Users' labels stay out of the file, because one bad value makes Traefik reject the whole file.
 struct TraefikConfiguration {
   private typealias Section = [String: [String: Any]]
 
@@ -12,7 +12,7 @@ struct TraefikConfiguration {
   private static let pool = "warren-pool"
   private static let challengeRule = "PathPrefix(`/.well-known/acme-challenge/`)"
   private static let healthRule = "Path(`\(IngressProxy.healthPath)`)"
-  /// Traefik overwrites the header unless the peer is a trusted proxy.
+  /// Matches requests that a trusted proxy received over HTTPS. Traefik overwrites this header for any other peer.
   private static let forwardedRule = "HeaderRegexp(`X-Forwarded-Proto`, `^(https|wss)$`)"
   private static let ownPriority = 1_000_000
 
@@ -21,7 +21,8 @@ struct TraefikConfiguration {
   private var hasPeers = false
   private let backends: [IPv4Address: [IPv4Address]]
 
-  /// - Parameter backends: by virtual IP, the tasks that serve. A route without any goes to its virtual IP.
+  /// - Parameter backends: the addresses of the serving tasks behind each virtual IP. A route that has none uses its
+  ///   virtual IP.
   init(_ records: some Sequence<IngressRecord>, backends: [IPv4Address: [IPv4Address]] = [:]) {
     self.backends = backends
     for record in records.sorted(on: \.id) {
@@ -31,7 +32,7 @@ struct TraefikConfiguration {
     }
   }
 
-  /// JSON, which Traefik reads as YAML.
+  /// Returns the configuration file. It is JSON, which Traefik reads as YAML.
   func file() throws -> Data {
     var routers = Self.ownRouters
     var services = ["warren-challenge": Self.service(["http://127.0.0.1:\(IngressProxy.challengePort)"])]
@@ -39,11 +40,13 @@ struct TraefikConfiguration {
     for route in routes { add(route, to: &routers, &services) }
     let middlewares: [String: Section] = [
       "warren-redirect": ["redirectScheme": ["scheme": "https", "permanent": true]],
-      // Only for requests that reached no task. Five dial timeouts outlast the mesh's notice of a dead node.
+      // Traefik retries only requests that reached no task. Five dial timeouts last longer than the mesh needs to
+      // detect a dead node.
       Self.retry: ["retry": ["attempts": 5, "initialInterval": "100ms"]],
       "warren-await-daemon": ["retry": ["attempts": 30, "initialInterval": "1s"]],
     ]
-    // Servers close idle connections after 2 s or more, and a request that meets that moment would fail.
+    // Drop idle connections after 1 s. Servers close them after 2 s or more, and a request sent at that moment would
+    // fail.
     let pool: [String: Any] = [
       "maxIdleConnsPerHost": 100, "forwardingTimeouts": ["dialTimeout": "2s", "idleConnTimeout": "1s"],
     ]
@@ -56,12 +59,12 @@ struct TraefikConfiguration {
     let pairs = certificates.map { ["certFile": $0.chain, "keyFile": $0.key] }
     if !pairs.isEmpty { root["tls"] = ["certificates": pairs] }
     let json = try JSONSerialization.data(withJSONObject: root, options: [.sortedKeys, .withoutEscapingSlashes])
-    // Traefik runs the file as a Go template. In JSON two opening braces can only be within a string.
+    // Traefik evaluates the file as a Go template, so escape `{{`. In JSON it can occur only inside a string.
     return Data(String(decoding: json, as: UTF8.self).replacingOccurrences(of: "{{", with: #"\u007b\u007b"#).utf8)
   }
 
   private static var ownRouters: Section {
-    // A CDN may send the challenge on over HTTPS.
+    // A CDN may forward the challenge over HTTPS, so there is a second router without the `web` entry point.
     let challenge: [String: Any] = ["rule": challengeRule, "priority": ownPriority, "service": "warren-challenge"]
     return [
       "warren-challenge": challenge.merging(["entryPoints": ["web"]]) { $1 }, "warren-secure-challenge": challenge,
@@ -72,8 +75,8 @@ struct TraefikConfiguration {
     ]
   }
 
-  /// For a load balancer the health URL also needs a verdict of the daemon. Traefik asks for it by itself, and waits
-  /// for a daemon that restarts. The node's own checks must not depend on that verdict.
+  /// Makes the health URL depend on the daemon's fitness verdict when an external load balancer asks. Traefik polls the
+  /// daemon for that verdict, and retries while the daemon restarts. The node's own health checks bypass it.
   private static func addFitness(to routers: inout Section, _ services: inout Section) {
     let isLocal = "ClientIP(`127.0.0.0/8`) || ClientIP(`::1`)"
     let isOwn = "\(isLocal) || Host(`localhost`) || Header(`User-Agent`, `warren-health`)"
@@ -98,7 +101,7 @@ struct TraefikConfiguration {
       routers[name] = router
       services[name] = service(for: entry, of: route)
       guard route.isBehindProxy, let rule = router["rule"] else { continue }
-      // No host name gives two underscores in a row there.
+      // The suffix cannot collide with another router: no host name yields two underscores in a row there.
       routers["\(name)__forwarded"] = router.merging([
         "entryPoints": ["web"], "rule": "\(rule) && \(Self.forwardedRule)",
       ]) { $1 }
@@ -110,7 +113,8 @@ struct TraefikConfiguration {
     }
   }
 
-  /// Connections to a task are reused, since the task leaves this file before it stops.
+  /// Returns the Traefik service for a host. Connections to tasks can be pooled, because a task is removed from this
+  /// file before it stops.
   private func service(for entry: HTTPSName, of route: IngressRoute) -> [String: Any] {
     let tasks = backends[route.virtualIP] ?? []
     let addresses = entry.port == 0 ? [] : tasks.isEmpty ? [route.virtualIP] : tasks
@@ -134,7 +138,7 @@ struct TraefikConfiguration {
   private static func record(_ route: IngressRoute) -> CatalogRecord {
     var spec = ServiceSpec(name: route.name, task: TaskSpec(container: ContainerSpec(image: "")))
     spec.labels = route.labels
-    // The virtual IP, not the tasks' addresses.
+    // Make Traefik use the service's virtual IP, not the tasks' addresses.
     spec.labels["traefik.swarm.lbswarm"] = "true"
     for key in ruleKeys(of: route) {
       let middlewares = "\(key.dropLast("rule".count))middlewares"
@@ -152,8 +156,8 @@ struct TraefikConfiguration {
     return .service(service)
   }
 
-  /// It leaves out what the service's own labels match. Otherwise a path behind a password would be open whenever
-  /// Traefik drops that path's router.
+  /// Returns the router for a host. Its rule excludes whatever the service's own label routers match. Otherwise a path
+  /// behind a password would be open whenever Traefik drops that path's router.
   private static func router(for entry: HTTPSName, of route: IngressRoute, service: String) -> [String: Any] {
     let labelled = ruleKeys(of: route).filter {
       route.labels["\($0.dropLast("rule".count))entrypoints"]?.contains("websecure") == true
@@ -166,7 +170,7 @@ struct TraefikConfiguration {
     route.labels.keys.filter { $0.hasPrefix("traefik.http.routers.") && $0.hasSuffix(".rule") }.sorted()
   }
 
-  /// The router's labels again, for the requests on port 80 that a trusted proxy has received over HTTPS.
+  /// Returns a copy of the router's labels that matches requests on port 80 which a trusted proxy received over HTTPS.
   private static func forwardedTwin(of router: String, in labels: [String: String]) -> [String: String] {
     guard labels["\(router).entrypoints"]?.contains("websecure") == true else { return [:] }
     let twin = "\(router)-warren-forwarded"

@@ -4,10 +4,10 @@ import GRDB
 package import Logging
 
 extension Journal {
-  /// Opens the journal. One that is damaged is set aside, and an empty one begun: the containers carry their tasks, and
-  /// the manager knows the rest. What is lost is how often tasks that have no container now were restarted.
+  /// Opens the journal. A damaged one is renamed and replaced by an empty one: containers store their tasks, and the
+  /// manager knows the rest. The restart counts of tasks that have no container are lost.
   ///
-  /// - Throws: `WarrenError(.failedPrecondition)` when it is a later version's.
+  /// - Throws: `failedPrecondition` when a later version of Warren wrote the journal.
   package static func recovering(path: String, logger: Logger) async throws -> Journal {
     do {
       let journal = try Journal(path: path)
@@ -32,7 +32,7 @@ extension Journal {
     }
   }
 
-  /// A full disk or missing rights are none.
+  /// Whether the error means that the file is corrupt. A full disk or missing permissions do not count.
   private static func isDamage(_ error: any Error) -> Bool {
     let cause = (error as? WarrenError)?.cause ?? error
     if let cause = cause as? DatabaseError { return [.SQLITE_CORRUPT, .SQLITE_NOTADB].contains(cause.resultCode) }

@@ -2,7 +2,7 @@ package import ClusterModel
 import GRDB
 
 extension Journal {
-  /// The managers that the cluster last said it has; empty when none ever did.
+  /// Returns the last list of managers that the cluster sent, or an empty list if it never sent one.
   package func managers() async throws -> [ManagerAddress] {
     try await database.read { database in
       try Row.fetchAll(database, sql: "SELECT node, address, weight FROM manager ORDER BY node, address").map { row in
@@ -11,7 +11,7 @@ extension Journal {
     }
   }
 
-  /// The newest group of managers that was heard of (`Cluster.founder`).
+  /// Returns the highest `Cluster.founder` that the worker has seen, which identifies the newest group of managers.
   package func founder() async throws -> UInt64 {
     try await database.read { database in
       try Int64.fetchOne(database, sql: "SELECT number FROM founder").map { UInt64(bitPattern: $0) } ?? 0

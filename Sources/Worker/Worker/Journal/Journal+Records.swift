@@ -15,9 +15,9 @@ extension Journal {
       var unreadable: [Record.ID] = []
     }
 
-    /// A row that cannot be read is left out; a manager sends it again.
+    /// Reads all rows. An unreadable row is skipped; a manager sends it again.
     let read: @Sendable () async throws -> Contents
-    /// Stores all of the changes or none.
+    /// Stores the changes in one transaction.
     let write: @Sendable (Changes<Record>) async throws -> Void
   }
 
@@ -72,7 +72,7 @@ extension Journal {
       }
       return contents
     } write: { changes in
-      // On the database's queue, so that two tables that are written at once do not each make a key.
+      // Get the key on the database's queue, so that concurrent writes to two tables do not each create one.
       let keys = try await self.database.writeWithoutTransaction { _ in try self.storedKeys() ?? self.makeKeys() }
       try await self.save(changes, in: table) { Data(try keys.seal(encode($0).serializedBytes(), for: purpose($0.id))) }
       // `secure_delete` zeroes old rows in the database, but the write-ahead log keeps its copies until it is
@@ -90,7 +90,7 @@ extension Journal {
     }
   }
 
-  /// Nil when the file is missing or damaged.
+  /// Returns the sealing keys, or nil when their file is missing or damaged.
   private func storedKeys() throws -> SealingKeyring? {
     try keyFile.read().flatMap { try? SealingKeyring(text: String(decoding: $0, as: UTF8.self)) }
   }

@@ -6,16 +6,17 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// The worker's memory: its tasks, how far they are, their secrets and its view of the network. With it the worker goes
-/// on after a crash or a reboot, also when no manager can be reached.
+/// The worker's SQLite database: its tasks and their progress, their secrets, and its view of the network. It lets the
+/// worker resume after a crash or a reboot, even when no manager can be reached.
 package final class Journal: Sendable {
   let database: DatabaseQueue
-  /// The key that seals its secrets. Not one of the node's sealing keys, which change with the node's role.
+  /// The file with the key that seals the journal's secrets. It is separate from the node's sealing keys, which change
+  /// with the node's role.
   let keyFile: PrivateFile
 
-  /// Opens the journal, making it when it is not there.
-  /// - Throws: `WarrenError`: `.dataLoss` when the file is no journal, `.failedPrecondition` when it is a later
-  ///   version's.
+  /// Opens the journal, and creates it if it is missing.
+  /// - Throws: `dataLoss` when the file is not a readable journal, or `failedPrecondition` when a later version of
+  ///   Warren wrote it.
   package init(path: String) throws {
     keyFile = PrivateFile("\(URL(filePath: path).deletingLastPathComponent().path)/security/journal-key")
     do {
@@ -63,11 +64,11 @@ package final class Journal: Sendable {
     return migrator
   }
 
-  /// What the task's own message has no room for, as JSON.
+  /// The fields of a `TaskRecord` that the task's protobuf message lacks. They are stored as JSON.
   private struct Progress: Codable {
     var attempt: Int
     var hasStarted: Bool
-    /// Of containers that earlier versions started, nothing is known.
+    /// Missing in rows of earlier versions, which recorded only `hasStarted`.
     var startedIn: BootID?
     var restarts: RestartDecider
     var next: TaskMachine.Next?

@@ -1,7 +1,7 @@
 import ClusterModel
 import Logging
 
-/// Writes one kind of record to the journal, and keeps the changes that a failing disk has refused.
+/// Writes one kind of record to the journal. Changes that could not be written are kept for the next call.
 actor JournalTable<Record: Identifiable & Equatable & Sendable> where Record.ID: Sendable {
   private let name: String
   private let rows: Journal.Rows<Record>
@@ -18,8 +18,8 @@ actor JournalTable<Record: Identifiable & Equatable & Sendable> where Record.ID:
     self.logger = logger
   }
 
-  /// Writes these changes and all that are left from earlier calls, one call at a time.
-  /// - Returns: false when the disk failed.
+  /// Writes these changes together with any that earlier calls failed to write. Calls are serialized.
+  /// - Returns: false when the write failed.
   func save(_ changes: Changes<Record>, isComplete: Bool) async -> Bool {
     let previous = lastWrite
     let write = Task {
@@ -57,7 +57,7 @@ actor JournalTable<Record: Identifiable & Equatable & Sendable> where Record.ID:
 
   private func unsaved() async throws -> Changes<Record> {
     guard isComplete else { return Changes(updated: Array(updated.values), removed: Array(removed)) }
-    // Each session begins with the complete state, and an idle node must write nothing.
+    // Write only the differences: each session begins with the complete state, and an idle node must write nothing.
     let contents = try await rows.read()
     let stored = Dictionary(contents.records.map { ($0.id, $0) }) { $1 }
     return Changes(

@@ -1,9 +1,9 @@
 import ClusterModel
 import Logging
 
-/// The node's desired state on its way from the session, through the journal, to the reconcilers.
+/// Writes the node's desired state to the journal before the reconcilers get it, and loads it at startup.
 ///
-/// Tasks are only read here. Their supervisors write them, together with their progress.
+/// This type only reads tasks. Each `TaskSupervisor` writes its own task, together with its progress.
 struct JournaledState: Sendable {
   private let journal: Journal
   private let secrets: JournalTable<NodeSecret>
@@ -28,7 +28,8 @@ struct JournaledState: Sendable {
     standbys = JournalTable("standbys", journal.standbyPlans, logger: logger)
   }
 
-  /// The journal's contents. Not marked complete: the journal may have been lost, so absence proves nothing.
+  /// Returns the journal's contents. They are not marked complete: the journal may have been lost, so a missing record
+  /// proves nothing.
   func load() async throws -> Assignment {
     var state = Assignment()
     let secrets = try await journal.secrets.read()
@@ -44,7 +45,8 @@ struct JournaledState: Sendable {
     return state
   }
 
-  /// Leaves a failed write to `retryWrites`. A full disk must not hold up assignments: removing a task may free it.
+  /// Writes the assignment, and leaves a failed write to `retryWrites`. A full disk must not block assignments, since
+  /// removing a task may be what frees space.
   func save(_ assignment: Assignment) async {
     if await !write(assignment) { failures.send() }
   }

@@ -1,9 +1,10 @@
-/// What the fence of a network namespace should do. Of several goals the least, which is the strictest, counts.
+/// The desired state of a network namespace's fence. The cases are ordered from the strictest, and the minimum of
+/// several goals applies.
 enum FenceGoal: Comparable, Sendable {
   case closed
-  /// No grantor has answered yet. A fence that exists runs out.
+  /// No grantor has answered yet. An existing fence is left alone, and closes when its timer expires.
   case unchanged
-  /// For one lease from this time.
+  /// Open for one lease duration, counted from this time.
   case open(from: Duration)
   case absent
 }

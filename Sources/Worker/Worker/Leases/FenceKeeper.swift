@@ -4,15 +4,16 @@ package import HostNetwork
 package import Logging
 import Orchestration
 
-/// Keeps the fences of network namespaces. A namespace is named by the id of the container that owns it.
+/// Maintains the fences of network namespaces: nftables rules that drop traffic once a kernel timer expires. A
+/// namespace is named by the id of the container that owns it.
 ///
-/// `startTimers` and `follow` must not overlap.
+/// Calls of `startTimers` and `follow` must not overlap.
 package actor FenceKeeper {
   package typealias Write = @Sendable (FenceRules, _ namespace: String) async throws -> Void
 
-  /// A reference, so that a write which is under way does not count for a new namespace of the same name.
+  /// A class, so that a write in progress updates the old object, and not that of a new namespace with the same name.
   private final class Fence {
-    /// By a time shortly before the kernel started them.
+    /// The ids of the kernel's timers, each keyed by a time shortly before it was started.
     var timers: [Duration: UInt32] = [:]
     var written: FenceRules?
     var failures = 0
@@ -35,20 +36,23 @@ package actor FenceKeeper {
   func isArmed(_ namespace: String) -> Bool { fences[namespace]?.written != nil }
   func isOpen(_ namespace: String) -> Bool { isArmed(namespace) && fences[namespace]?.written != .close }
 
-  /// Why its rules cannot be written. One failure is usual while a container is removed.
+  /// Returns why the namespace's rules cannot be written, from the third failure on. One failure is normal while a
+  /// container is removed.
   func failure(of namespace: String) -> String? { fences[namespace].flatMap { $0.failures > 2 ? $0.lastError : nil } }
 
-  /// The namespace was made anew, without rules.
+  /// Forgets the fence's state after the namespace was recreated without rules.
   func reset(_ namespace: String) { fences[namespace]? = Fence() }
 
-  /// Call it before the leases are asked for.
+  /// Starts a new kernel timer in each namespace. Call this before requesting the leases, so that no timer outlasts the
+  /// lease that is then granted.
   func startTimers(in namespaces: [String], now: Duration) async {
     await withDiscardingTaskGroup { group in
       for namespace in namespaces { group.addTask { await self.startTimer(in: namespace, now: now) } }
     }
   }
 
-  /// - Parameter others: the goal of the fences that are not named.
+  /// Brings each fence to its goal.
+  /// - Parameter others: the goal of the fences that are not in `goals`.
   func follow(_ goals: [String: FenceGoal], others: FenceGoal) async {
     await withDiscardingTaskGroup { group in
       for namespace in Set(goals.keys).union(fences.keys) {
@@ -59,7 +63,7 @@ package actor FenceKeeper {
 
   private func startTimer(in namespace: String, now: Duration) async {
     let fence = fence(of: namespace)
-    // Random, so that it does not restart the timer that an earlier daemon's rules name.
+    // A random id, so that this does not restart a timer that the previous daemon's rules refer to.
     let timer = UInt32.random(in: 1..<UInt32.max)
     fence.timers = fence.timers.filter { $0.key + LeaseTerms.duration > now }
     if await apply(.startTimer(timer, LeaseTerms.duration), to: fence, in: namespace) { fence.timers[now] = timer }

@@ -5,16 +5,23 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Renews the leases of the standby groups whose primary this node is, and lets containers run only with them.
+/// Renews the leases of the standby groups whose primary is this node, and lets containers use their data only as the
+/// leases allow. See docs/design/failover.md.
 ///
-/// See docs/design/failover.md.
+/// - Each round asks the leader and the standby's node. One grant is enough.
+/// - A round starts a kernel timer first, asks second, and only after a grant points the fence at that timer. A delay
+///   at any step therefore cannot extend a lease.
+/// - `prepare` holds a container back until `LeaseTable` lets it start and, if it needs a fence, that fence is open.
+/// - When a task's fence has to close, its container is also stopped.
+/// - A task whose plan has disappeared stays under these rules until the leader confirms that its data is current.
 package actor LeaseReconciler: NodeReconciler {
   package typealias AskLeader = @Sendable ([LeaseRequest]) async throws -> [LeaseAnswer]
   package typealias AskPeer = @Sendable ([UInt8], NodeID, StandbyPlan) async throws -> [UInt8]
 
   private struct Container {
     var value: TaskContainer
-    /// Empty with the host's network. Several when it is not known which one an adopted container has joined.
+    /// The network namespaces to fence. Empty with the host's network; several if it is unknown which one an adopted
+    /// container has joined.
     var namespaces: [String]
   }
 
@@ -31,14 +38,14 @@ package actor LeaseReconciler: NodeReconciler {
   private let wakeups = ChangeSignal()
   private var table: LeaseTable
   private var file: LeasedDataFile
-  /// Also those without a lease: their data may get a standby while they run.
+  /// All containers, including those that need no lease: their data may get a standby while they run.
   private var containers: [String: Container] = [:]
   private var stopped: Set<String> = []
   private var isRestored = false
   private var isRoundDue = true
   private var isAskingLeader = false
 
-  /// - Parameter path: of the file that lists the tasks which need a lease.
+  /// - Parameter path: the file that lists the tasks which need a lease.
   package init(
     node: NodeID, path: String, journal: Journal, fences: FenceKeeper, warnings: TaskWarnings,
     clock: any Clock<Duration> = .continuous, logger: Logger, askLeader: @escaping AskLeader,
@@ -76,7 +83,7 @@ package actor LeaseReconciler: NodeReconciler {
   ) async throws -> CreatedContainer {
     try await admit(request)
     let created = try await create(request.inputs)
-    // Now its namespace exists, and its process does not run yet.
+    // The namespace exists now and the process has not started, so this is the moment to set up the fence.
     await add(request.container, in: request.inputs.networkOwner ?? request.container)
     try await admit(request)
     return created
@@ -92,7 +99,8 @@ package actor LeaseReconciler: NodeReconciler {
     table.keep(tasks)
   }
 
-  /// Whether a copy under this plan may be promoted unattended. It waits a few seconds for the first grant.
+  /// Whether the plan's writers are fenced, so that a copy made under it may be promoted by an automatic failover.
+  /// Waits a few seconds for the first grant.
   package func isFenced(_ plan: StandbyPlan) async -> Bool {
     guard plan.policy.failover == .auto, !plan.isTemporary else { return false }
     for _ in 0..<25 {
@@ -131,7 +139,7 @@ package actor LeaseReconciler: NodeReconciler {
   }
 
   private func admit(_ request: ContainerRequest) async throws {
-    // The usual wait for one answer is not worth a report.
+    // A normal wait for one answer is too short to be worth a progress report.
     let quietUntil = stopwatch.elapsed + .seconds(1)
     var reported: String?
     table.note(request.container.task)
@@ -162,7 +170,7 @@ package actor LeaseReconciler: NodeReconciler {
 // Renewal.
 extension LeaseReconciler {
   package func run() async {
-    // Fences must not close while containerd is slow to list what runs.
+    // Take the containers from the journal at first, so that fences do not close while containerd is slow to list them.
     if !table.leases.isEmpty, let records = try? await journal.load(), !isRestored {
       let boot = BootID.current()
       let started = records.filter { $0.startedIn == boot && !$0.status.state.isTerminal }
@@ -198,7 +206,7 @@ extension LeaseReconciler {
   private func renewAtLeader(_ round: LeaseRound) async {
     let running = Set(containers.values.map(\.value.task.id))
     let requests = round.plans.values.map(\.leaseRequest) + table.releaseRequests(running: running)
-    // A session takes only a few requests at once. One that hangs ends with the session.
+    // Keep one request in flight, because a session allows only a few. A request that hangs ends with the session.
     if requests.isEmpty || isAskingLeader { return }
     isAskingLeader = true
     defer { isAskingLeader = false }
@@ -219,7 +227,7 @@ extension LeaseReconciler {
     }
   }
 
-  /// Of the namespaces that need a fence.
+  /// The goal of each namespace that needs a fence.
   private var goals: [String: FenceGoal] {
     var goals: [String: FenceGoal] = [:]
     for container in containers.values {
@@ -235,7 +243,7 @@ extension LeaseReconciler {
       let task = container.value.task
       let goal = table.verdict(on: task, now: stopwatch.elapsed).fence
       if goal == .closed {
-        // Repeated, because a container that is just starting ignores it.
+        // Sent on every pass, because a task whose container is still starting ignores the event.
         let reason = "stopped because its node lost the lease on its data"
         mailboxes.send(.broken(attempt: container.value.attempt, cause: .lostLease, reason: reason), to: task.id)
         if stopped.insert(id).inserted { logger.warning("lease.lost", metadata: ["task": "\(task.id)"]) }

@@ -1,7 +1,7 @@
 import ClusterModel
 import Orchestration
 
-/// The leases of a node, and what follows from them for each task. Pure.
+/// The node's leases, and the verdict that follows from them for each task. It does no I/O and reads no clock.
 struct LeaseTable {
   struct Lease {
     var plan: StandbyPlan
@@ -23,7 +23,7 @@ struct LeaseTable {
   }
 
   private let node: NodeID
-  /// Of the groups whose primary this node is.
+  /// The leases of the groups whose primary is this node.
   private(set) var leases: [StandbyPlan.ID: Lease] = [:]
   private(set) var leased: Set<LeasedData>
   private var superseded: Set<LeasedData> = []
@@ -64,13 +64,14 @@ struct LeaseTable {
     for (id, lease) in leases where lease.covers(task) { leases[id]?.holder.adoptWriter() }
   }
 
-  /// Forgets the tasks that are neither assigned nor among these.
+  /// Forgets the leased data of tasks that are neither assigned nor in `present`.
   mutating func keep(_ present: Set<TaskID>) {
     leased = leased.filter { present.contains(TaskID($0.task)) || tasks[TaskID($0.task)] != nil }
     superseded.formIntersection(leased)
   }
 
-  /// What only the leader can answer.
+  /// Returns a request for each task whose leased data no longer has a plan. Only the leader can say whether that data
+  /// is still current.
   func releaseRequests(running: Set<TaskID>) -> [LeaseRequest] {
     leased.filter { !isCovered($0) && (running.contains(TaskID($0.task)) || tasks[TaskID($0.task)] != nil) }
       .map { .release(task: TaskID($0.task), dataID: $0.dataID) }
@@ -126,6 +127,6 @@ struct LeaseTable {
 }
 
 extension ClusterTask {
-  /// Read-only ones too: a reader would serve superseded data.
+  /// All of the task's volumes and paths. Read-only ones count too, because a reader could serve superseded data.
   fileprivate var dataBindings: [VolumeBinding] { volumes + paths }
 }

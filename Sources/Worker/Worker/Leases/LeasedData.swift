@@ -1,10 +1,11 @@
 import ClusterModel
 
-/// A task's use of data that has had a standby. It outlives the plan, so a plan that is gone frees no old writer.
+/// A task's use of data that has had a standby. The record outlives the standby plan, so that an old writer cannot
+/// start just because its plan is gone.
 struct LeasedData: Hashable, Sendable, Codable {
   var task: String
   var dataID: String
-  /// Of a stack's relative path, which may lie inside a member of a group. Otherwise empty.
+  /// The host path if it is a stack's relative path, which may lie inside a member of a group. Otherwise empty.
   var path: String
 
   init(_ task: TaskID, _ binding: VolumeBinding) {

@@ -2,7 +2,8 @@ import ClusterSecurity
 import FoundationEssentials
 import Logging
 
-/// Keeps `LeasedData` outside the journal. If that is lost, tasks come back from their containers, but plans do not.
+/// Stores `LeasedData` in a file of its own. If the journal is lost, tasks are recovered from their containers but
+/// plans are not, so only this file shows which tasks need a lease.
 struct LeasedDataFile {
   private let file: PrivateFile
   private let logger: Logger

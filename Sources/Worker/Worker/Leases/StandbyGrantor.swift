@@ -10,7 +10,7 @@ package actor StandbyGrantor: NodeReconciler, LeaseOperations {
   private let stopwatch: Stopwatch
   private let newGrantor: LeaseGrantor
   private var terms: [StandbyPlan.ID: LeaseTerms] = [:]
-  /// Kept when a plan goes: it may return while a grant still runs.
+  /// An entry outlives its plan, because the plan may return while a grant is still valid.
   private var grantors: [StandbyPlan.ID: LeaseGrantor] = [:]
 
   package init(node: NodeID, journal: Journal, clock: any Clock<Duration> = .continuous) {
@@ -23,10 +23,10 @@ package actor StandbyGrantor: NodeReconciler, LeaseOperations {
     state.apply(\.standbys, to: &terms) { $0.group.leaseTerms }
   }
 
-  /// Answers a peer that has proved the group's key. An empty answer is a refusal.
+  /// Answers the lease request of a peer that has authenticated with the group's key. An empty answer is a refusal.
   package func answer(_ bytes: [UInt8], inGroup group: String) -> [UInt8] {
     guard let terms = terms[group], let request = try? Warren_V1_LeaseRequest(serializedBytes: bytes) else { return [] }
-    // An epoch has one primary, and only that node asks with it.
+    // The requester is taken to be the primary: an epoch has one primary, and only that node asks with it.
     let answer = grantors[group, default: newGrantor].answer(
       terms.primary, epoch: request.epoch, terms: terms, now: stopwatch.elapsed)
     return (try? answer.wire.serializedBytes()) ?? []
@@ -39,7 +39,8 @@ package actor StandbyGrantor: NodeReconciler, LeaseOperations {
 }
 
 extension Journal {
-  /// Reconcilers also take plans that a failing disk has refused. This is what the next daemon would find.
+  /// Returns the group's terms as they are on disk, which is what the next daemon would find. A reconciler may have
+  /// newer ones, because it also gets plans that could not be written.
   func leaseTerms(ofGroup group: String) async -> LeaseTerms? {
     try? await standbyPlans.read().records.first { $0.id == group }?.group.leaseTerms
   }

@@ -2,10 +2,10 @@ package import ClusterModel
 package import HostNetwork
 package import Logging
 
-/// Keeps the node's part of the cluster network as its journaled view says: addresses, mesh, virtual IPs and names.
+/// Reconciles the node's part of the cluster network with its journaled view: addresses, mesh, virtual IPs and DNS.
 ///
-/// It starts from the journal, so a reboot with no manager in reach takes the same path as any other start. What it has
-/// set up goes on working while the daemon is stopped.
+/// It starts from the journal, so a reboot with no manager in reach takes the same path as any other start. The network
+/// that it has set up keeps working while the daemon is stopped.
 package actor ClusterRouting {
   private struct Attachment {
     var task: TaskID
@@ -20,19 +20,19 @@ package actor ClusterRouting {
   private let logger: Logger
   private var router: ServiceRouter
   private var loss = PeerLoss()
-  /// The blocks of dead nodes whose connections are yet to be reset.
+  /// The address blocks of dead nodes whose connections have yet to be reset.
   private var lostBlocks: [IPv4Subnet] = []
   /// The local containers that take connections, with their addresses.
   private var serving: [String: IPv4Address] = [:]
   /// All local containers, with their addresses.
   private var attached: [String: Attachment] = [:]
-  /// The containers that were withdrawn to be stopped, and still answer.
+  /// The containers that were withdrawn before their stop, and still answer requests.
   private var draining: [String: IPv4Address] = [:]
   /// The UDP ports that local tasks publish.
   private var publishedUDPPorts: Set<UInt16> = []
   /// The nodes of each standby plan. Tunnels to them stay open.
   private var standbyNodes: [String: [NodeID]] = [:]
-  /// Nothing is written before the node's containers are known.
+  /// Whether the node's running containers are known. No pass changes the network before that.
   private var isRestored = false
   private var lastPass: Task<Void, any Error>?
   private var reported: NetworkReport?
@@ -44,7 +44,8 @@ package actor ClusterRouting {
   /// Yields when `backends` has changed.
   package nonisolated var backendChanges: AsyncStream<Void> { backendSignal.stream }
 
-  /// By virtual IP: the tasks that serve, of the services that can be reached at their tasks' own addresses.
+  /// The addresses of the serving tasks behind each virtual IP. Services with a task on the host's network are left
+  /// out.
   package var backends: [IPv4Address: [IPv4Address]] {
     Dictionary(backendsByService.values.map { ($0.virtualIP, $0.tasks) }) { $1 }
   }
@@ -61,7 +62,7 @@ package actor ClusterRouting {
     router = ServiceRouter(node: node)
   }
 
-  /// Until it is cancelled.
+  /// Runs the mesh and the resolver, and reconciles after each change, until cancelled.
   func run() async {
     await withDiscardingTaskGroup { group in
       group.addTask { await self.mesh.run() }
@@ -91,14 +92,15 @@ package actor ClusterRouting {
     if !router.apply(state.network, isComplete: state.isComplete).isEmpty { work.send() }
   }
 
-  /// What the managers need to know about this machine's network.
+  /// Returns the facts about this machine's network that the managers need.
   func underlay() async -> Underlay {
     var underlay = Underlay(publicKey: publicKey, port: await mesh.report.port, beside: network.configuration)
-    // Once for each daemon: a node must not take over its administrator's address as soon as they log out.
+    // Survey these only once for each daemon. Otherwise an administrator's address could be handed out in the cluster
+    // as soon as they log out.
     underlay.remoteHosts = surveyed?.remoteHosts ?? RemoteHosts.find(nameServers: network.configuration.nameServers)
     if router.peers[node] != nil, let surveyed {
-      // They decide only whether a node gets a block. Reporting each change would write to the cluster's log for
-      // nothing.
+      // Routes matter only until the node has its address block. Reporting later changes would write to the Raft log
+      // for nothing.
       underlay.routes = surveyed.routes
     } else if router.peers[node] == nil {
       let bridge = network.configuration.bridge
@@ -124,14 +126,14 @@ package actor ClusterRouting {
     publishedUDPPorts.formUnion(running.flatMap(\.container.task.udpHostPorts))
     if router.range != nil {
       try await join()
-      // The kernel's rules are those of the last daemon, and may lead to any of these.
+      // The kernel still has the previous daemon's rules, which may route to any known task, so announce all as in use.
       await mesh.announce(serving: Set(serving.values), inUse: router.known, tasks: ownTasks)
       await mesh.follow(plan, reservedPorts: publishedUDPPorts)
       try await mesh.settle()
       try await route(isDeferred: true)
     }
     try await writeRules()
-    // Without a view, a resolver that still runs knows more than a new one would.
+    // Without a view of the network, leave the resolver alone: one that still runs knows more than a new one would.
     if router.range != nil {
       let containers = running.map(\.container).compactMap { container in
         addresses[container.id].map { (container.id, resolverClient(container.id, at: $0, of: container.task)) }
@@ -142,9 +144,10 @@ package actor ClusterRouting {
     work.send()
   }
 
-  /// Returns when the container's rules are in place and its lookups are answered.
+  /// Attaches a container, and returns when its rules are in place and its DNS lookups are answered.
   func attach(_ container: TaskContainer, at address: IPv4Address, progress: @Sendable (String) -> Void) async throws {
-    // Only after the journal was lost. The rules of a daemon that ran since the boot still hold.
+    // The task is unknown only after the journal was lost. Then wait for a manager, unless the kernel still has the
+    // rules of an earlier daemon.
     if !router.knows(container.task.id), await !network.firewall.hasClusterRules() {
       progress("waiting for a manager to send the cluster network")
       while !router.knows(container.task.id) { try await Task.sleep(for: .milliseconds(200)) }
@@ -160,7 +163,7 @@ package actor ClusterRouting {
     .init(address: address, namespace: network.namespacePath(id), servers: task.spec.container.options.dns)
   }
 
-  /// Lets go of every container for which the answer is false.
+  /// Forgets every container for which `isKept` returns false.
   func keep(_ isKept: @escaping @Sendable (String) -> Bool) async {
     if !(attached.keys.allSatisfy(isKept) && serving.keys.allSatisfy(isKept)) { work.send() }
     attached = attached.filter { isKept($0.key) }
@@ -168,7 +171,7 @@ package actor ClusterRouting {
     await resolver.keep(isKept)
   }
 
-  /// Leads the service's virtual IP to the container.
+  /// Adds the container to the backends of its service's virtual IP.
   func serve(_ container: String, at address: IPv4Address) async throws {
     serving[container] = address
     try await reconcile()
@@ -179,9 +182,9 @@ package actor ClusterRouting {
     try await reconcile()
   }
 
-  /// Withdraws the container, and returns when no other node leads new connections to it.
-  /// - Parameter isPatient: waits for a peer whose daemon is restarting.
-  /// - Returns: whether it was serving.
+  /// Withdraws the container, and returns when no other node routes new connections to it.
+  /// - Parameter isPatient: whether to wait for a peer whose daemon is restarting.
+  /// - Returns: whether the container was serving.
   func drain(_ container: String, isPatient: Bool) async throws -> Bool {
     let address = serving[container]
     draining[container] = address
@@ -197,7 +200,7 @@ package actor ClusterRouting {
     work.send()
   }
 
-  /// Call it at a steady interval.
+  /// Advances the timers for lost peers and routes, and repairs the mesh if needed. Call it at a steady interval.
   func tick(linksWereRepaired: Bool) async {
     if loss.tick() { work.send() }
     if router.tick() { work.send() }
@@ -209,7 +212,7 @@ package actor ClusterRouting {
 
   func peers() async throws -> [MeshPeerStatus] { try await mesh.peers() }
 
-  /// Takes the network off a machine that is no longer a node.
+  /// Removes the cluster network from a machine that is no longer a node.
   func remove() async {
     isRestored = false
     _ = await lastPass?.result
@@ -227,7 +230,7 @@ package actor ClusterRouting {
     PeerTasks(Dictionary(attached.values.map { ($0.address, $0.task) }) { $1 }, draining: Set(draining.values))
   }
 
-  /// One pass at a time, each with all that has changed until then.
+  /// Runs one pass. Passes are serialized, and each applies everything that has changed until it starts.
   private func reconcile() async throws {
     let previous = lastPass
     let pass = Task {
@@ -264,14 +267,14 @@ package actor ClusterRouting {
     router.setAttached(Set(attached.values.map(\.address)).union(addresses))
     if let update = router.takeUpdate() {
       let inUse = router.inUse
-      // The rules come before the names: a virtual IP that they lack would be sent to the default gateway.
+      // Write the rules before the DNS names: traffic to a virtual IP without a rule would go to the default gateway.
       do { try await network.firewall.apply(update, isDeferred: isDeferred) } catch {
         await resolver.apply(update)
         throw error
       }
       await resolver.apply(update)
       noteBackends(in: update)
-      // After the rules: a peer stops a task as soon as it is in use nowhere.
+      // Announce only after the rules are written, because a peer stops a task as soon as no node uses it.
       if !isDeferred { await mesh.announce(serving: addresses, inUse: inUse, tasks: tasks) }
     }
     if !lostBlocks.isEmpty { await network.firewall.resetConnections(of: exchange(&lostBlocks, with: [])) }

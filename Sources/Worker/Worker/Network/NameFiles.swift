@@ -9,7 +9,7 @@ struct NameFiles: Sendable {
   let network: NodeNetwork
   let logger: Logger
 
-  /// Writes all three, without the container's address.
+  /// Writes all three files. `hosts` lacks the container's address until `writeHosts` adds it.
   func write(for container: TaskContainer, hostname: String) throws {
     let mode = container.task.spec.network
     let resolver =
@@ -29,7 +29,7 @@ struct NameFiles: Sendable {
     try customized(files, for: container).writeHosts(to: directories.path(container.id))
   }
 
-  /// Gives all containers the name servers that the node has now. Cheap when those are the same.
+  /// Updates each container's `resolv.conf` to the node's current name servers. This is cheap when nothing has changed.
   func renewNameServers() {
     let (own, bridged, routed) = (
       HostFiles.nodeResolver(), resolverText(isInClusterNetwork: false), resolverText(isInClusterNetwork: true)
@@ -42,13 +42,13 @@ struct NameFiles: Sendable {
         let text = hasNamespace
           ? addresses[id].map({ network.configuration.subnet.contains($0) ? bridged : routed }) : own
       else { continue }
-      // A node that has none for a moment takes none away.
+      // If the node has no name server for a moment, the containers keep theirs.
       guard ResolverConfiguration.hasNameServer(text) else { continue }
       do {
         guard try HostFiles.renew(resolver: text, in: directories.path(id)) else { continue }
         logger.info("container.new-name-servers", metadata: ["container": "\(id)"])
       } catch {
-        // Tried again in a few seconds, and again.
+        // The next call retries in a few seconds, so this is logged only at debug level.
         logger.debug("container.old-name-servers", metadata: ["container": "\(id)", "error": "\(error)"])
       }
     }

@@ -3,15 +3,16 @@ package import HostNetwork
 package import Logging
 import NIOConcurrencyHelpers
 
-/// Gives each container its network namespace, address and name files, and leads published ports and virtual IPs to it.
+/// Gives each container its network namespace, address and name files, and routes published ports and virtual IPs to
+/// it.
 package struct NetworkReconciler: NodeReconciler {
   package struct Configuration: Sendable {
-    /// Has the `hosts`, `hostname` and `resolv.conf` of each container.
+    /// The directory for each container's `hosts`, `hostname` and `resolv.conf`.
     package var filesDirectory: String
     package var node: NodeID
-    /// How often containers get the node's name servers, should those have changed; nil for never.
+    /// The interval between checks for changes of the node's name servers; nil for never.
     package var namesInterval: Duration? = .seconds(5)
-    /// How often it is looked whether a firewall has cut containers off; nil for never.
+    /// The interval between checks whether a host firewall has cut containers off; nil for never.
     package var firewallInterval: Duration? = .seconds(30)
     /// How often links, routes, reserved ports and silent peers are checked; nil for never.
     package var upkeepInterval: Duration? = .seconds(5)
@@ -22,10 +23,10 @@ package struct NetworkReconciler: NodeReconciler {
     }
   }
 
-  /// For requests that were on their way when the container was taken out of service.
+  /// How long a container keeps running after it was taken out of service, so that requests in flight can finish.
   private static let drainTime = Duration.milliseconds(500)
-  /// For a proxy to hear that a task stops: Traefik polls at best once a second, and waits up to two more between
-  /// changes.
+  /// How long a lingering task keeps running, so that a proxy can notice that it stops. Traefik polls at best once a
+  /// second, and waits up to two more between changes.
   private static let lingerTime = Duration.seconds(5)
 
   /// Nil for a node without a cluster network.
@@ -37,7 +38,7 @@ package struct NetworkReconciler: NodeReconciler {
   private let logger: Logger
   /// The containers whose ports were published while their process started.
   private let publishedEarly = NIOLockedValueBox<Set<String>>([])
-  /// Ends with the first sweep, which completes the node's recovery.
+  /// A stream that finishes with the first sweep, which completes the node's recovery.
   private let recovery = AsyncStream<Never>.makeStream()
 
   package init(
@@ -58,11 +59,12 @@ package struct NetworkReconciler: NodeReconciler {
   package func run() async {
     await withDiscardingTaskGroup { group in
       if let cluster { group.addTask { await cluster.run() } }
-      // Before that, the published ports are not known, and a repair would remove them.
+      // Wait for recovery. Until then the published ports are unknown, and a repair would remove them.
       for await _ in recovery.stream {}
       if Task.isCancelled { return }
       if let interval = configuration.namesInterval {
-        // After a power cut the node is up, with its containers, before its router is and tells it whom to ask.
+        // Run at once and repeatedly: after a power cut, the node and its containers may be up before the router that
+        // tells it its name servers.
         group.addTask { repeat { files.renewNameServers() } while (try? await clock.sleep(for: interval)) != nil }
       }
       if let interval = configuration.firewallInterval {
@@ -114,11 +116,13 @@ package struct NetworkReconciler: NodeReconciler {
       try files.write(for: container, hostname: hostname)
       return try await create(inputs)
     }
-    // Only the namespace and the files must exist before the process is made; its address may follow while runc works.
+    // Only the namespace and the files must exist before the process is created. The address is set up concurrently,
+    // while runc works.
     try await network.makeNamespace(container.id)
     await network.firewall.reservePorts(of: container.task, for: container.id)
     async let connected = connect(container, progress: request.progress)
-    // After the namespace: `renewNameServers` takes files without one for those of a container with the node's network.
+    // Write the files after the namespace exists: `renewNameServers` assumes that a container with files but no
+    // namespace uses the host's network.
     try files.write(for: container, hostname: hostname)
     logger.trace("container.files-made", metadata: ["container": "\(container.id)"])
     var created = try await create(inputs)
@@ -135,7 +139,8 @@ package struct NetworkReconciler: NodeReconciler {
     let wasPublishedEarly = publishedEarly.withLockedValue { $0.remove(container.id) != nil }
     switch stage {
     case .starting:
-      // A port that no task serves yet refuses connections either way. One that is served must wait for the process.
+      // Publish early if no other task serves these ports, since connections are refused either way. Ports that another
+      // task serves must wait until this process runs.
       guard try await network.firewall.publishFirst(container.id, address: address, ports: ports) else { return }
       publishedEarly.withLockedValue { _ = $0.insert(container.id) }
     case .serving:
@@ -147,11 +152,12 @@ package struct NetworkReconciler: NodeReconciler {
     case .notServing:
       let hadPorts = try await network.firewall.withdraw(container.id)
       try await cluster?.withdraw(container.id)
-      // Clients that never pause would go on sending to it. One that is stopped is still to answer them for a moment.
+      // Forget the UDP flows, or a client that never pauses would keep sending to this container. `.stopping` keeps
+      // them, because the container should still answer for a moment.
       if hadPorts, ports.contains(where: { $0.transport == .udp }) { await UDPFlows.forget(to: address) }
     case .stopping:
       do { try await drain(container) } catch  where !Task.isCancelled {
-        // Its removal tries that again.
+        // The `.removing` stage withdraws the container again.
         logger.warning("network.withdraw-failed", metadata: ["container": "\(container.id)", "error": "\(error)"])
       }
     case .removing:
@@ -207,8 +213,8 @@ package struct NetworkReconciler: NodeReconciler {
 
   private func drain(_ container: TaskContainer) async throws {
     let hadPorts = try await network.firewall.withdraw(container.id)
-    // Peers keep a last backend that the managers still count on, so only a stop that those asked for is worth the
-    // wait.
+    // Peers keep a service's last backend while the managers still want it to run. So wait patiently only for a stop
+    // that the managers asked for.
     let wasServing = try await cluster?.drain(container.id, isPatient: !container.task.isMeantToRun) == true
     if hadPorts || wasServing { try await Task.sleep(for: container.task.lingers ? Self.lingerTime : Self.drainTime) }
   }
@@ -220,9 +226,9 @@ package struct NetworkReconciler: NodeReconciler {
     await cluster?.tick(linksWereRepaired: wereRepaired)
   }
 
-  /// Undoes what a firewall that was started or reloaded has done to containers. Cheap when there was none.
+  /// Restores the containers' connectivity after a host firewall was started or reloaded. This is cheap otherwise.
   private func reopenFirewall() async {
-    // The next sweep does the same, and says louder what is wrong.
+    // Debug level is enough: the next sweep does the same, and reports a failure more prominently.
     do { try await network.firewall.reopen() } catch {
       logger.debug("network.not-reopened", metadata: ["error": "\(error)"])
     }
@@ -230,6 +236,7 @@ package struct NetworkReconciler: NodeReconciler {
 }
 
 extension TaskSpec {
-  /// Those that have to be led to the container. With the host's network it listens on them itself.
+  /// The published ports that must be forwarded to the container. With the host's network there are none, since it
+  /// listens on them itself.
   var bridgedPorts: [PublishedPort] { network == .host ? [] : ports }
 }

@@ -2,7 +2,7 @@ package import ClusterModel
 import Containerd
 import VolumeStorage
 
-/// What a manager may ask of this node beyond assignments.
+/// Performs the requests that a manager sends outside the desired state, such as logs, exec, images and volumes.
 package struct WorkerOperations: NodeOperations {
   let agent: Agent
   let runtime: ContainerdRuntime
@@ -60,7 +60,7 @@ package struct WorkerOperations: NodeOperations {
         .failedPrecondition, "Task \(task) is not running (it is \(container.state)); see 'warren task inspect \(task)'"
       )
     }
-    // Told at once, not after the time that starting a command may take.
+    // Check containerd first, so that a hang is reported in 5 s and not after the timeout for starting a command.
     _ = try await runtime.version(within: .seconds(5))
     return try await runtime.containerStore.exec(in: container.id, command, input: input)
   }
@@ -122,7 +122,7 @@ package struct WorkerOperations: NodeOperations {
     return await [machine] + agent.runningTasks.compactMap(usage(of:))
   }
 
-  /// Nil for a task that does not run.
+  /// Returns the task's resource usage, or nil if it is not running.
   package func usage(ofTask id: TaskID) async -> ResourceUsage? {
     await agent.runningTasks.first { $0.id == id }.flatMap(usage(of:))
   }
@@ -198,7 +198,7 @@ package struct WorkerOperations: NodeOperations {
     try await volumes.directories.setSyncBase(base, of: data)
   }
 
-  /// Of every container, and of every task that is about to have one.
+  /// Returns the images of all containers, and of all tasks on this node, which may be about to get one.
   private func imagesInUse() async throws -> Set<String> {
     try await runtime.imagesInUse().union(await agent.images)
   }

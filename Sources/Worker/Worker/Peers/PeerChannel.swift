@@ -5,22 +5,22 @@ package import Logging
 import NIOConcurrencyHelpers
 import Sockets
 
-/// Connects the two nodes of a standby group inside the WireGuard mesh, from the journal alone.
+/// Connects the two nodes of a standby group inside the WireGuard mesh. It needs only journaled state, and no manager.
 ///
-/// It listens only while the node has a plan, and only to the addresses of other nodes.
+/// It listens only while the node has a standby plan, and accepts connections only from the addresses of other nodes.
 package final class PeerChannel: NodeReconciler {
   typealias Handler = @Sendable (_ group: String, _ from: NodeID, PeerConnection) async throws -> Void
 
   private struct State {
     var keys: [String: [UInt8]] = [:]
-    /// By the id of their network record.
+    /// The mesh peers, by the id of their network record.
     var peers: [String: MeshPeer] = [:]
     var handlers: [PeerHandshake.Purpose: Handler] = [:]
     var handshakes: [NodeID: Int] = [:]
   }
 
   private static let timeoutSeconds = 5
-  /// From one node at a time.
+  /// The most concurrent handshakes from one node.
   private static let mostHandshakes = 128
   private static let mostRequestBytes = 64 << 10
 
@@ -68,7 +68,8 @@ package final class PeerChannel: NodeReconciler {
     return try await connection.receive(atMost: Self.mostRequestBytes)
   }
 
-  /// Answers every node that has the key of one of this node's plans, whatever its role.
+  /// Sets the handler for `request`. Any node that has the key of one of this node's plans is answered, whatever its
+  /// role in the group.
   package func answerRequests(_ answer: @escaping @Sendable (_ group: String, _ bytes: [UInt8]) async -> [UInt8]) {
     serve(.request) { group, _, connection in
       let request = try await connection.receive(atMost: Self.mostRequestBytes)
@@ -80,7 +81,8 @@ package final class PeerChannel: NodeReconciler {
     state.withLockedValue { $0.handlers[purpose] = handler }
   }
 
-  /// - Throws: `unavailable`.
+  /// Opens an authenticated connection to the peer.
+  /// - Throws: `unavailable` when the peer cannot be reached or refuses the key.
   func connect(
     to peer: NodeID, in plan: StandbyPlan, for purpose: PeerHandshake.Purpose
   ) async throws -> PeerConnection {

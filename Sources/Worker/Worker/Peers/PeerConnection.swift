@@ -11,7 +11,7 @@ final class PeerConnection: Sendable {
   static let mostFrameBytes = 32 << 20
 
   let socket: Socket
-  /// For messages.
+  /// The peer's address, for error messages.
   private let peer: String
   private let writing = NIOLock()
 
@@ -42,7 +42,7 @@ final class PeerConnection: Sendable {
     }
   }
 
-  /// Each call has a thread of its own, so a lease never waits behind a copy.
+  /// Runs a blocking socket call on a thread of its own, so that a lease request never waits behind a copy.
   private func blocking<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
     do { return try await onOwnThread(work) } catch let error as SystemError {
       let reason = error.code == EAGAIN || error.code == EINPROGRESS ? "timed out" : error.description.lowercased()

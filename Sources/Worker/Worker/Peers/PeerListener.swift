@@ -10,12 +10,12 @@ enum PeerListener {
     var source: IPv4Address
   }
 
-  /// It listens until the reader of the stream is cancelled.
+  /// Returns the accepted connections. The socket listens until the stream's reader is cancelled.
   static func arrivals(at address: RawAddress) throws -> AsyncStream<Arrival> {
     let listener = try Socket(AF_INET, .stream)
     if fchown(listener.descriptor, PeerPort.owner, gid_t.max) == 0 { listener.set(SO_REUSEPORT, to: Int32(1)) }
     listener.set(SO_REUSEADDR, to: Int32(1))
-    // After a boot, the journal is read before the node has its address.
+    // After a boot the journal is read before the node has its address, so allow binding to one that is not there yet.
     listener.set(IP_FREEBIND, level: Int32(IPPROTO_IP), to: Int32(1))
     try listener.bind(to: address)
     try listener.listen()

@@ -1,18 +1,18 @@
 package import ClusterModel
 package import Logging
 
-/// Yields Warren's own ports while tasks publish them, and takes them back afterwards.
+/// Moves Warren's own listeners to their second ports while tasks publish the default ones, and back afterwards.
 package actor OwnPortReconciler: NodeReconciler {
   /// Asks the leader whether the other nodes reach the second port. `failedPrecondition` is a refusal; any other error
   /// means that there is no answer yet.
   package typealias Check = @Sendable (OwnPort) async throws -> Void
 
-  /// Long enough for a task's replacement to arrive.
+  /// The wait before a port is taken back, long enough for a task's replacement to arrive.
   static let takeBackDelay = Duration.seconds(3)
   static let retryDelay = Duration.seconds(10)
   static let reconnectDelay = Duration.seconds(1)
 
-  /// One element whenever a port was yielded or taken back.
+  /// Yields an element whenever a port was given up or taken back.
   package nonisolated var changes: AsyncStream<Void> { changed.stream }
 
   private let holders: [any PortHolder]
@@ -26,7 +26,7 @@ package actor OwnPortReconciler: NodeReconciler {
   /// Why the last attempt to yield or to take back has failed.
   private var problems: [OwnPort.Use: WarrenError] = [:]
   private var wakeUps: [ChangeSignal] = []
-  /// Until then a container that is not known yet may have a port.
+  /// Whether the running containers are known. No port moves before that, since an unknown container may publish it.
   private var isRestored = false
 
   package init(
@@ -44,7 +44,7 @@ package actor OwnPortReconciler: NodeReconciler {
       try await holder.move(port)
       yielded[port.use] = port
     }
-    // After a demotion, or with an address that is now set by a flag.
+    // Drop recorded ports that no longer have a holder, as after a demotion or when a flag now sets the address.
     if yielded.count != recorded.count { try? record.write(Array(yielded.values)) }
   }
 
@@ -109,7 +109,7 @@ package actor OwnPortReconciler: NodeReconciler {
     }
   }
 
-  /// The only place where this holder is moved, so that moves never overlap.
+  /// Moves the holder's port as the demand changes. Nothing else moves it after startup, so moves never overlap.
   private func follow(_ holder: any PortHolder) async {
     let wakeUp = ChangeSignal()
     wakeUps.append(wakeUp)
@@ -143,7 +143,7 @@ package actor OwnPortReconciler: NodeReconciler {
     if demand.wants(port) { return }
     var returned = port
     returned.isYielded = false
-    // First, so that a container that is prepared meanwhile waits for the next yield.
+    // Clear the entry before the move, so that a container that is prepared meanwhile waits for the next yield.
     yielded[port.use] = nil
     do { try await holder.move(returned) } catch {
       yielded[port.use] = port

@@ -4,7 +4,8 @@ import ClusterModel
 struct PortDemand {
   private var tasks: [TaskID: [PublishedPort]] = [:]
   private var endpoints: [NetworkRecord.ID: [PublishedPort]] = [:]
-  /// A container outlives its task's assignment while it stops, and may run without one after the journal was lost.
+  /// The ports of each container, by its id. They are tracked apart from tasks, because a container outlives its
+  /// assignment while it stops, and may run without one after the journal was lost.
   var containers: [String: [PublishedPort]] = [:]
 
   mutating func apply(_ state: Assignment) {

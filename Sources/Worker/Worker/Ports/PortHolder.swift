@@ -5,9 +5,9 @@ package import Listeners
 /// A part of the daemon that listens on a port which it can yield.
 package protocol PortHolder: Sendable {
   var use: OwnPort.Use { get }
-  /// Its ports while it has not yielded. Nil when it cannot yield.
+  /// The holder's default and second ports; nil when it cannot yield.
   var ownPort: OwnPort? { get async }
-  /// Frees the first port or takes it, as `isYielded` says.
+  /// Releases the default port if `port.isYielded` is set, and otherwise listens on it again.
   func move(_ port: OwnPort) async throws
 }
 

@@ -2,13 +2,13 @@ package import ClusterModel
 package import HostNetwork
 import Listeners
 
-/// Tries the second ports of other nodes for the leader.
+/// Checks, on the leader's request, whether this node can reach the second ports of other nodes.
 package struct PortProber: Sendable {
   private let node: NodeID
   private let mesh: Mesh?
   private let seedHosts: [String]
 
-  /// - Parameter seeds: `host:port` of the managers that this node was told of.
+  /// - Parameter seeds: the managers that this node was started with, as `host:port`.
   package init(node: NodeID, mesh: Mesh?, seeds: [String] = []) {
     self.node = node
     self.mesh = mesh

@@ -2,7 +2,8 @@ package import ClusterModel
 import ClusterSecurity
 import FoundationEssentials
 
-/// The ports that a node has yielded. A daemon that starts leaves them alone, and needs no manager to know that.
+/// The file that lists the ports which this node has yielded, so that a starting daemon avoids them without asking a
+/// manager.
 package struct YieldRecord: Sendable {
   private let directory: String
   private var file: PrivateFile { PrivateFile("\(directory)/yielded-ports.json") }

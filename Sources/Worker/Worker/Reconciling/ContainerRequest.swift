@@ -1,7 +1,7 @@
 /// A container that is about to be created.
 package struct ContainerRequest: Sendable {
   package var container: TaskContainer
-  /// What the reconcilers before this one have prepared.
+  /// The inputs that earlier reconcilers have prepared.
   package var inputs = ContainerInputs()
   /// Reports what the task waits for. An empty text clears it.
   package var progress: @Sendable (String) -> Void

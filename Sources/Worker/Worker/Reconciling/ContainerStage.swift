@@ -1,13 +1,13 @@
 /// A step in the life of a container, between `prepare` and `release`.
 package enum ContainerStage: Sendable {
-  /// Its process is being started at this moment, and will serve at once. Skipped by one that must first become ready.
+  /// The process is being started, and will serve at once. A container that must first become ready skips this stage.
   case starting
-  /// It runs and takes new connections.
+  /// The container runs and takes new connections.
   case serving
-  /// It is not ready, is a standby, or has exited.
+  /// The container is not ready, is held out of service (`ClusterTask.isStandby`), or has exited.
   case notServing
-  /// It is about to get its stop signal.
+  /// The container is about to get its stop signal.
   case stopping
-  /// It is about to be deleted. It may never have existed.
+  /// The container is about to be deleted. Its creation may have failed, so it may not exist.
   case removing
 }

@@ -1,6 +1,6 @@
 import Containerd
 
-/// Limits how many containers the reconcilers after it, and the runtime, work on at the same time.
+/// Limits how many containers are created concurrently. The limit covers the later reconcilers and the runtime.
 struct CreationLimit: NodeReconciler {
   private let gate: Gate
 

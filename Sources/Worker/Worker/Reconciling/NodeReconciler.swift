@@ -1,27 +1,28 @@
 package import ClusterModel
 
-/// Keeps one kind of state on the node, and gives containers their part of it.
+/// Maintains one kind of state on the node, such as secrets or volumes, and provides containers with their part of it.
 ///
-/// The agent calls `take` with the journal's contents, starts `run`, and calls `restore` and `sweep`. Only then does it
-/// call the methods for single containers. The daemon may be killed at any point, so every call must be safe to repeat.
-/// Each method does nothing by default.
+/// At startup the agent calls `take` with the journal's contents, starts `run`, and calls `restore` and `sweep`. Only
+/// then does it call the methods for single containers. The daemon may be killed at any point, so every call must be
+/// idempotent. Each method does nothing by default.
 package protocol NodeReconciler: Sendable {
-  /// Takes the journaled state: the journal's contents at the start, then each assignment after it was written there.
+  /// Receives the desired state: the journal's contents at startup, then each assignment after the journal has had it.
   ///
-  /// The first call is never complete, because the journal may have been lost. A change arrives before the tasks that
-  /// need it are prepared. Later assignments wait for this call, so slow work belongs in `run`.
+  /// The first state is never marked complete, because the journal may have been lost. A change arrives before the
+  /// tasks that need it are prepared. Later assignments wait for this call, so slow work belongs in `run`.
   func take(_ state: Assignment) async
 
   /// Does background work until it is cancelled. Running containers must not depend on it: they outlive the daemon.
   func run() async
 
-  /// Adopts the containers that an earlier daemon left running. Repeated until it succeeds.
-  /// - Returns: the ids of those that cannot go on. They are killed, and their restart policy decides.
+  /// Adopts the containers that an earlier daemon left running. The agent retries this until it succeeds.
+  /// - Returns: the ids of the containers that cannot keep running. They are killed, and their restart policy applies.
   func restore(_ running: [AdoptedContainer]) async throws -> Set<String>
 
-  /// Prepares what the container needs, and calls `create` once with the request's inputs and its own.
+  /// Prepares what the container needs, and calls `create` once with the request's inputs plus its own.
   ///
-  /// What is needed only during `create` is undone before this returns or throws. The rest is undone by `release`.
+  /// Resources that are needed only during `create` must be freed before this returns or throws. `release` frees the
+  /// rest.
   func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer
 
   /// Follows a container through its life. The container's next step waits for this call.
@@ -32,17 +33,18 @@ package protocol NodeReconciler: Sendable {
   /// Also called when `prepare` failed, was never reached, or ran in an earlier daemon.
   func release(_ containerID: String) async throws
 
-  /// Removes what belongs to no wanted container.
-  /// - Parameter wanted: call it after listing what exists, so that what is made meanwhile is not taken for a leftover.
+  /// Removes state that belongs to no wanted container.
+  /// - Parameter wanted: call it after listing what exists, so that state created meanwhile is not taken for a
+  ///   leftover.
   func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws
 
-  /// The login for an image's registry, if it keeps one.
+  /// Returns the login for an image's registry, if this reconciler has one.
   func login(for image: String) async -> RegistryLogin?
 
   /// Adds what the managers need to know about this node.
   func describe(_ node: NodeDescription) async -> NodeDescription
 
-  /// The machine is shutting down, and its containers have stopped. The network is still up.
+  /// Called when the machine is shutting down, after its containers have stopped. The network is still up.
   func shutDown() async
 
   /// Cleans up a node that has left the cluster, after its last container is gone.

@@ -1,6 +1,6 @@
 import NIOConcurrencyHelpers
 
-/// Runs the work on each group one job at a time.
+/// Serializes the jobs of each standby group. A new job cancels the earlier ones that are preemptible.
 final class GroupJobs: Sendable {
   private struct Job {
     var number: Int
@@ -23,7 +23,7 @@ final class GroupJobs: Sendable {
     for job in state.withLockedValue({ $0.jobs[group] ?? [] }) where job.isPreemptible { job.cancel() }
   }
 
-  /// Preempts the group's jobs, and starts when all have ended.
+  /// Cancels the group's preemptible jobs, and runs `work` when all earlier jobs have ended.
   func run<Value: Sendable>(
     _ group: String, isPreemptible: Bool, _ work: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {

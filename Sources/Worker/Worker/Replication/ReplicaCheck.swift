@@ -2,13 +2,14 @@ import ClusterModel
 import Foundation
 import VolumeStorage
 
-/// Compares what the primary has sent with what has arrived, by digests that each node computes of its own files.
+/// Verifies a transfer by comparing digests that the primary and the receiver each compute from their own files.
 struct ReplicaCheck: Sendable {
-  /// The copy was not committed. The next one sends these files again.
+  /// The files that differ. The copy was not committed, and the next one sends them again.
   struct Difference: Error {
     var names: [String] = []
     var fingerprints: Set<UInt64> = []
-    /// The files that are wrong on the primary's disk, while the copy has what its services still read.
+    /// Files that are corrupt on the primary's disk but correct in its page cache, from which both the services and the
+    /// copy have read them.
     var namesOnlyOnDisk: [String] = []
 
     var error: WarrenError {
@@ -23,9 +24,9 @@ struct ReplicaCheck: Sendable {
 
   let link: ReplicationLink
   let store: ReplicaStore
-  /// The data behind the trees that are point-in-time copies.
+  /// The live data from which the sent trees were copied, by data id. Empty when the live data itself is sent.
   let originals: [String: OriginalData]
-  /// No container writes to the originals.
+  /// Whether the originals have no writers.
   let isAtRest: Bool
 
   func compare(
@@ -46,7 +47,8 @@ struct ReplicaCheck: Sendable {
     var outvoted: [Data] = []
     for (index, check) in batch.checks.enumerated() {
       guard own[index] != theirs[index] || miscopied.contains(check.path) else { continue }
-      // Both copies were once found equal to a file that nothing has written to since.
+      // Both copies agree, and once matched an original that has not been written since. So the original is probably
+      // what is damaged, and the copy's version is saved to the trash.
       let isOutvoted = batch.isUnchanged && own[index] == theirs[index]
       if isOutvoted { outvoted.append(check.path) }
       found.names.append(tree.name(of: check.path) + (isOutvoted ? Self.onPrimary : ""))

@@ -2,7 +2,7 @@ import ClusterModel
 import Logging
 import VolumeStorage
 
-/// The primary's side of a node: it sends copies on their schedule and on request, and remembers how they went.
+/// The primary's side of replication: it sends copies on their schedule and on request, and records the results.
 actor ReplicaFeeder {
   typealias MakeSender = @Sendable (StandbyPlan, @escaping FetchReport) -> ReplicaSender
 
@@ -10,22 +10,24 @@ actor ReplicaFeeder {
     var plan: StandbyPlan
     var status: ReplicaStatus
     var schedule = ReplicationSchedule()
-    /// The receiver's files came from the data itself, so a final copy from there has least to compare.
+    /// Whether the last transfer read the live data, not a point-in-time copy. A final transfer from the same source
+    /// then has the least to compare.
     var wasSentLive = false
     var verification: VerificationLog
-    /// Of the data at the last copy; nil before this daemon has made one.
+    /// The size of the data at the last copy; nil until this daemon has made one.
     var sizeBytes: Int64?
     var hasLocalCopy = false
   }
 
-  /// For the plan to arrive on both nodes, and for their tunnel to open.
+  /// How long a request is retried, so that the plan can arrive on both nodes and their tunnel can open.
   private static let requestWait = Duration.seconds(10)
   private static let pollInterval = Duration.milliseconds(200)
   private static let mostLivePasses = 4
-  /// With the writers stopped there is usually nothing to freeze, and the last pass may take its time.
+  /// The freeze limit of a final copy. It can be long, because the writers have stopped and there is usually nothing to
+  /// freeze.
   private static let finalFreeze = Duration.seconds(600)
   private static let shutdownLimit = Duration.seconds(180)
-  /// What one copy compares of the unchanged files: on the schedule, and on request.
+  /// How many bytes of unchanged files one copy verifies: a scheduled copy, and a requested one.
   private static let idleSliceBytes: Int64 = 256 << 20
   private static let requestedSliceBytes: Int64 = 8 << 30
   private static let mostRepairs = 2
@@ -56,7 +58,8 @@ actor ReplicaFeeder {
     groups.values.filter { !$0.plan.isTemporary && !$0.plan.isPromoting && $0.plan.standbyNode != nil }
   }
 
-  /// - Parameter plans: those that name this node as the primary.
+  /// Updates the groups from their plans.
+  /// - Parameter plans: the plans that name this node as the primary.
   func follow(_ plans: [String: StandbyPlan]) {
     for (id, group) in groups where plans[id]?.continues(group.plan) != true {
       jobs.preempt(id)
@@ -68,7 +71,7 @@ actor ReplicaFeeder {
         ?? Group(
           plan: plan, status: ReplicaStatus(group: id),
           verification: store.verificationLog(of: id, subject: plan.replicaName))
-      // rsync keeps the limit that it was started with.
+      // A running rsync keeps the bandwidth limit that it was started with, so a new limit needs a new transfer.
       if plan.policy.bandwidth != group.plan.policy.bandwidth { jobs.preempt(id) }
       if plan.needsCopy(after: group.plan) { group.schedule = ReplicationSchedule() }
       group.plan = plan
@@ -86,13 +89,13 @@ actor ReplicaFeeder {
     let plan = group.plan
     groups[plan.id]?.verification.beginPassIfDue(now: .now)
     let options = ReplicaSender.Options(slice: slice(of: plan, bytes: Self.idleSliceBytes), isIdle: true)
-    // A failure is in the group's status.
+    // `send` records a failure in the group's status.
     _ = try? await jobs.run(plan.id, isPreemptible: true) {
       try await self.send(plan, .copy(maxFreeze: plan.policy.maxFreeze), options) { _, _ in }
     }
   }
 
-  /// Notes the data whose file system takes no writes, so that the leader can fail it over.
+  /// Records which data is on a file system that no longer accepts writes, so that the leader can fail it over.
   func checkDisks() async {
     for plan in groups.values.map(\.plan) where !plan.isTemporary {
       var unwritable: Set<String> = []
@@ -103,7 +106,7 @@ actor ReplicaFeeder {
     }
   }
 
-  /// Removes the point-in-time copies whose room the services need, or these further bytes.
+  /// Removes local point-in-time copies where the disk is too full for the services, or for `extraBytes` more.
   func giveWay(toBytes extraBytes: Int64) async {
     for group in scheduled where group.hasLocalCopy {
       guard store.isShort(withCopyOf: group.sizeBytes ?? 0, extraBytes: extraBytes) else { continue }
@@ -154,7 +157,8 @@ actor ReplicaFeeder {
     throw WarrenError(.unavailable, "the volume's node does not know this copy yet; try again")
   }
 
-  /// Makes a whole pass. Each slice is a copy of its own, so the standby stays young meanwhile.
+  /// Verifies the whole replica, slice by slice. Each slice is part of a normal copy, so the standby stays current
+  /// meanwhile.
   private func verify(_ request: ReplicaSync, _ report: @escaping FetchReport) async throws {
     await record(in: try group(for: request).plan) { $0.beginPass(now: .now) }
     var repairs = 0
@@ -175,7 +179,7 @@ actor ReplicaFeeder {
     throw WarrenError(.unimplemented, "the standby's node cannot compare files; upgrade Warren there")
   }
 
-  /// Nil also before the first copy, which tells the size.
+  /// Returns the next slice of unchanged files to verify. Nil if none is due, or if no copy has measured the data yet.
   private func slice(of plan: StandbyPlan, bytes: Int64) -> Range<Double>? {
     guard let group = groups[plan.id], let size = group.sizeBytes else { return nil }
     return group.verification.slice(ofAbout: bytes, of: size, every: plan.policy.interval)
@@ -204,7 +208,7 @@ actor ReplicaFeeder {
     return true
   }
 
-  /// Repeats while each pass has at most half as much to do as the last.
+  /// Sends the live data repeatedly, as long as each pass has at most half as much to do as the previous one.
   private func sendLive(_ plan: StandbyPlan, _ report: @escaping FetchReport) async throws {
     var last = Int64.max
     for _ in 0..<Self.mostLivePasses {
@@ -262,7 +266,7 @@ actor ReplicaFeeder {
 
   private func noteProgress(_ progress: ReplicaStatus.Progress, of id: String, by method: ReplicaSender.Method) {
     groups[id]?.status.progress = progress
-    // A first copy may take hours, and has to give way meanwhile too.
+    // Record the local copy now: a first transfer may take hours, and `giveWay` must be able to remove it meanwhile.
     guard case .copy = method, let group = groups[id] else { return }
     groups[id]?.hasLocalCopy = true
     groups[id]?.sizeBytes = group.sizeBytes ?? progress.totalBytes

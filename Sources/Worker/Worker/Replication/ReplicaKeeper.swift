@@ -2,15 +2,16 @@ import ClusterModel
 import Logging
 import VolumeStorage
 
-/// The receiving side of a node: it takes copies, promotes replicas, and retires those that have no plan any more.
+/// The standby's side of replication: it receives copies, promotes replicas, and retires those that have lost their
+/// plan.
 actor ReplicaKeeper {
   private let store: ReplicaStore
   private let logger: Logger
   private let jobs = GroupJobs()
-  /// Those that name this node as the standby's, or as its former one.
+  /// The plans that name this node as the current or the former standby's node.
   private var plans: [String: StandbyPlan] = [:]
   private var connections: [String: AsyncStream<PeerConnection>.Continuation] = [:]
-  /// The groups whose replica is on a file system that takes no writes.
+  /// The groups whose replica is on a file system that no longer accepts writes.
   private var unwritable: Set<String> = []
 
   init(store: ReplicaStore, logger: Logger) {
@@ -39,7 +40,8 @@ actor ReplicaKeeper {
   }
 
   func promote(_ promotion: ReplicaPromotion) async throws -> Replica {
-    // Only a failover without the primary may lose data, and the leader has had that confirmed.
+    // A member without a copy may start empty only in a failover without the primary. The leader has had that loss of
+    // data confirmed.
     let allowsEmpty = plans[promotion.group]?.isPromoting == true
     let replica = try await jobs.run(promotion.group, isPreemptible: false) { [store] in
       try await store.directory(of: promotion.group).promote(promotion, allowsEmpty: allowsEmpty, now: .now)
@@ -48,7 +50,8 @@ actor ReplicaKeeper {
     return replica
   }
 
-  /// Only after a manager has sent all plans: the journal may have been lost.
+  /// Retires the replicas that have no plan. Call it only after a manager has sent all plans, because the journal may
+  /// have been lost.
   func retireUnplanned() async {
     for id in store.replicaGroups where plans[id] == nil {
       do { try await jobs.run(id, isPreemptible: false) { try await self.retire(id) } } catch {
@@ -58,7 +61,7 @@ actor ReplicaKeeper {
     }
   }
 
-  /// Removes the second trees whose room the services need, or these further bytes.
+  /// Removes replicas' second trees where the disk is too full for the services, or for `extraBytes` more.
   func giveWay(toBytes extraBytes: Int64) async {
     for id in plans.keys {
       guard let directory = try? store.directory(of: id), let size = directory.doubledBytes,
@@ -76,7 +79,7 @@ actor ReplicaKeeper {
       var answer = ReplicationMessage.done
       do {
         let begin = try await link.receive()
-        // Also here, so that a superseded primary cannot interrupt the present one.
+        // Check the plan before `jobs.run` too, so that a superseded primary cannot preempt the current one's transfer.
         _ = try await plan(of: group, admitting: begin, from: sender)
         try await jobs.run(group, isPreemptible: true) { try await self.receive(group, begin, from: sender, link) }
       } catch {

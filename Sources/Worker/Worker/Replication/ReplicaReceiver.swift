@@ -11,11 +11,12 @@ struct ReplicaReceiver: Sendable {
   /// The group's connections for rsync.
   let connections: AsyncStream<PeerConnection>
 
-  /// Starts after the message `begin`.
+  /// Receives the copy. The caller has already read the `begin` message.
   func run() async throws {
     try Rsync.requireProgram()
     let token = try await directory.begin(epoch: plan.epoch, keepsCopy: !plan.isTemporary, now: .now)
-    // The primary reads its data only after this, so the age is never too small, whatever its clock says.
+    // Take the time before answering. The primary reads its data only afterwards, so the replica's age is never
+    // understated, whatever the primary's clock says.
     let moment = NodeTime.now
     let hasSpare = directory.hasSpare
     try await link.send(.ready(token: token, checks: true))
@@ -66,7 +67,7 @@ struct ReplicaReceiver: Sendable {
     let ticket = UUID().uuidString
     try await link.send(.accepted(rsync: tree.rsync, ticket: ticket))
     for await connection in connections {
-      // It may be a late one of an earlier copy.
+      // Skip a connection with the wrong ticket: it may be a late one from an earlier copy.
       guard (try? await connection.receive(atMost: ticket.utf8.count)) == Array(ticket.utf8) else { continue }
       connection.socket.setTimeout(seconds: 0)
       defer { connection.socket.shutDown() }

@@ -6,11 +6,11 @@ import VolumeStorage
 /// Sends one copy of a group from its primary.
 struct ReplicaSender: Sendable {
   enum Method: Equatable {
-    /// From a point-in-time copy.
+    /// Send from a point-in-time copy.
     case copy(maxFreeze: Duration)
-    /// From the data while it is written to. That makes no replica, and only shortens the next copy.
+    /// Send from the data while it is being written. This yields no usable replica, and only shortens the next copy.
     case live
-    /// From the data, which has no writers.
+    /// Send from the data itself, whose writers have stopped.
     case stopped
   }
 
@@ -33,15 +33,15 @@ struct ReplicaSender: Sendable {
 
   /// How a copy is made, besides its method.
   struct Options: Sendable {
-    /// The part of the unchanged files that is compared too. See `VerificationLog`.
+    /// The fraction of the unchanged files that this copy also verifies. See `VerificationLog`.
     var slice: Range<Double>?
-    /// Nothing waits for that comparison.
+    /// Whether to verify at idle priority, because nothing waits for the result.
     var isIdle = false
-    /// The writers are stopped until it is done.
+    /// Whether this is the last copy, for which the writers are stopped.
     var isFinal = false
   }
 
-  /// What the receiver has answered to `begin`.
+  /// The state of one copy, once the receiver has answered `begin`.
   private struct Session: Sendable {
     let link: ReplicationLink
     let token: UInt64?
@@ -60,7 +60,7 @@ struct ReplicaSender: Sendable {
   let report: FetchReport
   var options = Options()
 
-  /// Nothing is frozen before the receiver has said that it is ready.
+  /// Sends the copy. No container is frozen until the receiver has said that it is ready.
   func send(_ method: Method) async throws -> Outcome {
     try Rsync.requireProgram()
     return try await ReplicationLink.run(over: try await connect(for: .replication)) { link in
@@ -89,7 +89,7 @@ struct ReplicaSender: Sendable {
     var originals: [String: OriginalData] = [:]
     for volume in plan.volumes {
       do { originals[volume.dataID] = try await source.locate(CopiedData(volume)) } catch let error as WarrenError {
-        // The plan may be old, so the receiver checks this too.
+        // Skip a volume that has never had data. The plan may be outdated, so the receiver checks this too.
         guard error.code == .dataLoss, !volume.hasData else { throw error }
       }
     }
@@ -136,7 +136,7 @@ struct ReplicaSender: Sendable {
     let isUnchanged = changed.isEmpty && fingerprints == sent
     let next = (isUnchanged ? token : nil) ?? UInt64.random(in: 0..<1 << 53)
     if !isUnchanged {
-      // Whatever becomes of this transfer, the files that it leaves alone are still equal.
+      // Reduce the index to the unchanged files first. They stay equal on both nodes even if this transfer fails.
       try await store.save(SentIndex(fingerprints.intersection(sent), token: next, or: token), of: plan.id)
     }
     let total = changed.values.map(\.changedBytes).reduce(0, &+)
@@ -152,7 +152,7 @@ struct ReplicaSender: Sendable {
     }
     let difference = try await compare(trees, scans, mayChange: method == .live, session.check)
     fingerprints.subtract(difference.fingerprints)
-    // Files in use may differ. They only count as changed again.
+    // In a live pass files are expected to differ. They simply count as changed in the next pass.
     if !difference.names.isEmpty, method != .live {
       try await store.save(SentIndex(fingerprints.intersection(sent), token: next, or: token), of: plan.id)
       throw difference
@@ -190,7 +190,7 @@ struct ReplicaSender: Sendable {
   ) async throws -> Bool {
     let first = try await runRsync(tree, id: id, scan, mayChange: mayChange, link, progress: progress)
     guard first.madeHoles else { return first.isComplete }
-    // That run may have left old bytes; see `Rsync.makesHoles`. This one compares the changed files again.
+    // The first run may have left old bytes; see `Rsync.makesHoles`. A second run compares the changed files again.
     return try await runRsync(tree, id: id, scan.withoutHoles, mayChange: mayChange, link) { _ in
       try await progress(scan.changedBytes)
     }.isComplete
@@ -218,7 +218,7 @@ struct ReplicaSender: Sendable {
       isComplete = try await rsync.send(
         tree, over: socket, mayChange: mayChange, bandwidth: bandwidth, progress: progress)
     } catch {
-      // If the receiver cut rsync off, its reason arrives meanwhile and ends the link.
+      // If the receiver cut rsync off, wait for its error message, which ends the link with a better reason.
       if (error as? WarrenError)?.code == .unavailable { try await Task.sleep(for: Self.reasonWait) }
       throw error
     }

@@ -2,8 +2,8 @@ import ClusterModel
 import Foundation
 import Sockets
 
-/// The connection that steers one copy. Both ends send empty frames while they work, so silence ends the copy at any
-/// step, however long that step may take.
+/// The control connection of one copy. Both ends send empty frames as heartbeats, so a silent peer is detected at any
+/// step, however long that step takes.
 struct ReplicationLink: Sendable {
   private static let heartbeat = Duration.seconds(3)
   private static let silenceSeconds = 20
@@ -51,7 +51,8 @@ struct ReplicationLink: Sendable {
     guard case .done = try await ask(message) else { throw ReplicationMessage.unexpected }
   }
 
-  /// - Returns: the failure that the other end reports.
+  /// Forwards incoming messages to `sink` until the link fails.
+  /// - Returns: the failure that the other end reports, or a protocol error.
   private static func read(
     _ connection: PeerConnection, into sink: AsyncStream<ReplicationMessage>.Continuation
   ) async throws -> WarrenError {

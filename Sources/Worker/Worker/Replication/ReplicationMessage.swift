@@ -9,7 +9,7 @@ import VolumeStorage
 /// `digests`. `commit` is last. All other messages are answered with `done`.
 enum ReplicationMessage: Codable, Sendable {
   case begin(epoch: UInt64, generation: UInt64, dataIDs: Set<String>)
-  /// For the token see `SentIndex`. A receiver of Warren 0.3.0 does not know `check`, and leaves `checks` out.
+  /// `SentIndex` explains the token. A receiver running Warren 0.3.0 does not know `check`, and omits `checks`.
   case ready(token: UInt64?, checks: Bool?)
   case volume(id: String, sizeBytes: Int64)
   case files(list: [ListedFile])
@@ -19,10 +19,11 @@ enum ReplicationMessage: Codable, Sendable {
   case check(id: String, request: DigestRequest, isUnchanged: Bool)
   case digests(list: [Data])
   case syncBase(id: String, base: FileTree)
-  /// The sizes are by data id, and leave out volumes that have had no data. Nil when the files show no single moment.
+  /// `sizes` is keyed by data id, and omits volumes that have never had data. It is nil after a live pass, whose files
+  /// are not from one point in time.
   case commit(sizes: [String: Int64]?, identities: [String: String], isFenced: Bool, token: UInt64)
   case done
-  /// From the receiver, in place of any answer.
+  /// Sent by the receiver in place of any answer.
   case failed(code: String, message: String)
 
   static var unexpected: WarrenError {

@@ -4,7 +4,7 @@ import VolumeStorage
 
 /// Keeps standbys up to date from the plans in the journal, so it needs no manager. See docs/design/copies.md.
 package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
-  /// One copy starts in each, so that the freezes of many groups do not compete.
+  /// At most one copy starts in each tick, so that the freezes of many groups do not compete.
   private static let tick = Duration.milliseconds(500)
   private static let diskCheckInterval = Duration.seconds(2)
 
@@ -19,7 +19,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   private var isWatchingDisks = false
   private var nextDiskCheck = Duration.zero
 
-  /// - Parameter isFenced: whether the writers of this plan need a lease.
+  /// - Parameter isFenced: returns whether the plan's writers are fenced; see `LeaseReconciler.isFenced`.
   package init(
     volumes: VolumeReconciler, source: any ReplicaSource, peers: PeerChannel, logger: Logger,
     isFenced: @escaping @Sendable (StandbyPlan) async -> Bool
@@ -77,7 +77,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     do { return try await keeper.promote(promotion) } catch { throw store.explain(error) }
   }
 
-  /// Removes the copies that standbys keep, as far as the services or these further bytes need their room.
+  /// Removes the extra copies that standbys keep, where the disk is too full for the services or for `extraBytes` more.
   package func giveWay(toBytes extraBytes: Int64) async {
     guard store.isShort(withCopyOf: .max, extraBytes: extraBytes) else { return }
     await feeder.giveWay(toBytes: extraBytes)

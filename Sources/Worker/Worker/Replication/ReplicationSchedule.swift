@@ -6,7 +6,7 @@ struct ReplicationSchedule {
     case copied
     /// Copied, but an automatic failover cannot use it yet.
     case unfenced
-    /// Another try costs little, because nothing is frozen until the receiver answers.
+    /// The receiver did not answer. A retry is cheap, because nothing is frozen until it does.
     case unreachable
     case failed
   }
@@ -19,7 +19,7 @@ struct ReplicationSchedule {
     switch result {
     case .copied:
       self = ReplicationSchedule()
-      // The pause lets the writers catch up, and a backup have its turn, when copies take longer than the interval.
+      // When copies take longer than the interval, the pause lets the writers catch up and a backup use the copy.
       due = max(start + interval, end + min(interval / 2, .seconds(10)))
     case .unreachable: due = end + min(unreachable.next(), interval)
     case .unfenced, .failed: due = end + min(costly.next(), interval)

@@ -4,10 +4,11 @@ import VolumeStorage
 extension StandbyPlan {
   var dataIDs: Set<String> { Set(volumes.map(\.dataID)) }
 
-  /// Changes with the replica that the primary sends to.
+  /// Identifies the replica that the primary sends to. It changes with the epoch, the standby's node or the members.
   var replicaName: String { "\(epoch) \(standbyNode ?? "") \(dataIDs.sorted().joined(separator: " "))" }
 
-  /// By data id: what the standby's node may have of each member from before the primary changed.
+  /// Where the standby's node may still have each member's data from before the primary changed, by data id. rsync then
+  /// sends only the differences.
   var seeds: [String: ReplicaSeed] {
     volumes.reduce(into: [:]) { seeds, volume in
       guard let former = group.formerMembers[volume.id] else { return }
@@ -15,7 +16,7 @@ extension StandbyPlan {
     }
   }
 
-  /// Whether the next copy should not wait for its time.
+  /// Whether the change from `old` makes a copy due at once.
   func needsCopy(after old: StandbyPlan) -> Bool {
     policy != old.policy || volumes.map(\.hasData) != old.volumes.map(\.hasData)
   }

@@ -9,7 +9,7 @@ struct SnapshotRestorer: Sendable {
   private let data: RestoredData
   private let standbys: ReplicationReconciler?
   private let copies: DataCopier
-  /// A new leader's call may arrive while the old one's is still ending.
+  /// The data ids that are being restored. A new leader's call may arrive while the old leader's is still ending.
   private let busy = NIOLockedValueBox<Set<String>>([])
 
   private static let pollInterval = Duration.milliseconds(200)
@@ -41,7 +41,7 @@ struct SnapshotRestorer: Sendable {
 
   func switchPath(_ id: String, _ step: PathSwitchStep, now: Timestamp) async throws -> String {
     try await exclusively(id) {
-      // The managers count a task as ended as soon as its node is down.
+      // Wait for old writers here, because the managers count a task as ended as soon as its node is down.
       while step == .install, let path = try data.path(of: id),
         try await activeTasks(onlyUnwanted: true).contains(where: {
           $0.spec.writtenPaths.contains(where: path.overlaps)
@@ -53,14 +53,15 @@ struct SnapshotRestorer: Sendable {
     }
   }
 
-  /// The services on this disk go on writing, so it must not be filled.
+  /// Restores the snapshot into `directory`. It fails rather than fill the disk, which running services still write to.
   private func download(
     _ fetch: SnapshotFetch, into directory: String, report: @escaping FetchReport
   ) async throws -> [String] {
     do {
       let restic = Restic(fetch.access, .volumes)
       let size = DiskSpace(of: directory)?.totalBytes ?? 0
-      // On a disk that is low, Warren would give up the trash and copies of standbys for a drill.
+      // A drill leaves a larger reserve. Otherwise the disk would count as low, and Warren would delete the trash and
+      // the standbys' copies for a mere drill.
       let reserve = Int64(fetch.isScratch ? min(size / 100 * 15, 10 << 30) : min(size / 50, 256 << 20))
       let room: @Sendable () -> Int64 = { Int64(clamping: DiskSpace(of: directory)?.freeBytes ?? .max) - reserve }
       let (total, holesAdvice) = try await need(of: fetch, in: restic, room: room())
@@ -83,18 +84,18 @@ struct SnapshotRestorer: Sendable {
         },
         { try await restic.restore(fetch.snapshot, into: directory, isPartial: fetch.isPartial) })
     } catch let error as WarrenError where [.unavailable, .conflict].contains(error.code) {
-      // The leader would take these for a lost session, and try again.
+      // Change the code, because the leader would take these two for a lost session and retry.
       throw WarrenError(.failedPrecondition, error.message)
     }
   }
 
-  /// The room that the snapshot's files need, and what to add to an error about that.
+  /// Returns the disk space that the snapshot's files need, and advice to append to an error about lack of space.
   private func need(
     of fetch: SnapshotFetch, in restic: Restic, room: Int64
   ) async throws -> (bytes: Int64, advice: String) {
     var size: Int64?
     do { size = max(try await restic.size(of: fetch.snapshot), 0) } catch let error as WarrenError {
-      // restic cannot add up a snapshot with a damaged directory.
+      // restic cannot compute the size of a snapshot with a damaged directory.
       guard fetch.isPartial, error.code == .dataLoss else { throw error }
     }
     if let size, size <= room { return (size, "") }

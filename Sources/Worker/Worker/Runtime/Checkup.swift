@@ -1,22 +1,28 @@
 import ClusterModel
 
-/// What the checks of one attempt of a task have found, and when they are due. Told of outcomes; knows no clock.
+/// The health of one attempt of a task, computed from its probes' outcomes, and the delay until each next probe. It
+/// reads no clock.
+///
+/// - A check passes on one success, and fails after `retries` counted failures in a row.
+/// - Until a check's first success, failures in its start period are ignored, and later ones count once per interval.
+/// - A failed readiness check takes the task out of service. A failed liveness check restarts the container.
+/// - The image's check, or one with `waitsForFirstSuccess`, restarts the container only after it has once succeeded.
 package struct Checkup: Sendable {
-  /// What a check decides.
+  /// The purpose of a check.
   package enum Role: Sendable, Hashable {
     case readiness
     case liveness
-    /// The image's check: until its first success the task is not ready, and a failure after that restarts it.
+    /// The image's `HEALTHCHECK`. The task is not ready until it first succeeds, and is restarted if it fails later.
     case image
   }
 
   private struct Findings: Sendable {
     let check: HealthCheck
     var hasSucceeded = false
-    /// Nil until that is decided.
+    /// Whether the check passes; nil until its first success, or until enough failures have counted.
     var isWell: Bool?
     var failures = 0
-    /// Before the first success, failures count from an interval after this on.
+    /// Until the first success, a failure counts only if it comes at least one interval after this time.
     var countedUntil: Timestamp
     var takenAt: Timestamp?
     var output = ""
@@ -24,11 +30,11 @@ package struct Checkup: Sendable {
 
   private var findings: [Role: Findings] = [:]
 
-  /// Nil when nothing of the task is checked.
+  /// Returns nil when the task has no checks.
   /// - Parameters:
-  ///   - task: with the check of its image in its status.
-  ///   - startedAt: when its process began to run.
-  ///   - health: what was known of it when the worker was started again.
+  ///   - task: the task, whose status holds its image's check.
+  ///   - startedAt: when its process started.
+  ///   - health: the journaled health from which to continue after a restart of the worker.
   init?(of task: ClusterTask, startedAt: Timestamp, continuing health: TaskHealth? = nil) {
     let checks = [(Role.readiness, task.spec.readiness), (.liveness, task.spec.liveness), (.image, task.imageCheck)]
     for (role, check) in checks {
@@ -59,8 +65,8 @@ package struct Checkup: Sendable {
     if role == .readiness, sharesProbe { take(outcome, of: .liveness, now: now) }
     guard var finding = findings[role] else { return }
     let passed = finding.takenAt.map { now - $0 } ?? .zero
-    // So much does not pass between two probes: the clock was set, as on boards that know the time only once they have
-    // a network.
+    // A negative or very long gap means that the wall clock was set, as on boards that learn the time from the network.
+    // Shift the deadline by the jump.
     if passed < .zero || passed > (pause(role) + finding.check.timeout) * 3 + .seconds(60) {
       finding.countedUntil = finding.countedUntil + passed
     }
@@ -76,7 +82,7 @@ package struct Checkup: Sendable {
     findings[role] = finding
   }
 
-  /// From one probe to the next.
+  /// Returns the delay between two probes of this role.
   func pause(_ role: Role) -> Duration {
     guard let finding = findings[role] else { return .zero }
     return finding.hasSucceeded ? finding.check.interval : min(finding.check.startInterval, finding.check.interval)
@@ -90,11 +96,12 @@ package struct Checkup: Sendable {
       state: state, isReady: isReady, output: roles.compactMap { findings[$0]?.output }.first { !$0.isEmpty } ?? "")
   }
 
-  /// Why the container has to be restarted; nil while it has not.
+  /// The output of the check that requires a restart of the container; nil if none does.
   var isDead: String? {
     for role in [Role.liveness, .image] {
       guard let finding = findings[role], finding.isWell == false else { continue }
-      // A database that is killed in its first import skips the rest of it at the next start.
+      // Some checks must succeed once before they can kill: a database that is killed during its first import skips the
+      // rest of the import at its next start.
       let isSpared = !finding.hasSucceeded && (role == .image || finding.check.waitsForFirstSuccess)
       if !isSpared { return finding.output }
     }

@@ -2,7 +2,7 @@ package import Containerd
 
 /// The image of a container that is about to be created.
 package struct ContainerImage: Sendable {
-  /// Runs `body` with the node's path of a directory of the image, or with nil if the image has none there.
+  /// Runs `body` with the host path of a directory in the image, or with nil if the image has no such directory.
   package typealias WithDirectory =
     @Sendable (_ path: String, _ body: @Sendable (String?) async throws -> Void) async throws -> Void
 

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// What the node's reconcilers prepared for a container. It may hold secrets, so it is never stored or logged.
+/// The inputs that the reconcilers prepared for a container. They may hold secrets, so they are never stored or logged.
 package struct ContainerInputs: Sendable {
   /// The network of a container, and the files that describe it.
   package struct Network: Sendable, Equatable {
@@ -12,24 +12,24 @@ package struct ContainerInputs: Sendable {
     package var markerFile: String?
   }
 
-  /// In addition to the task's own.
+  /// Mounts to add to those in the task's spec.
   package var mounts: [Mount] = []
-  /// The originals that this node has. They replace their copies among the mounts.
+  /// The originals, present on this node, of paths that travel as configs. Each is mounted instead of its copy.
   package var livePaths: [LivePath] = []
-  /// By the source of a bind mount: the mount point that the runtime is given instead.
+  /// For a bind mount's source, the mount point to give the runtime instead. See `VolumeMounter.withPinned`.
   package var pinnedSources: [String: String] = [:]
   /// The sources among `mounts` that are to belong to the container's user.
   package var filesOfUser: [String] = []
-  /// `KEY=VALUE`; these win over the task's own.
+  /// Environment variables as `KEY=VALUE`. They override those in the task's spec.
   package var env: [String] = []
-  /// For the image's registry.
+  /// The login for the image's registry.
   package var login: RegistryLogin?
   /// The options of sealed volumes, with their credentials.
   package var volumeOptions: [VolumeID: VolumeOptions] = [:]
   package var image: ContainerImage?
   /// The volumes among `mounts`. The container records them, for a worker that has lost its journal.
   package var volumes: [VolumeBinding] = []
-  /// The container whose network namespace it joins.
+  /// The container whose network namespace this one joins.
   package var networkOwner: TaskContainer?
   package var network: Network?
 
@@ -37,7 +37,7 @@ package struct ContainerInputs: Sendable {
 }
 
 extension Optional {
-  /// An input that an earlier reconciler must have prepared.
+  /// Unwraps an input that an earlier reconciler must have prepared.
   func prepared(_ name: String) throws(WarrenError) -> Wrapped {
     if let self { return self }
     throw WarrenError(.internalError, "the container's \(name) was not prepared; this is a bug in warren; report it")

@@ -1,15 +1,15 @@
 package import ClusterModel
 
-/// What the agent needs of a container engine: implemented by `ContainerdRuntime`, and by a fake one in tests.
+/// The agent's interface to a container engine. `ContainerdRuntime` implements it, and tests use a fake.
 ///
-/// A container belongs to one attempt of one task. Every call may be repeated, and may be interrupted at any point by a
-/// crash: `remove` and `sweep` find whatever was left.
+/// A container belongs to one attempt of one task. Every call may be repeated, and a crash may interrupt it at any
+/// point; `remove` and `sweep` clean up whatever was left.
 package protocol ContainerRuntime: Sendable {
-  /// `containerd 1.6.20`. Throws when it does not answer within `limit`.
+  /// Returns the engine's name and version, such as `containerd 1.6.20`. Throws if it does not answer within `limit`.
   func version(within limit: Duration) async throws -> String
-  /// Whether an error means that the engine could not be reached, so that no container is to blame for it.
+  /// Whether the error means that the engine was unreachable, and so is not the container's fault.
   func isAbsence(_ error: any Error) -> Bool
-  /// Whether it failed because the container cannot run on this node, however often it is tried; another node may.
+  /// Whether the error means that the container can never run on this node, though it might on another.
   func isUnsuitable(_ error: any Error) -> Bool
   /// Fetches the image if it is not on the node. Callers that want the same one share its download.
   func image(
@@ -17,37 +17,36 @@ package protocol ContainerRuntime: Sendable {
   ) async throws -> ContainerImage
   /// Fetches an image that no container needs yet.
   func fetch(_ request: ImageRequest, login: RegistryLogin?) async throws
-  /// Makes the container; its process waits.
+  /// Creates the container without starting its process.
   /// - Parameter inputs: valid until this returns.
   func create(_ container: TaskContainer, with inputs: ContainerInputs) async throws -> CreatedContainer
   /// Lets the process run, and returns its pid.
   func start(_ container: TaskContainer) async throws -> Int
-  /// Asks a running container how it is.
-  /// - Throws: when it could not be asked, which says nothing about it.
+  /// Runs one health probe against a running container.
+  /// - Throws: when the probe could not be run, which says nothing about the container's health.
   func probe(_ container: TaskContainer, _ check: HealthCheck, for role: Checkup.Role) async throws -> ProbeOutcome
-  /// Runs a hook to its end.
-  /// - Throws: when the engine is away.
+  /// Runs a lifecycle hook to completion.
+  /// - Throws: when the engine is unreachable.
   func run(_ hook: LifecycleHook, in container: TaskContainer) async throws -> ProbeOutcome
   /// Returns when the process has ended, also across restarts of the engine.
   /// - Throws: `WarrenError(.notFound)` when the container is gone and its exit code with it.
   func exit(of container: TaskContainer) async throws -> ExitStatus
-  /// Sends the stop signal, waits for the grace, then kills. Returns how it ended, if it ran.
+  /// Sends the stop signal, waits for the grace period, and then kills. Returns the exit status, if the process ran.
   func stop(_ container: TaskContainer) async throws -> ExitStatus?
-  /// Removes container and snapshot; fine when part or all of it is gone.
+  /// Removes the container and its snapshot. Succeeds if either is already gone.
   func remove(_ containerID: String) async throws
   /// Removes the files that the containers of a task have written.
   func removeFiles(of task: TaskID) async throws
-  /// Removes what is kept for a task across its attempts: its logs.
+  /// Removes the task's logs, which are kept across its attempts.
   func forget(_ task: TaskID) async throws
-  /// The end of the task's log, for people: at most `ExitStatus.mostLastLines`, each at most
+  /// Returns the last lines of the task's log, for display: at most `ExitStatus.mostLastLines`, each of at most
   /// `ExitStatus.longestLastLine` bytes.
   func lastLines(of task: TaskID) async -> [String]
-  /// Everything of this node that exists in the engine.
+  /// Lists the engine's containers that belong to this node.
   func containers() async throws -> [RuntimeContainer]
-  /// Removes everything of this node that nobody wants. What cannot be removed now is met again by the next call.
+  /// Removes this node's containers and files that are not wanted. The next call retries any removal that fails.
   ///
-  /// - Parameter wanted: asked after everything there is was listed, so that what is made meanwhile is not taken for a
-  ///   leftover.
+  /// - Parameter wanted: called after the listing, so that a container created meanwhile is not taken for a leftover.
   func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws
 
   /// Removes unused images while their disk is nearly full. Cheap otherwise.
@@ -55,20 +54,20 @@ package protocol ContainerRuntime: Sendable {
   /// - Returns: a description of the disk pressure that remains; empty when there is none.
   func collectImages(keeping needed: @Sendable () async -> Set<String>) async throws -> String
 
-  /// One element each time the engine is back after it was away.
+  /// Yields each time the engine is reachable again after an outage.
   func reconnections() -> AsyncStream<Void>
 }
 
-/// What is known of a container once it is made.
+/// The facts about a container that are known once it has been created.
 package struct CreatedContainer: Sendable, Hashable {
-  /// Empty with the node's network, or none.
+  /// The container's IP address; empty with the host's network or with no network.
   package var address: String
-  /// What its image asks for.
+  /// The image's `HEALTHCHECK`.
   package var imageCheck: HealthCheck?
   /// Empty for an image from an archive.
   package var imageDigest: String
   package var hasVolumes = false
-  /// The paths that have one.
+  /// The paths in the container at which anonymous volumes are mounted.
   package var anonymousVolumes: [String] = []
   package var exposedPorts: [String] = []
 
@@ -80,7 +79,7 @@ package struct CreatedContainer: Sendable, Hashable {
 }
 
 extension TaskStatus {
-  /// What holds for all attempts.
+  /// Copies the facts about the container that hold for all attempts of the task.
   mutating func take(_ created: CreatedContainer) {
     (imageCheck, imageDigest) = (created.imageCheck, created.imageDigest)
     (hasMountedVolumes, anonymousVolumes, exposedPorts) = (
@@ -99,27 +98,27 @@ package struct TaskContainer: Sendable, Hashable {
   static func task(ofContainer id: String) -> TaskID? { id.lastIndex(of: "-").map { TaskID(String(id[..<$0])) } }
 }
 
-/// What a sweep leaves alone.
+/// The containers and tasks that a sweep must keep.
 package struct WantedContainers: Sendable, Hashable {
   package var containers: Set<String>
-  /// Whose logs are kept.
+  /// The tasks whose logs and files are kept.
   package var tasks: Set<TaskID>
 }
 
 /// A container as the engine knows it.
 package struct RuntimeContainer: Sendable, Hashable {
   package enum State: Sendable, Hashable {
-    /// Made, or half made, but never started.
+    /// Created, perhaps only in part, but never started.
     case created
     case running(pid: Int, address: String)
     case exited(ExitStatus)
-    /// It may have run; how it ended is not known (the machine went down).
+    /// The process may have run, but its exit status is unknown, as after the machine went down.
     case lost
   }
 
   package var id: String
   package var state: State
-  /// What it was made for, as it was when it was made; nil when the container does not tell.
+  /// The task and attempt that the container stored when it was created; nil if it has none that can be read.
   package var origin: TaskContainer?
 
   package init(id: String, state: State, origin: TaskContainer? = nil) {

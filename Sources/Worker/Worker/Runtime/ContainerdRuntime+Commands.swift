@@ -11,8 +11,8 @@ extension ContainerdRuntime {
     return try await run(command, in: container, isPrivileged: hook.isPrivileged)
   }
 
-  /// Keeps only the beginning of the command's output.
-  /// - Throws: when containerd is away, which says nothing about the container.
+  /// Runs a command in the container, and keeps only the beginning of its output.
+  /// - Throws: when containerd is unreachable, which says nothing about the container.
   func run(
     _ command: ExecCommand, in container: TaskContainer, isPrivileged: Bool = false
   ) async throws -> ProbeOutcome {

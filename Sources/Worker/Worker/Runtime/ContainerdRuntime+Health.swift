@@ -28,8 +28,8 @@ extension ContainerdRuntime {
     let isPublished = container.task.spec.bridgedPorts.contains {
       $0.transport == .tcp && $0.containerPort == question.port
     }
-    // As clients reach it; else as only its own processes do, which makes no published port ready: it would lead
-    // nowhere.
+    // Probe the container's address, as clients would, and then loopback. Readiness of a published port does not try
+    // loopback, because clients could not reach a process that listens only there.
     let loopback = role == .readiness && isPublished ? [] : ["127.0.0.1", "::1"]
     let addresses = ([container.task.status.address] + loopback).filter { !$0.isEmpty }
     return try await NetworkProbe().run(
@@ -42,7 +42,7 @@ extension ContainerdRuntime {
     do {
       return try await withDeadline(limit) { try await run(ExecCommand(arguments: command), in: container) }
     } catch is DeadlineExceeded {
-      // Throws when it is containerd that does not answer: that says nothing of the container.
+      // If containerd itself hangs, this throws, so that the timeout does not count against the container.
       _ = try await client.version(timeout: .seconds(2))
       return ProbeOutcome(isSuccess: false, output: "\(command[0]) took longer than \(limit)")
     }
@@ -69,7 +69,7 @@ extension PreparedImage {
     check.startPeriod = time(config.healthcheck?.startPeriod, or: .zero)
     check.startInterval = time(config.healthcheck?.startInterval, or: .seconds(5))
     check.retries = config.healthcheck?.retries.flatMap { $0 > 0 ? $0 : nil } ?? 3
-    // Not the user's words, so nothing to complain about: one that cannot be is as none.
+    // An invalid check comes from the image and not from the user, so it is ignored without an error.
     return (try? check.validate("image")) == nil ? nil : check
   }
 }

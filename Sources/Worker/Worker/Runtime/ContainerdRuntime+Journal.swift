@@ -3,7 +3,7 @@ import Containerd
 import Glibc
 
 extension ContainerdRuntime {
-  /// Empty for a task whose output stays in its log files.
+  /// Returns the fields for the task's entries in journald, or none if its output stays in its log files.
   func journalFields(of task: ClusterTask) -> [String] {
     guard task.spec.container.options.logDriver ?? configuration.logDriver == .journald else { return [] }
     if access(JournalSender.socketPath, F_OK) != 0 {
@@ -14,7 +14,7 @@ extension ContainerdRuntime {
 }
 
 extension ClusterTask {
-  /// Those that begin with `CONTAINER_`, and the placeholders of a tag, are Docker's:
+  /// The task's journald fields. The `CONTAINER_` fields and a tag's placeholders follow Docker:
   /// https://docs.docker.com/engine/logging/drivers/journald/
   var journalFields: [String] {
     let container = spec.container

@@ -6,7 +6,7 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// What a worker that starts finds on its node, and what it removes there.
+/// Lists the node's containers for recovery, and removes leftovers.
 extension ContainerdRuntime {
   package func containers() async throws -> [RuntimeContainer] {
     let addresses = network.addresses
@@ -18,7 +18,8 @@ extension ContainerdRuntime {
     return result
   }
 
-  /// Shims that did not answer, on a machine that is busy, are asked again.
+  /// Lists this node's containers, and retries for a few seconds while any state is unknown. On a busy machine a shim
+  /// may not answer in time.
   private func settled() async throws -> [ContainerInfo] {
     for _ in 0..<5 {
       let found = try await ours()
@@ -31,9 +32,10 @@ extension ContainerdRuntime {
   private func state(of info: ContainerInfo, address: String) async throws -> RuntimeContainer.State {
     switch info.state {
     case .created, .leftover: return .created
-    // Whoever waits for its exit finds out when there is nothing to wait for; a healthy one must not be taken for dead.
+    // An unknown state counts as running, so that a healthy container is not taken for dead. If it is dead, the wait
+    // for its exit finds that out.
     case .running, .paused, .unknown: return .running(pid: info.pid, address: address)
-    // Answers at once, and knows more of the reason than the list does.
+    // `wait` returns at once here, and gives a more detailed reason than the listing.
     case .stopped:
       do { return .exited(try await containerStore.wait(info.id)) } catch let error as WarrenError
         where error.code == .notFound
@@ -68,15 +70,16 @@ extension ContainerdRuntime {
     for container in found where isOurs(container) && !kept.containers.contains(container.id) {
       await removeOrphan(container.id)
     }
-    // This machine may have been another node, which left without its daemon. Its containers would go on writing to
-    // volumes unseen. Their logs show that they were started from this data directory.
+    // This machine may earlier have been another node, which left the cluster while its daemon was not running. That
+    // node's containers would keep writing to volumes unnoticed. Their logs show that they were started from this data
+    // directory.
     for container in found where !isOurs(container) && container.labels[Label.task].map(logged.contains) == true {
       await removeOrphan(container.id)
     }
     for container in found where isOurs(container) && kept.containers.contains(container.id) {
       await removeCredentials(from: container)
     }
-    // What others made in this namespace is listed, too, and left alone.
+    // Containers that others created in this containerd namespace are in `found` too, so their cgroups are left alone.
     for id in grouped.subtracting(found.map(\.id)).subtracting(kept.containers)
     where containerStore.removeEmptyCgroups(id) {
       logger.info("container.removed-cgroup", metadata: ["container": "\(id)"])
@@ -98,7 +101,7 @@ extension ContainerdRuntime {
     }
   }
 
-  /// One that cannot be removed now must not keep the others from running.
+  /// Removes a container, and only logs a failure: one stuck orphan must not keep other tasks from running.
   private func removeOrphan(_ id: String) async {
     do {
       try await containerStore.delete(id)

@@ -1,7 +1,7 @@
 import ClusterModel
 import Containerd
 
-/// What changes around containers that run.
+/// Garbage collection of images.
 extension ContainerdRuntime {
   package func collectImages(keeping needed: @Sendable () async -> Set<String>) async throws -> String {
     await images.noteUse(of: needed())
@@ -13,6 +13,6 @@ extension ContainerdRuntime {
     return "disk pressure: \(directory) is nearly full, and no unused pulled image is left to remove; free some space"
   }
 
-  /// Of every container in the containerd namespace, also another cluster's.
+  /// Returns the images of all containers in the containerd namespace, including those of other clusters.
   func imagesInUse() async throws -> Set<String> { Set(try await containerStore.list().map(\.image)) }
 }

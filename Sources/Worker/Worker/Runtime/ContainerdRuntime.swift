@@ -12,13 +12,13 @@ package struct ContainerdRuntime: ContainerRuntime {
   package struct Configuration: Sendable {
     package var cluster: ClusterID
     package var node: NodeID
-    /// For each task's log files.
+    /// The directory under which each task's log files are kept.
     package var dataDirectory: String
-    /// For placeholders in the environment.
+    /// The node's description, for expanding placeholders in the environment.
     package var machine = NodeDescription(hostname: "")
-    /// Has an image loaded here from another node; false when none has it.
+    /// Loads an image from another node. Returns false when no node has it.
     package var shareImage: @Sendable (String) async throws -> Bool = { _ in false }
-    /// For tasks that name none.
+    /// The log driver for tasks that do not name one.
     package var logDriver = ContainerOptions.LogDriver.local
     package var warnings = TaskWarnings()
 
@@ -33,7 +33,7 @@ package struct ContainerdRuntime: ContainerRuntime {
   let client: ContainerdClient
   let containerStore: Containers
   let images: ImageStore
-  /// Only read: for the addresses of containers that were found, and for probes.
+  /// The runtime only reads the network, for the addresses of existing containers and for probes.
   let network: NodeNetwork
   let logs: DirectoryEntries
   let attachments = Attachments()
@@ -120,7 +120,7 @@ package struct ContainerdRuntime: ContainerRuntime {
       refresh: container.attempt == 0 && policy == .always,
       mayPull: policy != .never, login: login
     ) { update in
-      // The reason stays, so that the message does not change with every retry.
+      // Keep showing the last retry's reason, so that the message does not change with every progress update.
       let reason = lastRetry.withLockedValue { reason in
         if update.isRetry { reason = "; \(update.message)" }
         return reason
@@ -131,7 +131,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     }
   }
 
-  /// Without the inputs. It is enough to name and label the container's snapshot.
+  /// Returns the recipe without the reconcilers' inputs, which is enough to name and label the container's snapshot.
   private func baseRecipe(_ container: TaskContainer, _ image: PreparedImage) -> ContainerRecipe {
     let task = container.task
     var recipe = ContainerRecipe(

@@ -8,7 +8,7 @@ struct DirectoryEntries: Sendable {
 
   func path(_ name: String) -> String { "\(root)/\(name)" }
 
-  /// Succeeds when it is already gone.
+  /// Removes the subdirectory. Succeeds if it is already gone.
   func remove(_ name: String) throws {
     do { try FileManager.default.removeItem(atPath: path(name)) } catch {
       if FileManager.default.fileExists(atPath: path(name)) { throw error }

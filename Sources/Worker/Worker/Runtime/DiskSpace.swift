@@ -5,12 +5,12 @@ package struct DiskSpace {
   var freeBytes: UInt64
   var totalBytes: UInt64
   var freeInodes: UInt64
-  /// 0 when the file system does not count them.
+  /// Zero when the file system does not count inodes.
   var totalInodes: UInt64
 
-  /// Removal begins here.
+  /// Whether the disk is under pressure. Image removal starts at this threshold.
   package var isLow: Bool { freeBytes < min(totalBytes / 100 * 15, 10 << 30) || freeInodes < totalInodes / 20 }
-  /// Removal ends here, a little higher, so that the next pull does not start it again.
+  /// Whether image removal can stop. This threshold is a little higher, so that the next pull does not restart it.
   var isAmple: Bool { freeBytes >= min(totalBytes / 5, 12 << 30) && freeInodes >= totalInodes / 10 }
 }
 

@@ -32,7 +32,7 @@ struct SecretFiles: Sendable {
     return try await create(mounts)
   }
 
-  /// Detaches what a daemon left behind that was killed while it created a container.
+  /// Unmounts what a daemon left behind if it was killed while creating a container.
   func removeLeftovers() {
     for name in (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? [] {
       detach("\(directory)/\(name)")

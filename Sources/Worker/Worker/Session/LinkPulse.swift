@@ -1,28 +1,30 @@
 import ClusterModel
 import GRPCSupport
 
-/// Tells from the ticks of a clock when a worker has to send a heartbeat, and when its manager is gone.
+/// The worker's failure detector for one session. On each tick it decides whether to send a heartbeat, and whether the
+/// manager is lost.
 ///
-/// A silent manager is left quickly only when that is cheap: there is another to go to, and no work would be undone.
-/// Ticks are counted rather than time, so that a pause of this process is not held against the manager.
+/// A silent manager is left quickly only when that is cheap: another manager is known, and no work in progress would be
+/// lost. It counts ticks rather than time, so that a pause of this process does not look like the manager's silence.
 struct LinkPulse {
   enum Beat: Equatable {
     case nothing, heartbeat
-    /// Why the session is over.
+    /// The session is over, for this reason.
     case lost(String)
   }
 
-  /// Of the manager's intervals without a sign of life (worker.proto).
+  /// The number of silent manager intervals after which the manager is lost (worker.proto).
   private static let patience = 3
-  /// How long a manager that lives may take to open a session: it stores the node, and may be waiting for a leader.
+  /// How long a responsive manager may take to open a session: it stores the node, and may be waiting for a leader.
   private static let opening = Duration.seconds(5)
   private static let patientOpening = Duration.seconds(30)
   private static let patientSilence = Duration.seconds(6)
-  /// Before the manager has said how often: the first sign of life takes a connection.
+  /// The timing to use until the manager sends its own. The first message gets one more tick, because connecting takes
+  /// time.
   private static let first = (interval: Duration.milliseconds(500), patience: 4)
   private static let sensible = Duration.milliseconds(50)...Duration.seconds(60)
 
-  /// Another manager is known, and may answer sooner.
+  /// Whether another manager is known, which might answer sooner.
   var hasAlternative = true
   /// How long until the next tick.
   private(set) var interval = Self.first.interval
@@ -31,15 +33,15 @@ struct LinkPulse {
   private var missed = 0
   private var sinceBeat = Duration.zero
   private var sinceDial = Duration.zero
-  /// At the last tick; nil while there is no connection.
+  /// The connection's byte count at the last tick; nil while there is no connection.
   private var receivedBytes: Int?
   /// Ticks in which data arrived, since the last whole message.
   private var receivingTicks = 0
 
-  /// How long nothing has come from the manager.
+  /// How long the manager has been silent.
   var silence: Duration { interval * missed }
 
-  /// A whole message came from the manager.
+  /// Records that a complete message arrived from the manager.
   mutating func heard() {
     missed = 0
     receivingTicks = 0
@@ -51,10 +53,10 @@ struct LinkPulse {
     interval = min(max(managerInterval, Self.sensible.lowerBound), Self.sensible.upperBound)
   }
 
-  /// The interval has passed.
+  /// Counts one `interval`, and returns what the worker has to do.
   /// - Parameters:
-  ///   - total: what the connection has received so far; nil until it is made.
-  ///   - hasOperations: work is under way that would end with the session.
+  ///   - total: the bytes that the connection has received so far; nil until it is established.
+  ///   - hasOperations: whether operations are running that would be lost with the session.
   mutating func tick(receivedBytes total: Int? = nil, hasOperations: Bool = false) -> Beat {
     if (total ?? 0) - (receivedBytes ?? 0) >= ConnectionTraffic.leastProgress {
       missed = 0
@@ -62,7 +64,7 @@ struct LinkPulse {
     }
     receivedBytes = total
     missed += 1
-    // The data of one tick may have been the last message itself.
+    // One tick with data may just be the last complete message. More than one means that a large message is in transit.
     let grace = grace(hasWork: hasOperations || receivingTicks > 1)
     if missed >= patience, silence >= grace { return .lost("it has been silent for \(silence)") }
     guard let workerInterval else {
@@ -76,12 +78,12 @@ struct LinkPulse {
     return .heartbeat
   }
 
-  /// How long a silence may last when leaving is not cheap.
+  /// Returns the least silence that ends the session. It is zero when leaving is cheap.
   private func grace(hasWork: Bool) -> Duration {
-    // A machine that accepts no connection is not merely busy.
+    // While dialling, wait longer only if the connection was accepted. A machine that accepts none is not merely busy.
     guard let workerInterval else { return hasAlternative || receivedBytes == nil ? .zero : Self.patientSilence }
     guard hasAlternative else { return Self.patientSilence }
-    // The node is down after four intervals at the earliest, and must have reached another manager by then.
+    // The node is marked down after four worker intervals at the earliest, and must reach another manager before that.
     return hasWork ? workerInterval * 5 / 2 : .zero
   }
 }

@@ -2,7 +2,7 @@ package import ClusterModel
 package import GRPCNIOTransportHTTP2Posix
 package import GRPCSupport
 
-/// A transport to one manager, with what gRPC does not report about it.
+/// A gRPC transport to one manager, with the traffic count and the connection error that gRPC does not expose.
 package struct ManagerConnection: Sendable {
   let transport: HTTP2ClientTransport.Posix
   let traffic: ConnectionTraffic

@@ -4,21 +4,22 @@ import HostNetwork
 
 /// The managers a worker knows of, and in which order it tries them.
 struct ManagerDirectory: Equatable {
-  /// Of a list from a manager not more is kept.
+  /// The most addresses that are kept from a manager's list.
   static let most = 64
 
-  /// What the worker was started with; tried when none of the others can be reached.
+  /// The addresses that the worker was started with. They are normally tried after the learned ones.
   let seeds: [String]
-  /// What the cluster said of itself.
+  /// The list of managers that the cluster last sent.
   private(set) var learned: [ManagerAddress] = []
-  /// Addresses that have failed since they last worked; the higher the number, the later.
+  /// The addresses that have failed since they last worked. A higher number means a more recent failure.
   private var failures: [String: Int] = [:]
 
   init(seeds: [String]) { self.seeds = seeds }
 
   var hasSeveral: Bool { (learned.isEmpty ? seeds.count : learned.count) > 1 }
 
-  /// - Returns: whether it is news. A list without managers is taken for none: nothing could be done with it.
+  /// Replaces the learned managers. An empty list is ignored, since the worker could reach nobody with it.
+  /// - Returns: whether the learned list changed.
   mutating func learn(_ list: [ManagerAddress]) -> Bool {
     let list = Array(list.filter { !$0.address.isEmpty && $0.address.utf8.count <= 300 }.prefix(Self.most))
     if list.isEmpty || list == learned { return false }
@@ -28,8 +29,8 @@ struct ManagerDirectory: Equatable {
     return true
   }
 
-  /// Managers behind a NAT know only their private addresses. A worker that was given a public one would wait for each
-  /// of those in vain, and be declared down meanwhile.
+  /// Whether the seed is public while all learned addresses are private. Managers behind a NAT know only their private
+  /// addresses, so the worker would time out on each of them, and be marked down meanwhile.
   private func isBehindNAT(_ seed: String) -> Bool {
     func isPrivate(_ address: String) -> Bool {
       HostPort(address).flatMap { IPv4Address($0.host) }.map(RemoteHosts.isPrivate) ?? false
@@ -40,16 +41,19 @@ struct ManagerDirectory: Equatable {
   mutating func failed(_ address: String) { failures[address] = (failures.values.max() ?? 0) + 1 }
   mutating func worked(_ address: String) { failures[address] = nil }
 
-  /// Every address once: those of last resort last, then those that never failed, by chance, according to their
-  /// weights, then the others, the one that failed last at the end.
-  /// - Parameter random: from 0 up to but not including 1.
+  /// Returns each address once, in the order in which to dial:
+  ///
+  /// 1. Addresses that have not failed, in weighted random order. A public seed of managers behind a NAT comes first.
+  /// 2. Addresses that have failed, with the most recent failure last.
+  /// 3. The last resorts: managers with weight 0, and other seeds that the cluster's list lacks.
+  /// - Parameter random: returns a number in `0..<1`.
   func order(random: () -> Double) -> [String] {
     // Efraimidis and Spirakis, "Weighted random sampling with a reservoir" (2006): sorting by u^(1/weight).
     let known = learned.map {
       (address: $0.address, isLast: $0.weight <= 0, key: pow(random(), 1 / Double(max($0.weight, 1))))
     }
     let addresses = Set(learned.map(\.address))
-    // Keys of learned addresses are below 1.
+    // The keys of learned addresses are below 1, so a key above 1 sorts a seed before them.
     let others = seeds.filter { !addresses.contains($0) }.map { seed in
       isBehindNAT(seed) ? (address: seed, isLast: false, key: 1 + random()) : (seed, !learned.isEmpty, random())
     }

@@ -22,9 +22,9 @@ final class ManagerLink: Sendable {
     var lastNumber: UInt64 = 0
     /// Requests that are not answered yet.
     var waiting: [UInt64: CheckedContinuation<Warren_V1_Answer, any Error>] = [:]
-    /// Operations that the manager has not said to be over.
+    /// The operations that the manager has not yet declared over.
     var operations: [UInt64: AsyncStream<Never>.Continuation] = [:]
-    /// Those among them that would have to start again in another session.
+    /// The operations that would have to start again from the beginning in another session.
     var unresumable: Set<UInt64> = []
     var wasTooSlow = false
     var traffic: ConnectionTraffic?
@@ -32,17 +32,17 @@ final class ManagerLink: Sendable {
 
   let address: String
   var isOver: Bool { state.withLockedValue { $0.end != nil } }
-  /// Whether it ended since its manager had passed it on to another that leads no more.
+  /// Whether the session ended because the manager had forwarded it to a leader that no longer leads.
   var hasLostItsLeader: Bool { state.withLockedValue { ($0.end as? WarrenError)?.reason == .leaderChanged } }
-  /// Which group of managers the other side is of, once it is open; it grows when the cluster is recovered without
-  /// some.
+  /// The manager's `Cluster.founder`, known once the session is open. It identifies the group of managers, and
+  /// increases when the cluster is recovered without some of them.
   var founder: UInt64 { state.withLockedValue { $0.founder } }
   var silence: Duration { state.withLockedValue { $0.pulse.silence } }
-  /// Why it is over.
+  /// The reason why the session ended; nil while it lasts.
   var failure: (any Error)? { state.withLockedValue { $0.end } }
-  /// Whether it ended by a timeout; nil when no connection was made.
+  /// Whether the session ended by a timeout; nil when no connection was made.
   var wasTooSlow: Bool? { state.withLockedValue { $0.traffic?.receivedBytes == nil ? nil : $0.wasTooSlow } }
-  /// For one reader; the session ends with it.
+  /// The stream of assignments, for one reader. The session ends when that reader stops.
   let assignments: Assignments
   private let assignmentSink: Assignments.Continuation
   private let outgoing: AsyncStream<Warren_V1_WorkerMessage>
@@ -52,7 +52,7 @@ final class ManagerLink: Sendable {
   private let learned: @Sendable ([ManagerAddress]) async -> Void
   private let state = NIOLockedValueBox(State())
 
-  /// - Parameter learned: told which managers there are, whenever that changes.
+  /// - Parameter learned: called with each list of managers that arrives.
   init(
     to address: String, as node: ClusterNode, operations: OperationServer, clock: any Clock<Duration>,
     hasAlternative: Bool, learned: @escaping @Sendable ([ManagerAddress]) async -> Void
@@ -77,10 +77,10 @@ final class ManagerLink: Sendable {
         try await withThrowingTaskGroup(of: Void.self) { group in
           group.addTask { try await self.converse(Stub(wrapping: client), connection, dial) }
           group.addTask { try await self.watch() }
-          // Said before the others have ended: closing a connection to a manager that is gone may take its time.
+          // End the session before the other child finishes, since closing a connection to a dead manager may be slow.
           do { try await group.next() } catch { end(error) }
           end(nil)
-          // Not for long, either: nobody waits for an answer any more.
+          // Throw to cancel the other child and the connection. Nobody waits for an answer any more.
           throw CancellationError()
         }
       }
@@ -100,7 +100,8 @@ final class ManagerLink: Sendable {
           for try await message in response.messages {
             guard let (start, over) = try await self.take(message) else { continue }
             group.addTask {
-              // A group of tasks does not wake who waits for the next message when one of them throws.
+              // End the session explicitly: a child that throws would not wake the loop that waits for the next
+              // message.
               do { try await self.perform(start, over: over, stub, dial) } catch { self.end(error) }
             }
           }
@@ -108,7 +109,7 @@ final class ManagerLink: Sendable {
         }
       }
     } catch let error as RPCError {
-      // gRPC does not say why a handshake failed, such as over a wrong clock.
+      // gRPC does not report why a handshake failed, for example because of a wrong clock.
       if error.code == .unavailable, let failure = connection.failure() {
         throw WarrenError(.unavailable, failure.message)
       }
@@ -121,7 +122,7 @@ final class ManagerLink: Sendable {
   ) async throws {
     switch start.request {
     case .importVolume, .loadImages, .syncFiles, .copyTo, .exportVolume, .exportImage, .copyFrom:
-      // On the session's connection, heartbeats would wait behind the archive, on a slow link for too long.
+      // Archives get their own connection. On a slow link they would delay the session's heartbeats for too long.
       let client = GRPCClient(transport: try dial(address).transport)
       try await client.whileConnected { try await operations.perform(start, over: over, Stub(wrapping: client)) }
     default: try await operations.perform(start, over: over, stub)
@@ -146,7 +147,8 @@ final class ManagerLink: Sendable {
 }
 
 extension ManagerLink {
-  /// Returns an operation that is to be started, and a stream that ends when it is over.
+  /// Handles a message from the manager. If it starts an operation, returns the request and a stream that finishes when
+  /// the manager declares the operation over.
   private func take(_ message: Warren_V1_ManagerMessage) async throws -> (Warren_V1_OperationStart, AsyncStream<Never>)?
   {
     state.withLockedValue { $0.pulse.heard() }
@@ -170,7 +172,7 @@ extension ManagerLink {
     case .over(let operation):
       state.withLockedValue { _ = $0.unresumable.remove(operation.number) }
       state.withLockedValue { $0.operations.removeValue(forKey: operation.number) }?.finish()
-    // A message of a later version means nothing here.
+    // An unknown message, from a later version, counts as a heartbeat.
     case .heartbeat, nil: break
     }
     return nil
@@ -197,7 +199,7 @@ extension ManagerLink {
   }
 
   /// Waits until the manager has registered the node.
-  /// - Throws: why it did not.
+  /// - Throws: the reason why the session ended first.
   func opened() async throws {
     try await withCheckedThrowingContinuation { continuation in
       let known: Result<Void, any Error>? = state.withLockedValue { state in
@@ -210,8 +212,8 @@ extension ManagerLink {
     }
   }
 
-  /// Asks for something, and waits until the manager says that it is done.
-  /// - Parameter message: makes the message with the number that it gets.
+  /// Sends a request, and waits for the manager's answer.
+  /// - Parameter message: builds the message from the request's number.
   @discardableResult
   func request(_ message: @Sendable (UInt64) -> Warren_V1_WorkerMessage) async throws -> Warren_V1_Answer {
     let number = state.withLockedValue { state in
@@ -233,7 +235,7 @@ extension ManagerLink {
     }
   }
 
-  /// The session is over; the first reason counts.
+  /// Ends the session, and fails all pending requests. Only the first call's reason is kept.
   func end(_ reason: (any Error)?) {
     let reason = reason ?? WarrenError(.unavailable, "the manager at \(address) ended the session; another is tried")
     let ended = state.withLockedValue { state -> State in
@@ -249,6 +251,6 @@ extension ManagerLink {
     outgoingSink.finish()
   }
 
-  /// Ends the session by `task`, in which it runs, when nobody reads its assignments any more.
+  /// Cancels `task`, which runs the session, when the reader of its assignments stops.
   func endsWithItsReader(_ task: Task<Void, Never>) { assignmentSink.onTermination = { _ in task.cancel() } }
 }

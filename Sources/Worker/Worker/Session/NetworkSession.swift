@@ -7,15 +7,16 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// A worker's session to whichever manager takes it, over the network.
+/// A `ManagerSession` over gRPC, to whichever manager accepts it.
 ///
-/// It learns from each which managers there are and keeps that in the journal, so that it finds the cluster again when
-/// those it was started with are gone.
+/// Each manager sends the list of all managers. The list is journaled, so that the worker can find the cluster even
+/// when the managers that it was started with are gone.
 package actor NetworkSession: ManagerSession {
   /// Prepares a connection to the manager at `host:port`.
   package typealias Dial = @Sendable (String) throws -> ManagerConnection
 
-  /// Of one report. A follower forwards whole messages only, so on a slow link a larger one is silence to the leader.
+  /// The size limit of one report. A follower forwards only whole messages, so on a slow link a larger one would look
+  /// like silence to the leader.
   private static let mostReportBytes = 32 << 10
 
   private let journal: Journal
@@ -27,24 +28,25 @@ package actor NetworkSession: ManagerSession {
   private var operations: (any NodeOperations)?
   private var directory: ManagerDirectory
   private var hasLoaded = false
-  /// The newest group of managers that was heard of.
+  /// The highest `Cluster.founder` seen so far, which identifies the newest group of managers.
   private var founder: UInt64 = 0
   private var link: ManagerLink?
-  /// In the last round, every manager that accepted a connection timed out: this machine or its link is slow.
+  /// Whether every manager that accepted a connection in the last round timed out. This machine or its link is then
+  /// probably slow, so the next round waits longer.
   private var wereAllTooSlow = false
   /// Why the last session ended, or the last round of attempts failed.
   package private(set) var lastFailure: String?
 
-  /// The manager that the session is with; of a session that is over, the one it was with.
+  /// The address of the manager of the current session, or of the one that has just ended.
   package var manager: String? { link?.address }
   package var isOver: Bool { link?.isOver ?? true }
-  /// How long nothing has come from the manager.
+  /// How long the manager has been silent.
   package var silence: Duration { link?.silence ?? .zero }
 
   /// - Parameters:
-  ///   - seeds: `host:port` of at least one manager.
-  ///   - random: from 0 up to but not including 1; which of several managers is tried first.
-  ///   - refused: told whenever a manager does not take the node for what its certificate says.
+  ///   - seeds: at least one manager, as `host:port`.
+  ///   - random: returns a number in `0..<1`, which decides the order in which managers are tried.
+  ///   - refused: called whenever a manager rejects the node's certificate.
   package init(
     seeds: [String], journal: Journal, clock: any Clock<Duration> = .continuous,
     random: @escaping @Sendable () -> Double = { .random(in: 0..<1) },
@@ -59,20 +61,20 @@ package actor NetworkSession: ManagerSession {
     self.logger = logger
   }
 
-  /// What managers may ask of this node; before the first session. Apart from the initializer since it needs the agent,
-  /// which needs this.
+  /// Sets the handler for the managers' requests. Call it before the first session. It cannot be an argument of the
+  /// initializer: the handler needs the agent, which needs this session.
   package func serve(_ operations: any NodeOperations) { self.operations = operations }
 
   /// Tries each known manager once.
-  /// - Throws: `unavailable`, with what became of each, when none takes a session.
+  /// - Throws: `unavailable`, with each manager's error, when none accepts a session.
   package func open(_ node: ClusterNode) async throws -> AsyncThrowingStream<Assignment, any Error> {
     await load()
     var again: [String] = []
     if let last = link {
       last.end(nil)
       lastFailure = (last.failure as? WarrenError)?.message
-      // A session that is over counts against its manager, and another is tried first; unless it was only passed on to
-      // who leads no more.
+      // A session that ended counts as a failure of its manager, so others are tried first. But if only the leader
+      // behind it changed, the same manager is tried first.
       if last.hasLostItsLeader { again = [last.address] } else { directory.failed(last.address) }
       link = nil
     }
@@ -107,7 +109,7 @@ package actor NetworkSession: ManagerSession {
   }
 
   private func start(_ link: ManagerLink) async throws {
-    // Not a child: the session lives on when this has returned, and ends with the reader of its assignments.
+    // An unstructured task, because the session outlives this call. It ends with the reader of its assignments.
     let session = Task { [dial] in await link.run(dial) }
     link.endsWithItsReader(session)
     try await withTaskCancellationHandler {
@@ -123,7 +125,8 @@ package actor NetworkSession: ManagerSession {
     }
   }
 
-  /// - Throws: when a newer group of managers was heard of than that of the one that has just taken the session.
+  /// Records the `founder` of the manager that has just accepted the session.
+  /// - Throws: when a higher one was seen before, which means that the cluster was recovered without this manager.
   private func note(founder heard: UInt64) async throws {
     if heard == founder { return }
     guard heard > founder else {
@@ -177,7 +180,7 @@ package actor NetworkSession: ManagerSession {
     return answer.leases.map(LeaseAnswer.init)
   }
 
-  /// Through the manager that the session is with. False without a session.
+  /// Asks the session's manager to load an image from another node onto this one. Returns false without a session.
   package func loadFromPeer(_ reference: String, on node: NodeID) async throws -> Bool {
     guard let link, !link.isOver else { return false }
     let client = GRPCClient(transport: try dial(link.address).transport)
@@ -231,7 +234,7 @@ package actor NetworkSession: ManagerSession {
     return !directory.learned.isEmpty
   }
 
-  /// Managers to begin with, for a worker that was told of none yet: whoever takes its session tells it of all.
+  /// Sets the list of managers if the worker has learned none yet. The first session replaces it with the full list.
   package func begin(with list: [ManagerAddress]) async {
     await load()
     if directory.learned.isEmpty { await learn(list) }
@@ -248,8 +251,8 @@ package actor NetworkSession: ManagerSession {
 }
 
 extension TaskStatusUpdate {
-  /// With texts as long as the manager keeps them: a registry's whole error page would make the report too large to be
-  /// sent, ever.
+  /// The update with its texts clipped to the length that the manager stores. A registry's whole error page could
+  /// otherwise make the report too large ever to be sent.
   fileprivate var bounded: Warren_V1_TaskStatusUpdate {
     var update = wire
     update.status.message = update.status.message.clipped(toBytes: 4096)

@@ -6,23 +6,24 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Does what a manager asks of this node beyond assignments, each in a call of its own.
+/// Runs the operations that a manager requests on the session, each in its own `Operate` call.
 struct OperationServer: Sendable {
   private typealias Inputs = SerialIterator<RPCAsyncSequence<Warren_V1_OperationInput, any Error>>
   private typealias Writer = RPCWriter<Warren_V1_OperationOutput>
 
-  /// Nil before the node knows what it has.
+  /// The node's implementation of the operations; nil while the node is still starting.
   let operations: (any NodeOperations)?
-  /// As which images are listed.
+  /// This node's id, with which results such as images are labelled.
   let node: NodeID
   let logger: Logger
 
-  /// - Parameter over: ends when the manager needs nothing more.
-  /// - Throws: when the certificate that the session was opened with counts no more: the next one is opened with that
-  ///   of now.
+  /// Performs one operation, and streams its output to the manager.
+  /// - Parameter over: finishes when the manager needs nothing more.
+  /// - Throws: when the session's certificate is no longer accepted. That ends the session, and the next one uses the
+  ///   current certificate.
   func perform(_ start: Warren_V1_OperationStart, over: AsyncStream<Never>, _ stub: ManagerLink.Stub) async throws {
     let (inputs, arrival) = AsyncStream<Inputs>.makeStream()
-    // The manager waits for this call, so a connection of its own is tried for as long as the session lasts.
+    // The manager is waiting for this call, so keep trying to connect for as long as the session lasts.
     var options = CallOptions.defaults
     options.waitForReady = true
     do {
@@ -35,17 +36,17 @@ struct OperationServer: Sendable {
           try await writer.write(.with { $0.failure = Warren_V1_SessionError(error) })
         }
       } onResponse: { response in
-        // Only who reads the messages would be told.
+        // Check for a refusal here, because otherwise only an operation that reads input would notice it.
         if case .failure(let refusal) = response.accepted { throw refusal }
         arrival.yield(Inputs(response.messages.makeAsyncIterator()))
         arrival.finish()
-        // What this returns on ends the call: not before the manager has read all that it wants.
+        // Returning ends the call, so wait until the manager has read all that it wants.
         for await _ in over {}
       }
     } catch let error as RPCError where error.code == .unauthenticated {
       throw WarrenError(error)
     } catch {
-      // A manager that is gone, or no longer interested, is the usual reason; it knows.
+      // Usually the manager is gone or has cancelled the operation, so it needs no report.
       logger.debug("operation.cut-off", metadata: ["operation": "\(start.number)", "error": "\(error)"])
     }
   }

@@ -1,14 +1,15 @@
 import ClusterModel
 import Logging
 
-/// The steps in the life of a container that take both the reconcilers and the runtime, each in its order.
+/// The steps in a container's life that involve both the reconcilers and the runtime. Each step calls them in the right
+/// order.
 struct ContainerLifecycle: Sendable {
   let runtime: any ContainerRuntime
   let reconcilers: ReconcilerList
   let warnings: TaskWarnings
   let logger: Logger
 
-  /// Call `remove` after a failure, too.
+  /// Prepares and creates the container. Call `remove` afterwards even if this fails.
   func create(_ request: ContainerRequest) async throws -> CreatedContainer {
     try await reconcilers.prepare(request) { try await runtime.create(request.container, with: $0) }
   }
@@ -31,7 +32,8 @@ struct ContainerLifecycle: Sendable {
     try await reconcilers.transition(container, to: isPublished ? .serving : .notServing)
   }
 
-  /// - Returns: how it ended, if it ran.
+  /// Drains the container, runs its `pre_stop` hooks, and stops it.
+  /// - Returns: the exit status, if the process ran.
   func stop(_ container: TaskContainer) async throws -> ExitStatus? {
     do { try await reconcilers.transition(container, to: .stopping) } catch  where !Task.isCancelled {
       // The container gets its grace period all the same.
@@ -51,7 +53,8 @@ struct ContainerLifecycle: Sendable {
     return nil
   }
 
-  /// A hook that fails or hangs must not hold up an update, a drain or a shutdown.
+  /// Runs the `pre_stop` hooks with a time limit. A hook that fails or hangs must not hold up an update, a drain or a
+  /// shutdown.
   private func runPreStop(_ container: TaskContainer) async {
     let spec = container.task.spec.container
     if spec.options.preStop.isEmpty || container.task.control.kills { return }

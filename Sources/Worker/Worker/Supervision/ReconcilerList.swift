@@ -2,14 +2,15 @@ package import ClusterModel
 
 /// The reconcilers of a node. They set up in the order of the list, and tear down in reverse order.
 ///
-/// An error ends a pass. So a reconciler never tears down what a later one may still use.
+/// An error ends a pass, so a reconciler never tears down something that a later one may still use.
 package struct ReconcilerList: NodeReconciler {
   private let elements: [any NodeReconciler]
 
   package init(_ elements: [any NodeReconciler]) { self.elements = elements }
 
-  /// The list of a real node.
-  /// - Parameter parallelCreations: more than a few only compete for disk and processor.
+  /// Creates the list of a real node, in the required order.
+  /// - Parameter parallelCreations: the most containers to create at once. More than a few only compete for disk and
+  ///   CPU.
   package init(
     secrets: SecretReconciler, images: ImageReconciler, leases: LeaseReconciler? = nil,
     volumes: VolumeReconciler, copies: DataCopier? = nil,
@@ -17,9 +18,10 @@ package struct ReconcilerList: NodeReconciler {
     catalog: CatalogReconciler, ownPorts: OwnPortReconciler? = nil, network: NetworkReconciler,
     ingress: [any NodeReconciler] = [], address: AddressReconciler? = nil, parallelCreations: Int = 8
   ) {
-    // A pull needs the registry login, and volumes need the image. What may wait long comes before the limit.
+    // A pull needs the registry login, and volumes need the image. Steps that may wait long come before the creation
+    // limit, so that they do not hold one of its places.
     let waiting: [(any NodeReconciler)?] = [secrets, images, leases, volumes, copies, backups, catalog, ownPorts]
-    // The floating address leaves before the network closes the proxy's ports.
+    // Teardown runs in reverse, so the floating address is given up before the network closes the proxy's ports.
     let last: [(any NodeReconciler)?] = [CreationLimit(parallelCreations), network, address]
     self.init(waiting.compactMap(\.self) + standbys + ingress + last.compactMap(\.self))
   }

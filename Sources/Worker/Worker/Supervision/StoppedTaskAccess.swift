@@ -2,13 +2,14 @@ import ClusterModel
 import Containerd
 import NIOConcurrencyHelpers
 
-/// Gives a stopped task a container that is never started, so that its files have the mounts they have when it runs.
+/// Gives `cp` access to the files of a stopped task. It creates a container that is never started, so that the files
+/// have the same mounts as when the task runs.
 ///
-/// The container has the id of the task's next attempt. So a sweep leaves it, and recovery removes it after a crash.
+/// The container has the id of the task's next attempt, so a sweep keeps it, and recovery removes it after a crash.
 final class StoppedTaskAccess: Sendable {
   private struct Stopped {
     var container: TaskContainer
-    /// Of a leftover with the same id.
+    /// The pending removal of an earlier container with the same id.
     var removal: Task<Void, Never>?
   }
 
@@ -18,7 +19,8 @@ final class StoppedTaskAccess: Sendable {
 
   init(_ surroundings: TaskSupervisor.Surroundings) { around = surroundings }
 
-  /// The supervisor handles each event between this and `resume`, so a start or a removal waits for a copy.
+  /// Blocks access until `resume`. The supervisor handles each event between the two, so a start or a removal waits for
+  /// a copy in progress.
   func suspend() async throws { try await gate.enter() }
 
   func resume(with machine: TaskMachine, after removal: Task<Void, Never>?) {
@@ -45,7 +47,8 @@ final class StoppedTaskAccess: Sendable {
     return true
   }
 
-  /// Also after a cancellation. It outlasts a restart of containerd, because a leftover would fail the next start.
+  /// Removes the container, even if the caller was cancelled. It retries long enough to outlast a restart of
+  /// containerd, because a leftover would make the next start fail.
   private func remove(_ container: TaskContainer) async throws {
     var container = container
     container.task.spec.container.options.keepsFiles = true

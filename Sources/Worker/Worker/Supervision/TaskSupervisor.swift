@@ -2,10 +2,10 @@ package import ClusterModel
 import Logging
 import NIOConcurrencyHelpers
 
-/// Performs what a `TaskMachine` decides, for one task: calls the runtime, keeps time, writes the journal, hands on
-/// reports.
+/// Runs one task's `TaskMachine` and performs its actions: it calls the runtime, sets timers, writes the journal and
+/// queues reports.
 ///
-/// Cancelling its `run` leaves the container as it is: that is how the worker stops without stopping what it runs.
+/// Cancelling `run` leaves the container as it is. That is how the worker can stop without stopping its containers.
 package final class TaskSupervisor: Sendable {
   struct Surroundings: Sendable {
     var runtime: any ContainerRuntime
@@ -16,7 +16,7 @@ package final class TaskSupervisor: Sendable {
     var now: @Sendable () -> Timestamp
     var report: @Sendable (TaskStatusUpdate) -> Void
     var logger: Logger
-    /// Returns when no container that is being stopped has the task's data.
+    /// Waits until no container that is being stopped uses the task's data.
     var awaitPredecessors: @Sendable (ClusterTask, _ progress: @Sendable (String) -> Void) async throws -> Void
     /// The running container of this node whose network namespace the task is to join.
     var networkOwner: @Sendable (ClusterTask) async -> TaskContainer?
@@ -29,7 +29,7 @@ package final class TaskSupervisor: Sendable {
   private let around: Surroundings
   private let events: AsyncStream<TaskMachine.Event>
   private let mailbox: AsyncStream<TaskMachine.Event>.Continuation
-  /// The container whose network namespace this one has joined; not known of one that was adopted.
+  /// The container whose network namespace this task's container has joined. Nil if it was adopted or joined none.
   private let joined = NIOLockedValueBox<String?>(nil)
   private let wasToldToStop = NIOLockedValueBox(false)
   private let current: NIOLockedValueBox<String?>
@@ -44,14 +44,14 @@ package final class TaskSupervisor: Sendable {
     current = NIOLockedValueBox(record.container.id)
   }
 
-  /// What was known of the task before it was looked at.
+  /// The task's status when this supervisor was created. `ReportOutbox.latest` has the current one.
   var firstStatus: TaskStatus { record.status }
   var firstTask: ClusterTask { record.task }
 
-  /// The container that is there or about to be made; nil once the task has ended.
+  /// The id of the container that exists or is about to be created; nil once the task has ended.
   var container: String? { current.withLockedValue { $0 } }
 
-  /// Whether it was told to stop. True from that moment, before the machine has seen it.
+  /// Whether the task has been told to stop. This is true as soon as the event is sent, before the machine handles it.
   var isUnwanted: Bool { !record.task.isMeantToRun || wasToldToStop.withLockedValue { $0 } }
 
   package func send(_ event: TaskMachine.Event) {
@@ -74,11 +74,12 @@ package final class TaskSupervisor: Sendable {
     defer { around.lifecycle.warnings.setReceiver(of: id, nil) }
     await withDiscardingTaskGroup { group in
       var creation: Task<Void, Never>?
-      // The machine removes leftovers before it creates: what follows a removal waits for it.
+      // The machine removes leftovers before it creates a container, so a creation waits for the last removal.
       var removal: Task<Void, Never>?
-      // The last word on the ports counts, and none may come after the container's end.
+      // Each change to the published ports cancels and awaits the previous one, as do a stop and a removal. So the last
+      // change wins, and none takes effect after the container's end.
       var publication: Task<Void, Never>?
-      // A record that is still to be written.
+      // The background retry of a journal write that failed.
       var backlog: Task<Void, Never>?
       var download: Task<Void, Never>?
       defer {
@@ -87,7 +88,7 @@ package final class TaskSupervisor: Sendable {
         download?.cancel()
       }
       events: for await event in events {
-        // What cancelled work reports is no news of the container.
+        // Stop on cancellation: events from cancelled work say nothing about the container.
         guard (try? await stopped.suspend()) != nil else { break }
         defer { stopped.resume(with: machine, after: removal) }
         let actions = machine.handle(event, now: around.now())
@@ -98,8 +99,8 @@ package final class TaskSupervisor: Sendable {
           case .save:
             await end(backlog)
             let record = machine.record
-            // What is about to run is written before. All else must not wait until the disk has room: it may be what
-            // gives it back.
+            // Wait for the write before creating, starting or scheduling a container. Anything else, above all a stop
+            // or a removal, must not wait for a full disk, because it may be what frees space.
             let canWait =
               !actions.contains(where: \.runsSomething) || actions.contains(.stop) || actions.contains(.remove)
             if await !save(record, tries: canWait ? 1 : .max) { backlog = Task { await self.save(record) } }
@@ -199,7 +200,8 @@ package final class TaskSupervisor: Sendable {
     }
   }
 
-  /// Nil when it needs none, and when none has come within two minutes.
+  /// Waits for the container whose network namespace the task joins. Returns nil if the task needs none, or if none
+  /// runs within two minutes.
   private func awaitNetworkOwner(of task: ClusterTask) async throws -> TaskContainer? {
     for _ in 0..<(task.spec.networkOf.isEmpty ? 0 : 600) {
       if let owner = await around.networkOwner(task) { return owner }
@@ -209,7 +211,8 @@ package final class TaskSupervisor: Sendable {
     return nil
   }
 
-  /// A namespace is cut off with its container, so what has joined it is stopped, and its restart policy decides.
+  /// Stops the container when the owner of its network namespace is gone or replaced, because that namespace is then
+  /// disconnected. The restart policy decides what follows.
   private func stopWithNetworkOwner(_ container: TaskContainer) async {
     var known = joined.withLockedValue { $0 }
     while (try? await around.clock.sleep(for: .seconds(1))) != nil {
@@ -240,7 +243,8 @@ package final class TaskSupervisor: Sendable {
     }
   }
 
-  /// A container is not to blame when the engine went away while it was made.
+  /// Maps an error of creating or starting to an event. An unreachable engine is an interruption, and does not count
+  /// against the container.
   private func failure(_ error: any Error) -> TaskMachine.Event {
     let message = WarrenError.message(of: error)
     if around.runtime.isUnsuitable(error) { return .rejected(message: message) }
@@ -298,7 +302,8 @@ package final class TaskSupervisor: Sendable {
       } catch {
         if Task.isCancelled { return }
         warn("task.stop-failed", container, error)
-        // Removing it would kill what is left, without its grace: not because the engine is away for a moment.
+        // If the engine is only unreachable, retry. Going on to the removal would kill the container without its grace
+        // period.
         guard around.runtime.isAbsence(error) else { return send(.stopped(nil)) }
         try? await around.clock.sleep(for: backoff.next())
       }
@@ -318,10 +323,11 @@ package final class TaskSupervisor: Sendable {
     }
   }
 
-  /// Between two tries of what must succeed.
+  /// The backoff between retries of steps that must succeed.
   private static let pauses: ClosedRange<Duration> = .milliseconds(100)...(.seconds(10))
 
-  /// Repeats what must succeed for the task to go on. False when cancelled first, or after so many tries.
+  /// Retries a step that must succeed for the task to go on.
+  /// - Returns: false if it was cancelled, or failed `tries` times.
   @discardableResult
   private func persistently(_ event: Logger.Message, tries: Int = .max, _ work: @Sendable () async throws -> Void) async
     -> Bool
@@ -355,7 +361,8 @@ package final class TaskSupervisor: Sendable {
 }
 
 extension TaskMachine.Action {
-  /// Whether a worker that forgot it would run something that it knows nothing of, or more often than it should.
+  /// Whether the action must be journaled first. Otherwise a worker that crashes could leave a container that it does
+  /// not know, or start one too often.
   fileprivate var runsSomething: Bool {
     switch self {
     case .create, .start, .wait: true

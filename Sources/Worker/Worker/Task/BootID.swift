@@ -1,20 +1,20 @@
 import Foundation
 
-/// Which boot of its machine a process runs in: what ran in another one was ended by the machine, and is not to blame
-/// for it.
+/// Identifies one boot of the machine. A container that was started in another boot ended with the machine, which does
+/// not count as its own failure.
 ///
-/// Linux names each boot of its kernel (`/proc/sys/kernel/random/boot_id`, random(4)). A machine that is a container,
-/// or made of namespaces, is started anew with its first process while the kernel goes on; so the time that one started
-/// is part of the name (proc(5), `starttime`). Neither depends on a clock that may have been set.
+/// Linux gives each boot of the kernel an id (`/proc/sys/kernel/random/boot_id`, random(4)). A machine that is itself a
+/// container or a set of namespaces restarts without a new kernel, so the start time of PID 1 is part of the id too
+/// (proc(5), `starttime`). Neither depends on the wall clock.
 package struct BootID: RawRepresentable, Hashable, Sendable, Codable {
-  /// Of a container whose record does not say it.
+  /// The id for a container whose record does not name its boot.
   package static let unknown = BootID(rawValue: "")
 
   package var rawValue: String
 
   package init(rawValue: String) { self.rawValue = rawValue }
 
-  /// This boot; `unknown` without a `/proc` to read.
+  /// Returns the current boot's id, or `unknown` if `/proc` cannot be read.
   package static func current() -> BootID {
     let read = { (path: String) in (try? String(contentsOfFile: path, encoding: .utf8)) ?? "" }
     return BootID(kernel: read("/proc/sys/kernel/random/boot_id"), firstProcess: read("/proc/1/stat")) ?? unknown

@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// `stop`, `start` and `restart`. They end an attempt and not the task, and the restart policy has no say in them.
+/// The commands `stop`, `start` and `restart`. They end an attempt but not the task, and bypass the restart policy.
 extension TaskMachine {
-  /// Whether the present attempt has to end.
+  /// Whether a stop or a restart was requested, so that the current attempt has to end.
   var isInterrupted: Bool {
     record.task.control.isStopped || record.task.control.generation != record.status.controlGeneration
   }
@@ -26,13 +26,13 @@ extension TaskMachine {
 
   mutating func stayStopped(now: Timestamp) -> [Action] {
     phase = .waiting
-    // Within one attempt the managers take no earlier state.
+    // The managers accept no earlier state within one attempt, so going back to `waiting` needs a new attempt.
     if record.status.state > .waiting { record.attempt += 1 }
     return [.save, report(.waiting, ExitStatus.stoppedOnRequest, now)]
   }
 }
 
 extension ClusterTask {
-  /// Whether its next container continues with the files of the last one.
+  /// Whether the task's next container keeps the files that the previous one wrote.
   var retainsFiles: Bool { spec.container.options.keepsFiles || status.wasStoppedOnRequest }
 }

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension TaskMachine {
-  /// Returns the first probe of each check.
+  /// Starts the health checks, and returns the first probe of each.
   mutating func beginCheckup(at start: Timestamp, continuing health: TaskHealth? = nil) -> [Action] {
     let checkup = Checkup(of: container.task, startedAt: start, continuing: health)
     self.checkup = checkup
@@ -27,14 +27,14 @@ extension TaskMachine {
     record.stopCause = cause
     ranFor = now - start
     let stopping = report(.stopping, reason, now)
-    // Saved with the reason, so that it is one also after a restart of the worker.
+    // Save the reason first, so that the stop still counts as a failure after a restart of the worker.
     return [.save, stopping, .stop]
   }
 
   private mutating func note(_ health: TaskHealth, _ lastLines: [String], now: Timestamp) -> [Action] {
     let before = record.status.health
     let isNews = before?.isReady != health.isReady || before?.state != health.state
-    // A log that goes on is no news.
+    // New log lines alone cause no report, and a changed probe output only one per `wordsInterval`.
     guard isNews || (before?.output != health.output && now >= healthReportedAt + Self.wordsInterval) else { return [] }
     healthReportedAt = now
     record.status.health = health
@@ -43,12 +43,12 @@ extension TaskMachine {
     guard before?.isReady != health.isReady, !record.status.isStandby else {
       return isNews ? [.save, report] : [report]
     }
-    // Nothing leads to it any more before that is written down, which waits for the disk.
+    // When the task becomes unready, withdraw its ports before the save, which waits for the disk.
     return health.isReady ? [.save, .publish(true), report] : [.publish(false), .save, report]
   }
 
-  /// The exit is reported when the container is removed, which takes seconds on a busy node. A deploy or a rollout must
-  /// not count that time as time in which it ran.
+  /// Reports at once that a task whose process has exited is not ready. The exit itself is reported only after the
+  /// container's removal, which takes seconds on a busy node, and a deploy or rollout must not count those as uptime.
   mutating func reportNotReady(_ running: TaskStatus, after exit: ExitStatus) -> [Action] {
     if case .end(.complete, _)? = record.next { return [] }
     guard running.isUp else { return [] }
@@ -58,7 +58,7 @@ extension TaskMachine {
     return [.report(status)]
   }
 
-  /// Takes a running task out of its published ports, or back into them, when that is what its manager wants now.
+  /// Takes a running task out of service, or puts it back, when the manager changes its `isStandby`.
   mutating func lead(_ isStandby: Bool) -> [Action] {
     record.task.isStandby = isStandby
     guard case .running = phase, record.status.isStandby != isStandby else { return [] }
@@ -66,7 +66,8 @@ extension TaskMachine {
     return record.status.isUp ? [.publish(!isStandby), .report(record.status)] : [.report(record.status)]
   }
 
-  /// The container was stopped because it was unwell, which is a failure whatever its exit code.
+  /// Handles the end of a container that the worker stopped while its task was still wanted, as after a failed health
+  /// check. That counts as a failure, whatever the exit code.
   mutating func wasUnwell(_ exit: ExitStatus?, now: Timestamp) -> [Action] {
     let reason = record.status.message
     let cause = record.stopCause ?? ExitStatus.Cause(legacyReason: reason)
@@ -74,7 +75,7 @@ extension TaskMachine {
     return decide(.exited(code: -1), ranFor: max(ranFor, .zero), message: reason, now: now)
   }
 
-  /// The worker ended while the container was being stopped because it was unwell.
+  /// Resumes such a stop after a restart of the worker. Returns nil if the container is neither running nor exited.
   mutating func resumeStopping(_ found: RuntimeContainer.State?, now: Timestamp) -> [Action]? {
     switch found {
     case .running:

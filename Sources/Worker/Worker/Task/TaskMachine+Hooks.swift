@@ -11,7 +11,8 @@ extension TaskMachine {
     container.task.awaitsPostStart && record.status.postStartFailure.isEmpty ? [.runPostStart] : []
   }
 
-  /// The container runs on after a failure, as under Compose. The deploy fails.
+  /// Records the result of the `post_start` hooks. After a failure the container keeps running, as under Compose, but
+  /// the deploy fails.
   mutating func postStartEnded(failure: String?) -> [Action] {
     record.status.isPostStartDone = failure == nil
     record.status.postStartFailure = failure.map { "post_start \($0)" } ?? ""

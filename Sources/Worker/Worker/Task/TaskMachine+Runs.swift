@@ -1,8 +1,9 @@
 import ClusterModel
 
-/// What differs for a task that runs once. The node enforces its timeout, so that holds without managers too.
+/// The rules for a run, a task that starts at most once. The node enforces its timeout, so that works without managers.
 extension TaskMachine {
-  /// The rest of its time. Never more than all of it, whatever happened to the machine's clock.
+  /// Returns a timer for the rest of the run's timeout. It never exceeds the whole timeout, even if the clock was set
+  /// back.
   func timeoutTimer(ranFor: Duration = .zero) -> [Action] {
     guard let timeout = record.task.run?.timeout, timeout > .zero else { return [] }
     return [.wait(min(max(timeout - ranFor, .zero), timeout))]
@@ -13,7 +14,7 @@ extension TaskMachine {
     return stop(.timedOut, reason: "timed out after \(DurationText.format(timeout))", since: start, now: now)
   }
 
-  /// After a restart of the worker, which has cut off any client.
+  /// Resumes a run after a restart of the worker. An attached run is stopped, because the restart cut off its client.
   mutating func resumeRun(now: Timestamp) -> [Action] {
     guard case .running(let since) = phase, let run = record.task.run else { return [] }
     if run.isAttached { return stop(.other, reason: "its client was cut off", since: since, now: now) }

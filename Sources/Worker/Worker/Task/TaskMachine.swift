@@ -1,15 +1,21 @@
 package import ClusterModel
 
-/// Decides what happens to one task on its node. It knows no clock and does nothing itself: it takes an event and
-/// answers with actions, whose outcomes come back as events.
+/// The state machine of one task on its node. It does no I/O and reads no clock: it takes an event and returns actions,
+/// whose outcomes come back as events. `TaskSupervisor` performs the actions.
 ///
-/// At most one of `create`, `start`, `stop` and `remove` is under way at any time, and a container is always removed
-/// before the next attempt or the end.
+/// - An attempt goes through `creating`, `starting`, `running`, perhaps `stopping`, and `removing`. The task then is
+///   `waiting` for its next attempt, or has `ended`.
+/// - At most one of `create`, `start`, `stop` and `remove` is in progress at any time, and a container is always
+///   removed before the next attempt or the end.
+/// - The record is saved before a process starts, and before its container is removed. After a crash, `begin` therefore
+///   knows whether the process may have run, and counts each exit once.
+/// - The restart policy decides what follows an exit, but not after a requested stop or restart. Except for a run, an
+///   unreachable engine or a lost lease does not count against the task either.
 package struct TaskMachine: Sendable {
   package enum Event: Sendable {
-    /// First event of a task, with what the engine has of its current attempt (after a restart of the worker).
+    /// The first event. After a restart of the worker it carries the state of the current attempt's container, if any.
     case begin(RuntimeContainer.State?)
-    /// The manager wants something else of the task, or told it again.
+    /// The manager has sent the task again, changed or not.
     case assigned(ClusterTask)
     /// The manager does not know the task any more.
     case forgotten
@@ -17,17 +23,17 @@ package struct TaskMachine: Sendable {
     case created(CreatedContainer)
     case started(pid: Int)
     case exited(ExitStatus)
-    /// By a check of that attempt; nil when the container could not be asked.
+    /// The outcome of a probe of that attempt; nil when the probe could not be run.
     case probed(Checkup.Role, attempt: Int, ProbeOutcome?)
     /// The container has to be stopped. That is a failure, whatever its exit code.
     case broken(attempt: Int, cause: ExitStatus.Cause, reason: String)
     case stopped(ExitStatus?)
-    /// With what its log said last.
+    /// The container was removed. The event carries the last lines of its log.
     case removed(lastLines: [String] = [])
     case failed(message: String)
-    /// This node cannot run it, however often it is tried.
+    /// This node can never run the task, so retrying is pointless.
     case rejected(message: String)
-    /// The engine went away in the middle of making or starting the container, which is not to blame for it.
+    /// The engine became unreachable while creating or starting the container. That is not the container's fault.
     case interrupted(message: String)
     case timer
     case fetched(ImageFetch)
@@ -64,12 +70,12 @@ package struct TaskMachine: Sendable {
     case starting(address: String)
     case running(since: Timestamp)
     case stopping
-    /// What follows is the record's `next`.
+    /// The container is being removed. The record's `next` says what follows.
     case removing
     case ended
   }
 
-  /// What follows the removal of an attempt's container.
+  /// The step that follows the removal of an attempt's container.
   package enum Next: Sendable, Hashable, Codable {
     case restart(after: Duration, message: String)
     case end(TaskState, message: String)
@@ -77,24 +83,24 @@ package struct TaskMachine: Sendable {
     static let shutdown = Next.end(.shutdown, message: "")
   }
 
-  /// Between two attempts of which the first was interrupted; the restart policy has no say in it.
+  /// The delay before the next attempt after an `interrupted` event. The restart policy does not apply to it.
   private static let delayAfterInterruption = Duration.seconds(1)
-  /// Between two reports of which only the last probe's words differ.
+  /// The least time between two reports that differ only in the last probe's output.
   static let wordsInterval = Duration.seconds(3)
 
   private let boot: BootID
   package internal(set) var record: TaskRecord
   package internal(set) var phase = Phase.new
   private var isForgotten = false
-  /// Of the running container.
+  /// The health checks of the running container.
   var checkup: Checkup?
   var healthReportedAt = Timestamp.epoch
-  /// For how long the container ran that is being stopped because it is unwell.
+  /// How long the container had run when the worker decided to stop it, for the restart policy.
   var ranFor = Duration.zero
-  /// Not journaled: every new session repeats it.
+  /// The pending request for the successor's image. It is not journaled, because every new session repeats it.
   private var imageRequest: ImageRequest?
 
-  /// - Parameter boot: the one this machine is in.
+  /// - Parameter boot: the current boot of the node.
   package init(record: TaskRecord, boot: BootID) {
     self.record = record
     self.boot = boot
@@ -113,7 +119,8 @@ package struct TaskMachine: Sendable {
     switch (event, phase) {
     case (.begin(let found), .new): return begin(found, now: now)
     case (.assigned(let task), _):
-      // An upgrade adds paths to tasks that run. A manager of 0.2.0 sends none, and a restored one may send old ones.
+      // Take new paths, because an upgrade adds them to running tasks. But keep the known ones if the manager sends
+      // none (0.2.0) or possibly outdated ones (after a restore).
       let paths = task.paths.isEmpty || task.awaitsVerification ? record.task.paths : task.paths
       let changed =
         task.desiredState > record.task.desiredState || task.startsAfter != record.task.startsAfter
@@ -134,11 +141,11 @@ package struct TaskMachine: Sendable {
       record.status.nextImage = fetch
       return [.report(record.status)]
     case (.forgotten, .ended): return filesRemoval + [.forget]
-    // Told again and again while a node is removed; each time would wait for the disk.
+    // This event repeats while a node is being removed, and each save would wait for the disk.
     case (.forgotten, _) where isForgotten: return []
     case (.forgotten, _):
       isForgotten = true
-      // Remembered, so that a restart of the worker does not run it again before it hears from a manager.
+      // Journal this, so that a restarted worker does not run the task again before it hears from a manager.
       record.task.desiredState = .remove
       return [.save] + unwantedIfSo(now: now)
     case (.progress(let message), .creating):
@@ -169,12 +176,13 @@ package struct TaskMachine: Sendable {
     case (.failed(let message), .creating), (.failed(let message), .starting): return couldNotStart(message, now: now)
     case (.rejected(let message), .creating):
       return remove(then: isWanted ? .end(.rejected, message: message) : .shutdown)
-    // Its process may have begun.
+    // A run's process may have started, and it must not start twice.
     case (.interrupted(let message), .starting) where record.task.run != nil: return couldNotStart(message, now: now)
     case (.interrupted(let message), .creating), (.interrupted(let message), .starting):
       return remove(then: isWanted ? .restart(after: Self.delayAfterInterruption, message: message) : .shutdown)
     case (.exited(let exit), .running(let since)):
-      // Before the journal, which waits for the disk: whoever connects meanwhile would be refused, though others serve.
+      // Withdraw the ports before the save, which waits for the disk. Otherwise clients would be refused meanwhile,
+      // although other tasks serve.
       let ports = record.task.spec.ports.isEmpty && record.task.address == nil ? [] : [Action.publish(false)]
       let status = record.status
       let removal = ended(exit, ranFor: now - since, now: now)
@@ -184,7 +192,8 @@ package struct TaskMachine: Sendable {
       record.status.lastExit = exit ?? record.status.lastExit
       return remove(then: .shutdown)
     case (.removed(let lines), .removing):
-      // A program that prints its usage and exits with 0 may be in a crash loop too.
+      // Keep the log's end for any restart too: a program that prints its usage and exits with 0 may be in a crash
+      // loop.
       let isRestarted = if case .restart? = record.next { true } else { false }
       if isRestarted || record.status.lastExit?.code != 0 { record.status.lastExit?.lastLines = lines }
       return proceed(record.next ?? .shutdown, now: now)
@@ -194,7 +203,8 @@ package struct TaskMachine: Sendable {
     }
   }
 
-  /// Each text counts once, and only the first few: a container must not be able to keep the managers writing.
+  /// Adds a warning to the status. Duplicates are dropped and the number is limited, so that a container cannot keep
+  /// the managers writing.
   private mutating func warn(_ text: String) -> [Action] {
     if record.status.warnings.contains(text) || record.status.warnings.count >= TaskStatus.mostWarnings { return [] }
     record.status.warnings.append(text)
@@ -210,13 +220,13 @@ package struct TaskMachine: Sendable {
 
   private mutating func begin(_ found: RuntimeContainer.State?, now: Timestamp) -> [Action] {
     if record.status.state.isTerminal {
-      // Its removal may have been cut short.
+      // The removal of its container may have been interrupted.
       record.next = .end(record.status.state, message: record.status.message)
       phase = .removing
       return [.report(record.status), .remove]
     }
     if record.next != nil {
-      // How it ended was decided and written before its removal began, which was cut short.
+      // The attempt's outcome was journaled, and then the removal was interrupted. Only the removal is repeated.
       phase = .removing
       return unwantedIfSo(now: now) + [.remove]
     }
@@ -234,7 +244,8 @@ package struct TaskMachine: Sendable {
     }
   }
 
-  /// The journal was last written when the process was about to start: it has run since then.
+  /// Adopts a running container. The journal may date from just before its process started, so the process counts as
+  /// running since then.
   private mutating func adopt(pid: Int, address: String, now: Timestamp) -> [Action] {
     phase = .running(since: record.status.since)
     record.status.state = .running
@@ -247,7 +258,7 @@ package struct TaskMachine: Sendable {
     return [.report(record.status), .watch] + ports + probes + unwantedIfSo(now: now)
   }
 
-  /// The rest of a restart delay; never longer than such a delay can be, whatever happened to the machine's clock.
+  /// Resumes a restart delay. The wait never exceeds the longest possible delay, even if the clock was set back.
   private mutating func resumeWaiting(now: Timestamp) -> [Action]? {
     guard record.status.state == .waiting, let due = record.status.nextAttemptAt, due > now else { return nil }
     phase = .waiting
@@ -256,7 +267,8 @@ package struct TaskMachine: Sendable {
     ]
   }
 
-  /// When the task is no longer wanted: whatever leads to its end from here.
+  /// Returns the next step towards the task's end if it is no longer wanted. Otherwise follows any requested stop,
+  /// start or restart.
   private mutating func unwantedIfSo(now: Timestamp) -> [Action] {
     guard !isWanted else { return followControl(now: now) }
     switch phase {
@@ -297,7 +309,8 @@ package struct TaskMachine: Sendable {
     return decide(.exited(code: exit.code), ranFor: max(ranFor, .zero), message: exit.reason, now: now)
   }
 
-  /// How it ended nobody knows. When the machine has been down since, that is why.
+  /// Handles a container that is gone without an exit status. If the machine has rebooted since the start, the reboot
+  /// is taken as the cause.
   private mutating func lost(now: Timestamp) -> [Action] {
     let isMachines = record.startedIn != boot
     let reason = isMachines ? "lost when its machine went down" : "lost when its runtime went down"
@@ -310,7 +323,7 @@ package struct TaskMachine: Sendable {
   mutating func decide(_ outcome: RestartDecider.Outcome, ranFor: Duration, message: String, now: Timestamp) -> [Action]
   {
     if isInterrupted { return endInterruptedAttempt() }
-    // The container is not to blame, so the restart policy has no say. A run never starts twice.
+    // A lost lease is not the container's fault, so the restart policy does not apply. But a run never starts twice.
     if record.status.lastExit?.cause == .lostLease, record.task.run == nil {
       return remove(then: .restart(after: .zero, message: message))
     }
@@ -357,8 +370,8 @@ package struct TaskMachine: Sendable {
 }
 
 extension TaskStatus {
-  /// Takes state, attempt and message of the other; what was found out before (exit, address) stays as far as it still
-  /// holds.
+  /// Takes the state, attempt and message from `other`. Keeps the last exit, and keeps the pid, address and health only
+  /// in the states in which they apply.
   fileprivate mutating func keep(_ other: TaskStatus, now: Timestamp) {
     if other.state != state || other.attempt != attempt { since = now }
     state = other.state

@@ -1,35 +1,37 @@
 package import ClusterModel
 
-/// What the worker must remember of a task to go on after a crash, a reboot, or without any manager: one row of its
-/// journal.
+/// One task's row in the journal: all that the worker needs to resume the task after a crash or a reboot, without a
+/// manager.
 package struct TaskRecord: Sendable, Hashable {
   package var task: ClusterTask
   package var attempt: Int
-  /// In which boot of the machine the process of this attempt may have run. Written before it is started: after a power
-  /// cut this decides between "start it", "it ended, let the restart policy decide" and "it was lost with its machine".
+  /// The boot in which this attempt's process may have run; nil until it is about to start. It is journaled before the
+  /// start. If recovery finds no container, nil means "start it", the current boot means "it ended, apply the restart
+  /// policy", and another boot means "it was lost with its machine".
   package var startedIn: BootID?
   package var restarts = RestartDecider()
-  /// While the container of this attempt is being removed: what follows. How the attempt ended has been counted then.
+  /// The step that follows the removal of this attempt's container, set while the removal is in progress. By then
+  /// `restarts` has counted the attempt's outcome.
   package var next: TaskMachine.Next?
   /// Why the worker last stopped a container of a task that is still wanted. Nil in journals before 0.4.0.
   package var stopCause: ExitStatus.Cause?
   package var status: TaskStatus
 
-  /// Of its present attempt.
+  /// The container of the current attempt.
   var container: TaskContainer { TaskContainer(task: task, attempt: attempt) }
   package var containerID: String { container.id }
 
-  /// A task that was just assigned. What an earlier life of this worker reported about it is continued, never taken
-  /// back.
+  /// Creates the record of a newly assigned task. If its status shows that this node has worked on it before, the
+  /// record continues with the next attempt, so that the reported state never goes back.
   package init(assigned task: ClusterTask) {
     self.task = task
     attempt = task.status.state > .assigned ? task.status.attempt + 1 : task.status.attempt
     status = task.status
-    // The journal that knew whether it had begun is lost, and it must not begin twice.
+    // The journal that knew whether this run had started is lost, and a run must not start twice.
     if task.run != nil, task.status.state > .assigned { startedIn = .unknown }
   }
 
-  /// A task whose container was found although the journal, which was lost or put back from a copy, does not know it.
+  /// Creates the record of a task from its container, when the journal was lost or restored from an old copy.
   package init(found container: RuntimeContainer, of origin: TaskContainer) {
     task = origin.task
     attempt = origin.attempt

@@ -1,7 +1,7 @@
 package import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Delivers a warning, or the loss of a lease, from any part of the worker to its task.
+/// Delivers a warning, or the loss of a lease, from any part of the worker to the task's supervisor.
 package final class TaskWarnings: Sendable {
   private let receivers = NIOLockedValueBox<[TaskID: @Sendable (TaskMachine.Event) -> Void]>([:])
 

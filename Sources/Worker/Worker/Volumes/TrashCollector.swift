@@ -6,10 +6,10 @@ import VolumeStorage
 struct TrashCollector: Sendable {
   let trash: VolumeTrash
   let logger: Logger
-  /// Of the volumes' file system.
+  /// Returns whether the volumes' file system is low on space.
   let isDiskLow: @Sendable () -> Bool
 
-  /// Until it is cancelled.
+  /// Checks the trash on every `TrashPolicy.interval`, until cancelled.
   func run() async {
     var policy = TrashPolicy()
     while (try? await Task.sleep(for: TrashPolicy.interval)) != nil { await tick(&policy) }
@@ -20,7 +20,7 @@ struct TrashCollector: Sendable {
     if let elapsed { await trash.advanceAges(by: elapsed) }
     guard elapsed != nil || policy.isUnderPressure else { return }
     for id in TrashPolicy.oldestFirst(trash.ids.compactMap(trash.entry)).map(\.volume.dataID) {
-      // Read again: it may have been restored and deleted anew while an earlier one was removed.
+      // Read the entry again: it may have been restored and deleted again while an earlier entry was being purged.
       guard let entry = trash.entry(id), let reason = policy.reasonToRemove(entry, isDiskLow: isDiskLow()) else {
         continue
       }

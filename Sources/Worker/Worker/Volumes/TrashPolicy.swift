@@ -3,19 +3,19 @@ import VolumeStorage
 
 /// Decides when a deleted volume leaves the trash for good.
 ///
-/// It reads no date, because a clock can be years off after a boot. An entry ages only while the daemon runs, so it
-/// may be kept longer than `VolumeCopy.trashPeriod`, but never shorter, unless the disk runs short.
+/// It does not use the wall clock, which can be years off after a boot. An entry ages only while the daemon runs, so it
+/// may be kept longer than `VolumeCopy.trashPeriod`. It is removed earlier only under disk pressure.
 struct TrashPolicy {
   enum Reason: String {
     case expired
     case diskPressure = "disk pressure"
   }
 
-  /// Between two calls of `tick`.
+  /// The time between two calls of `tick`.
   static let interval = Duration.seconds(10)
-  /// Ages are written this often.
+  /// How often the entries' ages are written to disk.
   private static let agingInterval = Duration.seconds(3600)
-  /// Unused images are removed first, since they can be pulled again.
+  /// The ticks of disk pressure to wait before purging. Unused images go first, since they can be pulled again.
   private static let ticksForImages = 2
 
   private var sinceAging = Duration.zero

@@ -6,13 +6,14 @@ import VolumeStorage
 
 /// Mounts a container's volumes, checks the sources of its bind mounts, and empties the trash.
 ///
-/// A task carries its bindings, so it needs no other state. It releases nothing: data outlives containers, and the
-/// mount of a network volume ends with the container that has it.
+/// A task carries its volume bindings, so this reconciler needs no other desired state. It has nothing to release: data
+/// outlives containers, and a network volume's mount ends with its container.
 package struct VolumeReconciler: NodeReconciler {
   /// Throws when the source of a bind mount is missing or does not answer.
   package typealias CheckBinds = @Sendable (ContainerSpec) async throws -> Void
 
-  /// Fewer than `NodePath` takes for a file system that does not answer.
+  /// The most concurrent checks of one source. It is below the number of pending checks at which `NodePath` concludes
+  /// that a file system hangs.
   private static let parallelChecks = 32
 
   let mounter: VolumeMounter
@@ -20,18 +21,18 @@ package struct VolumeReconciler: NodeReconciler {
   let copies: CopyStore
   private let checkBinds: CheckBinds
   private let logger: Logger
-  /// The paths of tasks that already run. They are noted in the background.
+  /// The host paths of tasks that already run, queued for `PathGuard` to record in the background.
   private let pathsInUse = AsyncStream<VolumeBinding>.makeStream()
-  /// The writable paths of tasks that an earlier release may have started. They are noted in the background.
+  /// The writable paths of tasks that an earlier release may have started, queued to be recorded in the background.
   private let writablePaths = AsyncStream<String>.makeStream()
   private let seenWritablePaths = NIOLockedValueBox<Set<String>>([])
-  /// One for each source, so that a file system that hangs delays only the tasks that mount it.
+  /// One concurrency limit for each source, so that a file system that hangs delays only the tasks that mount it.
   private let gates = NIOLockedValueBox<[String: Gate]>([:])
 
   /// - Parameters:
   ///   - directory: where the volumes' data is kept.
-  ///   - notesDirectory: where the paths that were mounted are noted; nil for `directory`.
-  ///   - runDirectory: for mount points. No other node may use it.
+  ///   - notesDirectory: where the host paths that were mounted are recorded; nil for `directory`.
+  ///   - runDirectory: where mount points are created. No other node may use it.
   ///   - mountTimeout: nil for the default.
   package init(
     directory: String, notesDirectory: String? = nil, runDirectory: String, mountTimeout: Duration? = nil,
@@ -45,7 +46,8 @@ package struct VolumeReconciler: NodeReconciler {
     self.logger = logger
   }
 
-  /// A task that 0.2.0 started may next start after a reboot. By then the mount point of its path must be known.
+  /// Records the paths of tasks that have already started. 0.2.0 recorded none, and after a reboot their mount points
+  /// must be known, to notice a disk that is not mounted.
   package func take(_ state: Assignment) async {
     for path in state.tasks.updated.filter({ $0.status.state != .assigned }).flatMap(\.writablePaths)
     where seenWritablePaths.withLockedValue({ $0.insert(path).inserted }) {
@@ -61,7 +63,7 @@ package struct VolumeReconciler: NodeReconciler {
   package func run() async {
     let trash = mounter.directories.trash
     let collector = TrashCollector(trash: trash, logger: logger) {
-      // Copies go first, since they can be made again.
+      // Point-in-time copies are removed before the trash, since they can be made again.
       DiskSpace(of: trash.root)?.isLow == true && !copies.willFreeRoom
     }
     await withDiscardingTaskGroup { group in
@@ -74,7 +76,7 @@ package struct VolumeReconciler: NodeReconciler {
   package func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer {
     let task = request.container.task
     let image = try request.inputs.image.prepared("image")
-    // All of them before any is created, which could put a directory into an empty mount point.
+    // Check all paths before creating any, which could put a directory into the mount point of a missing disk.
     for binding in task.paths + task.volumes {
       guard let path = binding.hostPath else { continue }
       try await reportingDelay("waiting for the file system of \(path)", to: request.progress) {
@@ -124,7 +126,8 @@ package struct VolumeReconciler: NodeReconciler {
     try? await mounter.directories.removeLeftovers()
   }
 
-  /// A full disk must not keep a task from starting.
+  /// Records that a host path is in use. A failure is only logged, because a full disk must not keep a task from
+  /// starting.
   private func note(_ binding: VolumeBinding) async {
     do { try await paths.note(binding) } catch {
       if Task.isCancelled { return }
@@ -132,7 +135,8 @@ package struct VolumeReconciler: NodeReconciler {
     }
   }
 
-  /// - Returns: false if that has failed.
+  /// Records that a container can write to the path.
+  /// - Returns: false if the record could not be written.
   @discardableResult private func noteWritable(_ path: String) async -> Bool {
     do { try await mounter.noteWritable(path) } catch {
       if Task.isCancelled { return false }
@@ -142,7 +146,8 @@ package struct VolumeReconciler: NodeReconciler {
     return true
   }
 
-  /// An original that is gone, or whose file system does not answer, leaves the task with its copy.
+  /// Returns the live paths whose original is usable on this node. If an original is gone, or its file system hangs,
+  /// the task uses its copy.
   private func livePaths(of task: ClusterTask, besides mounts: [Mount]) async throws -> [LivePath] {
     let spec = task.spec.container
     let targets = (spec.mounts + mounts).map(\.target) + spec.options.dockerAPIPaths
@@ -177,7 +182,8 @@ package struct VolumeReconciler: NodeReconciler {
 }
 
 extension ClusterTask {
-  /// The paths of its node that it can write to, also through a volume with `o=bind`. Outer ones come first.
+  /// The host paths that the task can write to, including through a volume with `o=bind`. Parents come before their
+  /// children.
   fileprivate var writablePaths: [String] {
     let bound = volumes.filter { spec.container.mount(at: $0.target)?.readOnly != true }.compactMap(\.hostPath)
     return (spec.writableBinds.map(\.source.normalisedPath) + bound).sorted()
