@@ -15,7 +15,7 @@ import Testing
     var held: IPv4Address?
     var failure: WarrenError?
     var isFit = false
-    /// The MAC address of another machine that has the address.
+    /// The MAC address of another machine that answers for the floating address.
     var rival: String?
     var calls: [String] = []
   }
@@ -146,7 +146,7 @@ import Testing
     #expect(host.heldAddress == nil)
   }
 
-  @Test func itReportsWhyItCannotTakePart() async {
+  @Test func aNodeReportsWhyItCannotHoldTheAddress() async {
     host.edit { $0.isInstalled = false }
     let address = await daemon(journal: plan(300))
     #expect(await state(address) == .otherNetwork)

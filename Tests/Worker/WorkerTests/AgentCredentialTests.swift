@@ -38,7 +38,8 @@ import Testing
     }
   }
 
-  /// A task from a container's memo is a sealed one, also under a manager of 0.2.0, which sends no secret for it.
+  /// A task that is recovered from its container is always sealed, even under a 0.2.0 manager, which sends its
+  /// credentials in the binding and not as a secret.
   @Test(arguments: [true, false]) func aSealedTaskWaitsForItsCredentials(fromOlderManager: Bool) async throws {
     let secrets = SecretReconciler(directory: "/tmp/warren-unused-\(UUID())", logger: Logger(label: "test"))
     let task = withVolume(.sample(), sealed: true)

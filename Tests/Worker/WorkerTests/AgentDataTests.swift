@@ -66,7 +66,7 @@ struct AgentDataTests {
     }
   }
 
-  @Test func anUnknownTaskBeginsOnlyOnceItIsVerified() async throws {
+  @Test func aNewTaskStartsOnlyAfterItsBindingsAreVerified() async throws {
     try await AgentFixture.with { node in
       try await node.life { agent in
         for id: TaskID in ["t", "unwanted"] {
@@ -97,7 +97,7 @@ struct AgentDataTests {
         await node.manager.assign(task)
         try await eventually("they are journaled") { try await journaled() == [binding] }
         #expect(await node.engine.starts == ["t": 1])
-        // A restored manager has older bindings. The task keeps its own, and is restarted as ever.
+        // A restored manager has older bindings. The task keeps its own, and is restarted as usual.
         task.awaitsVerification = true
         task.paths[0].dataID = "older"
         await node.manager.assign(task)

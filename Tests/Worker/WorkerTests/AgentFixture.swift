@@ -12,9 +12,9 @@ struct AgentFixture: Sendable {
   let clock: ManualClock
   let engine: FakeEngine
   let manager = FakeManager()
-  /// Nil keeps the clock free of a sleeper that most tests do not want.
+  /// Nil by default, so that the sweep's timer is not among the clock's sleepers.
   var sweepInterval: Duration?
-  /// Come after the secrets, and before the image and the network.
+  /// Extra reconcilers. They run after the secrets, and before the image and the network.
   var reconcilers: [any NodeReconciler] = []
   var engineLooks: (whileWell: Duration, whileIll: Duration)?
   var warnings: TaskWarnings?
@@ -22,7 +22,7 @@ struct AgentFixture: Sendable {
 
   var journalPath: String { "\(directory)/worker.sqlite" }
 
-  /// Runs `body` on a fresh node. Whatever it does, no rule may have been broken at the end.
+  /// Runs `body` on a fresh node, and then checks that the fake engine and manager saw no violation of their rules.
   static func with(
     engineLooks: (whileWell: Duration, whileIll: Duration)? = nil, _ body: (AgentFixture) async throws -> Void
   ) async throws {
@@ -36,7 +36,7 @@ struct AgentFixture: Sendable {
     #expect(violations.isEmpty)
   }
 
-  /// One life of the worker: it runs while `body` does, and then dies as by `kill -9`.
+  /// Runs a worker for as long as `body` runs, and then kills it as `kill -9` would.
   func life<Result>(_ body: (Agent) async throws -> Result) async throws -> Result {
     let agent = try await self.agent()
     let work = Task { try await agent.run() }
@@ -48,7 +48,7 @@ struct AgentFixture: Sendable {
     return result
   }
 
-  /// One that does not run yet.
+  /// Returns an agent that has not been started.
   func agent() async throws -> Agent {
     let clock = clock
     var configuration = Agent.Configuration(
@@ -96,7 +96,7 @@ struct AgentFixture: Sendable {
     try await eventually("\(id) is gone") { await manager.status(id) == nil }
   }
 
-  /// Waits until somebody sleeps, and lets the time pass until the first of them wakes. Returns how long that was.
+  /// Waits until a task sleeps on the clock, and advances to the first wake-up. Returns the time that was skipped.
   @discardableResult
   func skipSleep() async throws -> Duration {
     try await eventually("somebody sleeps") { clock.nextWakeup != nil }
@@ -105,7 +105,7 @@ struct AgentFixture: Sendable {
     return delay
   }
 
-  /// What a clean node has.
+  /// Waits until both the engine and the journal are empty.
   func nothingLeft() async throws {
     try await eventually("nothing is left") { await engine.inventory.isEmpty }
     try await eventually("the journal is empty") { try await Journal(path: journalPath).load().isEmpty }

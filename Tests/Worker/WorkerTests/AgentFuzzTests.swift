@@ -4,8 +4,8 @@ import Testing
 
 @testable import Worker
 
-/// A worker to which everything happens, in any order. Afterwards exactly what is wanted runs, and nothing else is
-/// there.
+/// Subjects a worker to random assignments, faults and restarts. Afterwards exactly the wanted tasks must run, with no
+/// leftovers.
 struct AgentFuzzTests {
   private struct Storm {
     var random: SeededGenerator
@@ -13,7 +13,7 @@ struct AgentFuzzTests {
 
     mutating func number(_ range: Range<Int>) -> Int { Int.random(in: range, using: &random) }
 
-    /// One thing that happens while the worker lives.
+    /// Causes one random event while the worker runs.
     mutating func strike(_ node: AgentFixture) async throws {
       switch number(0..<12) {
       case 0, 1:
@@ -47,7 +47,7 @@ struct AgentFuzzTests {
     }
   }
 
-  @Test(arguments: 1...25) func afterAnyStormEverythingIsAsWanted(seed: UInt64) async throws {
+  @Test(arguments: 1...25) func theWorkerConvergesAfterRandomFaults(seed: UInt64) async throws {
     try await AgentFixture.with { node in
       var storm = Storm(random: SeededGenerator(seed: seed))
       for _ in 0..<storm.number(1..<5) {
@@ -55,7 +55,7 @@ struct AgentFuzzTests {
         try await node.life { _ in
           for _ in 0..<strikes {
             try await storm.strike(node)
-            // Not a wait for anything: it moves the next strike to another moment of the agent's work.
+            // A random pause, so that the next event hits another moment of the agent's work.
             try await Task.sleep(for: .microseconds(storm.number(0..<1500)))
           }
         }

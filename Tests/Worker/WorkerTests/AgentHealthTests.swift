@@ -4,7 +4,7 @@ import Testing
 
 @testable import Worker
 
-/// Checks of tasks on a worker: what is published, and what is told.
+/// How health checks decide which ports a worker publishes and what it reports.
 struct AgentHealthTests {
   private let readiness = HealthCheck(.http(port: 80, path: "/"))
 
@@ -13,7 +13,7 @@ struct AgentHealthTests {
     try await eventually("the ports follow") { await node.engine.published == (wanted ? ["t-0"] : []) }
   }
 
-  @Test func readinessLeadsThePorts() async throws {
+  @Test func portsArePublishedOnlyWhileTheTaskIsReady() async throws {
     try await AgentFixture.with { node in
       await node.engine.setIll("t", "HTTP 503")
       try await node.life { _ in
@@ -24,7 +24,7 @@ struct AgentHealthTests {
         try await node.skipSleep()
         try await isReady(node, true)
       }
-      // The next life goes on with it, before it has asked.
+      // A restarted worker keeps the task ready before its first probe has returned.
       await node.engine.fail(.probing, .stuck)
       try await node.life { _ in
         try await node.told(.running)
@@ -33,8 +33,8 @@ struct AgentHealthTests {
     }
   }
 
-  /// A restart of the worker does not make ready what has not been: nothing of its health is in the journal.
-  @Test func whatWasNeverReadyIsNotPublishedByARestart() async throws {
+  /// The journal has no health for a task that was never ready, which a restarted worker must not take for ready.
+  @Test func aWorkerRestartDoesNotPublishATaskThatWasNeverReady() async throws {
     try await AgentFixture.with { node in
       let ids: [TaskID] = ["own", "image", "live"]
       for id in ids { await node.engine.setIll(id, "HTTP 503") }
@@ -54,8 +54,8 @@ struct AgentHealthTests {
     }
   }
 
-  /// Its grace may be long, and it takes no new connections.
-  @Test func whatIsBeingStoppedIsNotPublishedByARestart() async throws {
+  /// A stopping task may have a long grace period, during which it must get no new connections.
+  @Test func aWorkerRestartDoesNotPublishAStoppingTask() async throws {
     try await AgentFixture.with { node in
       await node.engine.fail(.stopping, .stuck)
       try await node.life { _ in
@@ -72,8 +72,8 @@ struct AgentHealthTests {
     }
   }
 
-  /// A port that cannot be led to the task must keep it neither from being stopped nor come after its end.
-  @Test func whatIsStuckWithThePortsKeepsNothingFromStopping() async throws {
+  /// A publication that hangs must neither block the task's stop nor take effect after its end.
+  @Test func aHungPortPublicationDoesNotBlockAStop() async throws {
     try await AgentFixture.with { node in
       await node.engine.fail(.publishing, .stuck)
       try await node.life { _ in
@@ -87,7 +87,7 @@ struct AgentHealthTests {
     }
   }
 
-  @Test func whatIsUnwellIsRestarted() async throws {
+  @Test func aFailedLivenessCheckRestartsTheTask() async throws {
     try await AgentFixture.with { node in
       var liveness = readiness
       (liveness.retries, liveness.interval) = (1, .seconds(1))
@@ -105,7 +105,7 @@ struct AgentHealthTests {
     }
   }
 
-  @Test func theImagesCheckIsTold() async throws {
+  @Test func theImagesHealthCheckIsReported() async throws {
     try await AgentFixture.with { node in
       await node.engine.setCheck(readiness, of: "web")
       try await node.life { _ in

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Worker
 
-/// The worker killed and started again on its journal, and its machine powered off.
+/// Recovery from the journal after the worker was killed or its machine lost power.
 struct AgentRestartTests {
   @Test func aRunningContainerIsAdopted() async throws {
     try await AgentFixture.with { node in
@@ -23,7 +23,7 @@ struct AgentRestartTests {
     }
   }
 
-  /// Also without any manager.
+  /// The restart policy applies even while no manager can be reached.
   @Test func anExitWhileTheWorkerWasAwayIsReportedWithItsCode() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
@@ -52,7 +52,7 @@ struct AgentRestartTests {
     }
   }
 
-  @Test func whatNobodyWantsIsRemovedAtStart() async throws {
+  @Test func unwantedContainersAreRemovedAtStartup() async throws {
     try await AgentFixture.with { node in
       await node.engine.leaveBehind("x-0", running: true)
       await node.engine.leaveBehind("y-3", running: false)
@@ -61,7 +61,7 @@ struct AgentRestartTests {
     }
   }
 
-  @Test func aRestartDelayIsServedToItsEnd() async throws {
+  @Test func aRestartDelayContinuesAcrossAWorkerRestart() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task { $0.restart.delay = .seconds(30) })
@@ -79,7 +79,7 @@ struct AgentRestartTests {
     }
   }
 
-  @Test func attemptsAreNotGrantedAnewByARestart() async throws {
+  @Test func aWorkerRestartDoesNotResetTheAttemptLimit() async throws {
     try await AgentFixture.with { node in
       await node.manager.assign(node.task { $0.restart.maxAttempts = 2 })
       for attempt in 0...2 {
@@ -129,7 +129,7 @@ struct AgentRestartTests {
     }
   }
 
-  /// Forgotten is forgotten, also when no manager repeats it.
+  /// A task that the manager has dropped is stopped after a restart too, even when no manager can be reached.
   @Test func aForgottenTaskDoesNotComeBack() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
@@ -146,9 +146,9 @@ struct AgentRestartTests {
     }
   }
 
-  /// Killed at each step of a start: one container runs in the end, and nothing else is there.
+  /// The worker is killed at each step of a start. In the end one container runs, with no leftovers.
   @Test(arguments: [FakeEngine.Step.fetching, .connecting, .creating, .created, .starting, .started])
-  func killedWhileStarting(
+  func aWorkerKilledDuringAStartRunsOneContainer(
     _ step: FakeEngine.Step
   ) async throws {
     try await AgentFixture.with { node in
@@ -159,7 +159,7 @@ struct AgentRestartTests {
       }
       try await node.life { _ in
         let status = try await node.told(.running)
-        // The next attempt, when the worker was killed before it had written the first one down.
+        // It is the second attempt if the worker was killed before it had journaled the first.
         let container = status.containerID
         #expect(["t-0", "t-1"].contains(container))
         #expect(await node.engine.running == [container: status.pid])
@@ -169,8 +169,8 @@ struct AgentRestartTests {
     }
   }
 
-  /// Killed at each step of a restart after an exit: the exit is counted once and not taken for another.
-  @Test(arguments: [FakeEngine.Step.removing, .disconnecting, .removed]) func killedWhileRestarting(
+  /// The worker is killed at each step of the removal after an exit. The exit is counted once, with its real code.
+  @Test(arguments: [FakeEngine.Step.removing, .disconnecting, .removed]) func aWorkerKilledAfterAnExitCountsItOnce(
     _ step: FakeEngine.Step
   ) async throws {
     try await AgentFixture.with { node in
@@ -190,9 +190,9 @@ struct AgentRestartTests {
     }
   }
 
-  /// Killed at each step of an end: nothing is left.
+  /// The worker is killed at each step of removing a task.
   @Test(arguments: [FakeEngine.Step.stopping, .stopped, .removing, .disconnecting, .removed, .forgetting, .forgotten])
-  func killedWhileEnding(
+  func aWorkerKilledDuringARemovalLeavesNothing(
     _ step: FakeEngine.Step
   ) async throws {
     try await AgentFixture.with { node in

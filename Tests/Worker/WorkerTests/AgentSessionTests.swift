@@ -4,7 +4,7 @@ import Testing
 
 @testable import Worker
 
-/// What losing its manager means for a worker: nothing for its containers.
+/// A worker that loses its manager keeps its containers running, and reconnects.
 struct AgentSessionTests {
   @Test func aLostSessionStopsNothingAndReportsArriveAfterwards() async throws {
     try await AgentFixture.with { node in
@@ -31,8 +31,7 @@ struct AgentSessionTests {
     }
   }
 
-  /// Every session must carry both directions, not only the first.
-  @Test func manySessionsOneAfterTheOther() async throws {
+  @Test func everyNewSessionCarriesAssignmentsAndReports() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         for round in 1...5 {
@@ -64,7 +63,7 @@ struct AgentSessionTests {
     }
   }
 
-  @Test func attemptsAtASessionBackOff() async throws {
+  @Test func reconnectAttemptsBackOff() async throws {
     try await AgentFixture.with { node in
       await node.manager.refuse(WarrenError(.unavailable, "no manager here; try another"))
       try await node.life { _ in
@@ -75,7 +74,7 @@ struct AgentSessionTests {
     }
   }
 
-  /// A manager that takes a session and drops it at once is not asked ten times a second.
+  /// A manager that accepts a session and drops it at once must not be dialled ten times a second.
   @Test func sessionsThatEndAtOnceBackOffToo() async throws {
     try await AgentFixture.with { node in
       try await node.life { agent in
@@ -92,7 +91,7 @@ struct AgentSessionTests {
     }
   }
 
-  @Test func whatWasDecidedMeanwhileIsDone() async throws {
+  @Test func changesMadeWhileDisconnectedAreAppliedOnReconnect() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         for id in ["kept", "stopped", "forgotten"] as [TaskID] {
@@ -117,8 +116,8 @@ struct AgentSessionTests {
     }
   }
 
-  /// All workers lose a manager at the same moment, and must not come back at the same one.
-  @Test func thePauseBetweenAttemptsIsPartlyChance() {
+  /// All workers lose a manager at the same moment, and must not all reconnect at the same moment.
+  @Test func theReconnectDelayHasJitter() {
     let jitter = Agent.Configuration(
       node: ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1"))
     ).jitter

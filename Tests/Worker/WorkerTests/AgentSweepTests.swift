@@ -4,9 +4,9 @@ import Testing
 
 @testable import Worker
 
-/// What the worker finds on its node beside what it made there itself.
+/// How a worker removes containers that belong to none of its tasks.
 struct AgentSweepTests {
-  @Test func leftoversAreLookedForEveryNowAndThen() async throws {
+  @Test func leftoversAreSweptPeriodically() async throws {
     try await AgentFixture.with { original in
       var node = original
       node.sweepInterval = .seconds(600)
@@ -25,7 +25,7 @@ struct AgentSweepTests {
     }
   }
 
-  @Test func leftoversAreLookedForWhenTheEngineIsBack() async throws {
+  @Test func leftoversAreSweptWhenTheEngineReconnects() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task())
@@ -38,8 +38,7 @@ struct AgentSweepTests {
     }
   }
 
-  /// What is being made while the worker looks is no leftover.
-  @Test func whatIsBeingMadeIsLeftAlone() async throws {
+  @Test func aSweepKeepsAContainerThatIsBeingCreated() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.engine.fail(.creating, .stuck)

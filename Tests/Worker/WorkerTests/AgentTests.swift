@@ -4,7 +4,7 @@ import Testing
 
 @testable import Worker
 
-/// The worker as a whole, without a restart of it.
+/// The whole worker, in tests that do not restart it.
 struct AgentTests {
   @Test func anAssignedTaskRuns() async throws {
     try await AgentFixture.with { node in
@@ -19,7 +19,7 @@ struct AgentTests {
     }
   }
 
-  @Test func whatItDoesNotKnowYetIsNotCalledMissing() async throws {
+  @Test func anUnknownTaskIsUnavailableBeforeRecoveryAndNotFoundAfter() async throws {
     try await AgentFixture.with { node in
       let early = try await node.agent()
       #expect(try await #require(throws: WarrenError.self) { try await early.container(of: "t") }.code == .unavailable)
@@ -49,14 +49,14 @@ struct AgentTests {
     }
   }
 
-  /// Perhaps it is the container that has filled the disk.
+  /// The container itself may be what has filled the disk.
   @Test func aTaskIsStoppedThoughTheJournalCannotBeWritten() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task())
         try await node.told(.running)
         let journal = try Journal(path: node.journalPath)
-        // The node may be writing just then.
+        // Retry, because the worker may be writing to the journal at that moment.
         func alter(_ sql: String) async throws {
           try await eventually("the journal is changed") {
             (try? await journal.database.write { try $0.execute(sql: sql) }) != nil
@@ -90,7 +90,7 @@ struct AgentTests {
     }
   }
 
-  @Test func anImageThatIsMissingIsToldInTheRegistrysWordsAndTriedAgain() async throws {
+  @Test func aMissingImageIsReportedWithTheRegistrysErrorAndRetried() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.engine.setMissing("web", "manifest unknown")
@@ -109,7 +109,7 @@ struct AgentTests {
     }
   }
 
-  @Test func aTaskIsStoppedWhereverItsStartIs() async throws {
+  @Test func aTaskCanBeRemovedAtEveryStepOfItsCreation() async throws {
     for step in [FakeEngine.Step.fetching, .connecting, .creating, .created] {
       try await AgentFixture.with { node in
         try await node.life { _ in
@@ -124,7 +124,7 @@ struct AgentTests {
     }
   }
 
-  @Test func whatFailsOnceIsTriedAgain() async throws {
+  @Test func aStepThatFailsOnceIsRetried() async throws {
     for step in [
       FakeEngine.Step.connecting, .creating, .created, .starting, .started, .removing, .disconnecting, .removed,
     ] {
@@ -153,7 +153,7 @@ struct AgentTests {
     }
   }
 
-  @Test func anEngineThatIsAwayForAMomentCostsNoAttempt() async throws {
+  @Test func aBriefEngineOutageDoesNotCountAgainstTheRestartPolicy() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task("old") { $0.restart.condition = .none })

@@ -42,7 +42,7 @@ import Testing
     return try await Tool.run("curl", options + ["--unix-socket", socket.path, "http://docker/services"]).output
   }
 
-  /// What a container's mount refers to. Nil without a socket.
+  /// The socket's inode, which is what a container's bind mount refers to. Nil without a socket.
   private var inode: Int? {
     (try? FileManager.default.attributesOfItem(atPath: socket.path))?[.systemFileNumber] as? Int
   }
@@ -61,7 +61,7 @@ import Testing
     }
   }
 
-  @Test func answersFollowTheState() async throws {
+  @Test func theAPIReflectsCatalogChanges() async throws {
     try await life(journal: state(["shop"])) { catalog in
       try await catalog.inputs(for: user)
       #expect(try await services().contains(#""Name":"shop""#))
@@ -95,7 +95,9 @@ import Testing
     }
   }
 
-  @Test(arguments: [false, true]) func theSocketGoesWithTheCatalogOrTheNode(leaves: Bool) async throws {
+  @Test(arguments: [false, true]) func theSocketIsRemovedWhenTheCatalogIsWithdrawnOrTheNodeLeaves(leaves: Bool)
+    async throws
+  {
     try await life(journal: state(["shop"])) { catalog in
       try await catalog.inputs(for: user)
       #expect(inode != nil)

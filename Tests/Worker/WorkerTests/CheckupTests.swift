@@ -4,7 +4,7 @@ import Testing
 
 @testable import Worker
 
-/// What checks decide, and what a task does about it.
+/// How health checks reach their verdicts, and how the task machine acts on them.
 struct CheckupTests {
   private let start = Timestamp(seconds: 1_000_000)
   private let well = ProbeOutcome(isSuccess: true, output: "")
@@ -24,7 +24,7 @@ struct CheckupTests {
     return task
   }
 
-  /// A machine whose container was just started, and what was done then.
+  /// Returns a machine whose container has just started, and the actions that led there.
   private func running(imageCheck: HealthCheck? = nil, _ change: (inout TaskSpec) -> Void) -> (
     TaskMachine, [TaskMachine.Action]
   ) {
@@ -53,7 +53,7 @@ struct CheckupTests {
     #expect(machine.handle(.probed(.readiness, attempt: 0, unwell()), now: at(22)).contains(.stop))
   }
 
-  @Test func untilItIsReadyATaskIsInNoPort() {
+  @Test func aTaskIsPublishedOnlyWhileItIsReady() {
     let readiness = check()
     var (machine, begun) = running { $0.readiness = readiness }
     #expect(begun.contains(.start(isPublished: false)))
@@ -79,7 +79,7 @@ struct CheckupTests {
       "one success is enough")
   }
 
-  @Test func whatStandsByIsReadyButInNoPort() {
+  @Test func aTaskHeldOutOfServiceIsReadyButNotPublished() {
     var (machine, begun) = running { $0.readiness = check() }
     var told = machine.container.task
     told.isStandby = true
@@ -100,7 +100,7 @@ struct CheckupTests {
     #expect(!begun.contains(.publish(false)), "it is in none")
   }
 
-  @Test func withoutAReadinessCheckItIsPublishedAtItsStartOrWhenItIsLed() {
+  @Test func aTaskWithoutAReadinessCheckIsPublishedOnlyWhenInService() {
     var standby = task { _ in }
     standby.isStandby = true
     var machine = TaskMachine(record: TaskRecord(assigned: standby), boot: BootID(rawValue: "1"))
@@ -110,7 +110,7 @@ struct CheckupTests {
     standby.isStandby = false
     #expect(machine.handle(.assigned(standby), now: start) == [], "while it starts nothing can be led to it")
     #expect(machine.handle(.started(pid: 7), now: start).contains(.publish(true)) && machine.record.status.isServing)
-    // After a restart of the worker it is where it was.
+    // The task stays out of service after a restart of the worker.
     standby.isStandby = true
     _ = machine.handle(.assigned(standby), now: start)
     var next = TaskMachine(record: machine.record, boot: BootID(rawValue: "1"))
@@ -134,14 +134,14 @@ struct CheckupTests {
     #expect(machine.record.status.state == .waiting && machine.record.status.lastExit?.lastLines == ["bye"])
   }
 
-  @Test func theEndOfTheLogIsNotKeptOfWhatEndedWell() {
+  @Test func theEndOfTheLogIsNotKeptAfterASuccessfulCompletion() {
     var (machine, _) = running { $0.restart.condition = .onFailure }
     _ = machine.handle(.exited(ExitStatus(code: 0, reason: "exited with 0", at: at(62))), now: at(62))
     _ = machine.handle(.removed(lastLines: ["bye"]), now: at(62))
     #expect(machine.record.status.state == .complete && machine.record.status.lastExit?.lastLines == [])
   }
 
-  @Test func aContainerThatIsUnwellIsStoppedAndRestartedAsOneThatFailed() {
+  @Test func anUnhealthyContainerIsStoppedAndRestartedAsFailed() {
     let liveness = check { ($0.retries, $0.interval) = (2, .seconds(5)) }
     var (machine, begun) = running { spec in
       spec.liveness = liveness
@@ -153,7 +153,7 @@ struct CheckupTests {
     let stopped = machine.handle(.probed(.liveness, attempt: 0, unwell("no answer within 3s")), now: at(11))
     #expect(stopped.first == .save && stopped.last == .stop)
     #expect(machine.record.status.message == "unhealthy: no answer within 3s")
-    // It ends well, and is restarted nevertheless.
+    // The container exits with 0, and is restarted nevertheless.
     #expect(
       machine.handle(.stopped(ExitStatus(code: 0, reason: "exited", at: at(12))), now: at(12)) == [.save, .remove])
     #expect(machine.record.status.lastExit?.reason == "unhealthy: no answer within 3s")
@@ -162,7 +162,7 @@ struct CheckupTests {
     #expect(machine.handle(.probed(.liveness, attempt: 0, unwell()), now: at(13)).isEmpty, "of the attempt before")
   }
 
-  @Test func theStartPeriodIsForgiven() throws {
+  @Test func failuresInTheStartPeriodDoNotCount() throws {
     let liveness = check {
       ($0.startPeriod, $0.interval, $0.startInterval, $0.retries) = (.seconds(30), .seconds(5), .seconds(1), 3)
     }
@@ -181,7 +181,7 @@ struct CheckupTests {
     #expect(early.isDead != nil, "after the first success every failure counts")
   }
 
-  @Test func aClockThatIsSetDoesNotEndTheStartPeriod() throws {
+  @Test func aClockJumpDoesNotEndTheStartPeriod() throws {
     let liveness = check {
       ($0.startPeriod, $0.interval, $0.startInterval, $0.retries) = (.seconds(30), .seconds(5), .seconds(1), 1)
     }
@@ -215,7 +215,7 @@ struct CheckupTests {
     #expect(begun.contains(.probe(.image, check { $0.retries = 9 }, after: .zero)))
   }
 
-  @Test func theImagesCheckCountsAsBothUnlessTheServiceHasOne() {
+  @Test func theImagesCheckDecidesReadinessAndLivenessUnlessOverridden() {
     let image = check { $0.probe = .exec(["true"]) }
     var (machine, begun) = running(imageCheck: image) { _ in }
     #expect(begun.contains(.start(isPublished: false)) && begun.contains(.probe(.image, image, after: .zero)))
@@ -228,7 +228,7 @@ struct CheckupTests {
     #expect(own.1.contains(.start(isPublished: true)) && !own.1.contains(.probe(.image, image, after: .zero)))
   }
 
-  @Test func whatCouldNotBeAskedCountsForNothing() {
+  @Test func aProbeThatCouldNotRunIsNotAFailure() {
     let liveness = check { $0.retries = 1 }
     var (machine, _) = running { $0.liveness = liveness }
     for second in 0..<100 {
@@ -239,7 +239,7 @@ struct CheckupTests {
     }
   }
 
-  @Test func whatAProbeSaysIsReportedNowAndThenOnly() {
+  @Test func reportsOfChangingProbeOutputAreRateLimited() {
     var (machine, _) = running { $0.readiness = check() }
     var reports = 0
     for step in 0..<60 {
@@ -249,7 +249,7 @@ struct CheckupTests {
     #expect((5...12).contains(reports))
   }
 
-  @Test func aRestartOfTheWorkerTakesNobodyOutOfThePorts() {
+  @Test func aWorkerRestartKeepsAReadyTaskPublished() {
     let readiness = check()
     var (machine, _) = running { $0.readiness = readiness }
     _ = machine.handle(.probed(.readiness, attempt: 0, well), now: at(1))
@@ -263,7 +263,7 @@ struct CheckupTests {
       "as many failures as before")
   }
 
-  @Test func aRestartOfTheWorkerDoesNotSaveWhatWasUnwell() {
+  @Test func aWorkerRestartResumesTheStopOfAnUnhealthyContainer() {
     var (machine, _) = running { spec in
       spec.liveness = check { ($0.retries, $0.interval) = (1, .seconds(1)) }
       spec.restart.condition = .onFailure

@@ -48,7 +48,7 @@ struct JournalTests {
     return record
   }
 
-  /// They say whether a container was started, but not in which boot.
+  /// Earlier versions recorded whether a container was started, but not in which boot.
   @Test(arguments: [true, false]) func progressOfEarlierVersionsIsRead(_ hasStarted: Bool) async throws {
     try await withFolder { folder in
       let journal = try Journal(path: "\(folder)/worker.sqlite")
@@ -60,7 +60,7 @@ struct JournalTests {
     }
   }
 
-  @Test func whatWasSavedIsLoadedByTheNextLife() async throws {
+  @Test func savedRecordsSurviveReopeningTheJournal() async throws {
     try await withFolder { folder in
       let path = "\(folder)/worker.sqlite"
       try await Journal(path: path).save(record)
@@ -76,7 +76,7 @@ struct JournalTests {
     }
   }
 
-  @Test func itIsForRootOnly() async throws {
+  @Test func onlyTheOwnerCanReadTheJournalsFiles() async throws {
     try await withFolder { folder in
       let journal = try Journal(path: "\(folder)/worker.sqlite")
       try await journal.save(record)
@@ -87,7 +87,7 @@ struct JournalTests {
     }
   }
 
-  @Test func aFileThatIsNoJournalIsRefusedWithWhatToDo() async throws {
+  @Test func aFileThatIsNotAJournalIsRefusedWithAdvice() async throws {
     try await withFolder { folder in
       let path = "\(folder)/worker.sqlite"
       try Data(repeating: 0x41, count: 5000).write(to: URL(fileURLWithPath: path))
@@ -99,7 +99,7 @@ struct JournalTests {
 }
 
 extension Journal {
-  /// As if a later version had changed its tables.
+  /// Marks the journal as migrated by a later version of Warren.
   func pretendLaterVersion() async throws {
     try await database.write { try $0.execute(sql: "INSERT INTO grdb_migrations VALUES ('later')") }
   }

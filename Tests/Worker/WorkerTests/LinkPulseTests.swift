@@ -17,12 +17,12 @@ struct LinkPulseTests {
     }
   }
 
-  @Test func aDialThatNobodyAnswersTakesTwoSeconds() {
+  @Test func anUnansweredDialTimesOutAfterTwoSeconds() {
     var pulse = LinkPulse()
     #expect(Self.untilLost(&pulse).0 == .seconds(2))
   }
 
-  @Test func aManagerThatLivesButOpensNothingIsLeft() {
+  @Test func aResponsiveManagerThatOpensNoSessionIsLeftAfterFiveSeconds() {
     var pulse = LinkPulse()
     pulse.heard()
     #expect(Self.untilLost(&pulse, heardEach: true).0 == .seconds(5))
@@ -65,7 +65,7 @@ struct LinkPulseTests {
     #expect(Self.lifetime(Self.opened()) { $0 * 39 } == .milliseconds(1500))
   }
 
-  @Test func workUnderWayOutlastsAPause() {
+  @Test func workInProgressExtendsTheSilenceLimit() {
     #expect(Self.lifetime(Self.opened(), hasOperations: true) { _ in 0 } == .seconds(5))
     #expect(Self.lifetime(Self.opened()) { min($0, 3) * 1400 } == .seconds(6), "a message that stalls after 1 s")
   }
@@ -80,7 +80,7 @@ struct LinkPulseTests {
     #expect(Self.lifetime(dialing) { _ in nil } == .seconds(2))
   }
 
-  @Test func anIntervalWithoutSenseIsNotFollowed() {
+  @Test func anUnreasonableIntervalIsClamped() {
     for interval in [Duration.zero, .seconds(-1), .seconds(1_000_000)] {
       var pulse = LinkPulse()
       pulse.heard()

@@ -6,10 +6,10 @@ import Testing
 
 @testable import Worker
 
-/// A worker whose journal was lost, damaged or put back from a copy. Its containers carry their tasks.
+/// A worker whose journal was lost, damaged or restored from an old copy recovers its tasks from their containers.
 struct LostJournalTests {
-  /// Also before any manager is heard.
-  @Test func whatRunsIsAdopted() async throws {
+  /// Adoption needs no manager.
+  @Test func aRunningContainerIsAdopted() async throws {
     try await AgentFixture.with { node in
       let pid = try await node.life { _ in
         await node.manager.assign(node.task())
@@ -21,7 +21,7 @@ struct LostJournalTests {
         try await eventually("it is adopted") { (try? await agent.container(of: "t"))?.state == .running }
         #expect(await node.engine.running == ["t-0": pid])
       }
-      // What was adopted is in the journal again.
+      // The adopted task has been journaled again.
       await node.manager.refuse(nil)
       try await node.life { agent in
         try await eventually("it is known") { (try? await agent.container(of: "t"))?.state == .running }
@@ -34,7 +34,7 @@ struct LostJournalTests {
     }
   }
 
-  @Test func whatEndedIsReportedWithItsCode() async throws {
+  @Test func anExitedContainerIsReportedWithItsCode() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task { $0.restart.condition = .none })
@@ -48,7 +48,7 @@ struct LostJournalTests {
     }
   }
 
-  @Test func whatWasNotStartedIsMadeAnew() async throws {
+  @Test func aContainerThatNeverStartedIsCreatedAgain() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.engine.fail(.created, .stuck)
@@ -62,7 +62,7 @@ struct LostJournalTests {
     }
   }
 
-  @Test func whatNoManagerWantsEnds() async throws {
+  @Test func aContainerThatNoManagerWantsIsRemoved() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task())
@@ -74,7 +74,7 @@ struct LostJournalTests {
     }
   }
 
-  @Test func anOlderCopyIsBroughtUpToDate() async throws {
+  @Test func anOlderJournalIsUpdatedFromTheContainers() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task())
@@ -96,7 +96,7 @@ struct LostJournalTests {
     }
   }
 
-  @Test func aDamagedOneIsSetAside() async throws {
+  @Test func aDamagedJournalIsSetAside() async throws {
     try await AgentFixture.with { node in
       let pid = try await node.life { _ in
         await node.manager.assign(node.task())
@@ -115,7 +115,7 @@ struct LostJournalTests {
     }
   }
 
-  @Test func aLaterVersionsIsRefused() async throws {
+  @Test func aJournalOfALaterVersionIsRefused() async throws {
     try await AgentFixture.with { node in
       let journal = try Journal(path: node.journalPath)
       try await journal.pretendLaterVersion()

@@ -42,7 +42,7 @@ struct ManagerDirectoryTests {
     #expect(directory.order { 0.9 }.first == "10.0.0.1:8080")
   }
 
-  @Test func whatFailedIsTriedAfterTheOthersUntilItWorks() {
+  @Test func aFailedManagerIsTriedLastUntilItWorks() {
     var directory = ManagerDirectory(seeds: [])
     _ = directory.learn(Self.managers(["a": 100, "b": 1, "c": 1]))
     directory.failed("a")
@@ -51,14 +51,14 @@ struct ManagerDirectoryTests {
     #expect((Self.firsts(directory, of: 100)["a"] ?? 0) > 80)
   }
 
-  @Test func whatWasLostLastIsTriedLast() {
+  @Test func theMostRecentlyFailedManagerIsTriedLast() {
     var directory = ManagerDirectory(seeds: [])
     _ = directory.learn(Self.managers(["a": 1, "b": 1, "c": 1, "d": 1]))
     for address in ["a", "a", "a", "b", "c"] { directory.failed(address) }
     for _ in 0..<10 { #expect(directory.order { .random(in: 0..<1) } == ["d", "a", "b", "c"]) }
   }
 
-  @Test func listsThatSayNothingAreNotNews() {
+  @Test func emptyAndUnchangedListsAreIgnoredAndLongOnesAreCut() {
     var directory = ManagerDirectory(seeds: ["a"])
     let one = Self.managers(["a": 1])
     let many = (0..<1000).map { ManagerAddress(node: NodeID("m\($0)"), address: "m\($0):1") }

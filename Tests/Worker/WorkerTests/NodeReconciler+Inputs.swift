@@ -4,7 +4,7 @@ import TestKit
 @testable import Worker
 
 extension NodeReconciler {
-  /// Prepares a container, and returns what the runtime would have got.
+  /// Prepares a container, and returns the inputs that the runtime would have received.
   /// - Parameter check: runs in the runtime's place.
   @discardableResult
   func inputs(

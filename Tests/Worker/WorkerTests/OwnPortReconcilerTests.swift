@@ -92,7 +92,7 @@ final class OwnPortReconcilerTests: Sendable {
     }
   }
 
-  @Test func aRunningContainerCountsWithoutAJournal() async throws {
+  @Test func aRunningContainerMakesThePortYieldWithoutAJournal() async throws {
     let container = AdoptedContainer(container: TaskContainer(task: task(), attempt: 0), isServing: true)
     try await withDaemon(journal: Assignment(), running: [container]) { _, holder in
       try await awaitYield()

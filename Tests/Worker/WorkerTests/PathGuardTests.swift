@@ -9,7 +9,7 @@ import VolumeStorage
 /// Needs root and `/dev/fuse`.
 @Suite(.timeLimit(.minutes(10))) final class PathGuardTests: Sendable {
   private let base = "/tmp/warren-paths-\(UUID().uuidString)"
-  /// With a space, which the mount table escapes.
+  /// The name has a space, which the mount table escapes.
   private var disk: String { "\(base)/data disk" }
   private var volumes: VolumeReconciler {
     VolumeReconciler(directory: "\(base)/volumes", runDirectory: "\(base)/run") { _ in }
@@ -47,7 +47,7 @@ import VolumeStorage
     await #expect(throws: WarrenError.self) { try await self.volumes.inputs(for: task) }?.message ?? ""
   }
 
-  @Test func aPathIsMadeOnlyOnce() async throws {
+  @Test func aPathThatHadDataIsNotCreatedAgain() async throws {
     let path = "\(base)/new"
     try await volumes.inputs(for: task(path))
     #expect(rmdir(path) == 0)

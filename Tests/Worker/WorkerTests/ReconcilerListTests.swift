@@ -10,12 +10,12 @@ import Testing
   /// The calls that reconcilers got, as `call name`.
   private final class Calls: Sendable {
     let made = NIOLockedValueBox<[String]>([])
-    /// Each of these fails once.
+    /// The calls that fail, once each.
     let failing = NIOLockedValueBox<Set<String>>([])
     let states = NIOLockedValueBox<[Assignment]>([])
     let adopted = NIOLockedValueBox<[AdoptedContainer]>([])
 
-    /// The calls since the last look.
+    /// Returns the calls since the last `take`, and clears them.
     func take() -> String { made.withLockedValue { exchange(&$0, with: []) }.joined(separator: ", ") }
 
     func note(_ call: String) throws {

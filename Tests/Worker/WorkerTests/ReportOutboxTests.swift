@@ -8,7 +8,7 @@ struct ReportOutboxTests {
     TaskStatusUpdate(taskID: id, status: TaskStatus(state: state))
   }
 
-  @Test func theNewestPerTaskIsKeptInTheOrderTheyCame() {
+  @Test func theNewestStatusOfEachTaskIsKeptInArrivalOrder() {
     let outbox = ReportOutbox()
     outbox.add(update("a", .preparing))
     outbox.add(update("b", .preparing))
@@ -17,7 +17,7 @@ struct ReportOutboxTests {
     #expect(outbox.take().isEmpty)
   }
 
-  @Test func whatComesBackDoesNotReplaceWhatIsNewer() {
+  @Test func aRequeuedStatusDoesNotReplaceANewerOne() {
     let outbox = ReportOutbox()
     outbox.add(update("a", .preparing))
     outbox.add(update("b", .preparing))
@@ -27,7 +27,7 @@ struct ReportOutboxTests {
     #expect(Set(outbox.take()) == [update("a", .running), update("b", .preparing)])
   }
 
-  @Test func aNewSessionHearsOfEveryTaskThatIsHere() {
+  @Test func aNewSessionGetsTheStatusOfEveryCurrentTask() {
     let outbox = ReportOutbox()
     outbox.add(update("a", .running))
     outbox.add(update("b", .shutdown))
@@ -50,7 +50,7 @@ struct ReportOutboxTests {
       }
       outbox.add(update("a", state))
       #expect(await session.value == [update("a", state)])
-      // As a session that is cut.
+      // Cancel a reader, as a lost session does.
       let cut = Task { for await _ in outbox.signals() {} }
       cut.cancel()
       await cut.value

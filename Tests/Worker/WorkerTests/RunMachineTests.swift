@@ -3,7 +3,7 @@ import Testing
 
 @testable import Worker
 
-/// A run on its node. Its service would restart its containers.
+/// The task machine's rules for a run. The run's service has a policy that would restart an ordinary task.
 @Suite struct RunMachineTests {
   private let start = Timestamp(seconds: 1_000_000)
   private let boot = BootID(rawValue: "1")

@@ -15,7 +15,7 @@ struct StoppedTaskAccessTests {
         let supervisor = try #require(await agent.supervisors["t"])
         let wasStopped = try await supervisor.stopped.withContainer { _ in
           supervisor.send(.assigned(node.task()))
-          // Time for a supervisor that would not wait.
+          // Give a faulty supervisor, one that does not wait, the time to start the task.
           try await Task.sleep(for: .milliseconds(100))
           #expect(await node.manager.status("t")?.state == .waiting)
           #expect(await node.engine.running.isEmpty)

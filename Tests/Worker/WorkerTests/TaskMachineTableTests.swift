@@ -3,7 +3,7 @@ import Testing
 
 @testable import Worker
 
-/// Every event in every phase, and what a machine makes of the journal of one that was cut short.
+/// Every event in every phase, and recovery from the journal record of a machine that was interrupted.
 struct TaskMachineTableTests {
   private let start = Timestamp(seconds: 1_000_000)
 
@@ -68,7 +68,7 @@ struct TaskMachineTableTests {
     return machine
   }
 
-  /// What an action is called in the table.
+  /// Returns the action's name in `table`.
   private func name(_ action: TaskMachine.Action) -> String {
     switch action {
     case .save: "save"
@@ -89,7 +89,7 @@ struct TaskMachineTableTests {
     }
   }
 
-  /// By phase, what each event that matters leads to; every other one changes nothing.
+  /// The expected actions, by phase and event. An event that is not listed must cause none.
   private let table: [Phase: [Happening: String]] = [
     .new: [.begin: "save preparing create", .unwanted: "save", .forgotten: "save"],
     .waiting: [.unwanted: "save save shutdown", .forgotten: "save save shutdown forget", .timer: "preparing create"],
@@ -121,7 +121,7 @@ struct TaskMachineTableTests {
     }
   }
 
-  @Test func whatIsForgottenIsToldSoOnce() {
+  @Test func aRepeatedForgottenEventIsIgnored() {
     for phase in Phase.allCases where phase != .waiting && phase != .ended {
       var machine = machine(in: phase)
       #expect(machine.handle(.forgotten, now: start).first == .save, "\(phase)")
@@ -129,14 +129,14 @@ struct TaskMachineTableTests {
     }
   }
 
-  @Test func progressIsToldOnce() {
+  @Test func anUnchangedProgressMessageIsReportedOnce() {
     var machine = machine(in: .creating)
     #expect(machine.handle(.progress("pulling web"), now: start).count == 1)
     #expect(machine.handle(.progress("pulling web"), now: start).isEmpty)
     #expect(machine.handle(.progress("unpacking web"), now: start).count == 1)
   }
 
-  @Test func anInterruptionCostsNoAttempt() {
+  @Test func anInterruptionDoesNotCountAgainstTheRestartPolicy() {
     var machine = TaskMachine(record: TaskRecord(assigned: task { $0.restart.condition = .none }), boot: .unknown)
     _ = machine.handle(.begin(nil), now: start)
     _ = machine.handle(.interrupted(message: "away"), now: start)
@@ -146,10 +146,10 @@ struct TaskMachineTableTests {
     #expect(machine.record.restarts == RestartDecider())
   }
 
-  /// The journal has what was decided; the next life neither decides again nor takes a removed container for a lost
-  /// one.
+  /// The attempt's outcome is in the journal, so a restarted worker neither decides it again nor takes the removed
+  /// container for a lost one.
   @Test(arguments: [nil, RuntimeContainer.State.lost, .exited(ExitStatus(code: 3, reason: "", at: .epoch))])
-  func aRemovalThatWasCutShortGoesOn(
+  func anInterruptedRemovalIsResumed(
     _ found: RuntimeContainer.State?
   ) {
     let before = machine(in: .removing).record
@@ -161,7 +161,7 @@ struct TaskMachineTableTests {
     #expect(machine.record.restarts == before.restarts && machine.record.next == nil)
   }
 
-  @Test func aRemovalThatWasCutShortEndsWhenTheTaskIsNoLongerWanted() {
+  @Test func anInterruptedRemovalEndsATaskThatIsNoLongerWanted() {
     var record = machine(in: .removing).record
     record.task.desiredState = .shutdown
     var machine = TaskMachine(record: record, boot: .unknown)
@@ -169,7 +169,7 @@ struct TaskMachineTableTests {
     #expect(machine.handle(.removed(), now: start).map(name) == ["save", "shutdown"])
   }
 
-  @Test func theRestOfADelayIsWaited() {
+  @Test func aRestartedWorkerWaitsOutTheRestOfTheDelay() {
     let record = machine(in: .waiting).record
     var machine = TaskMachine(record: record, boot: .unknown)
     #expect(machine.handle(.begin(nil), now: start + .milliseconds(400)).last == .wait(.milliseconds(600)))
@@ -181,7 +181,7 @@ struct TaskMachineTableTests {
   }
 
   /// The journal was written before the process was started, and not since.
-  @Test func anAdoptedContainerHasRunSinceItWasStarted() {
+  @Test func anAdoptedContainerKeepsItsStartTime() {
     var machine = TaskMachine(record: machine(in: .starting).record, boot: .unknown)
     let actions = machine.handle(.begin(.running(pid: 7, address: "10.0.0.2")), now: start + .seconds(3600))
     #expect(actions.map(name) == ["running", "watch", "probe"])
@@ -189,7 +189,7 @@ struct TaskMachineTableTests {
     #expect(machine.phase == .running(since: start))
   }
 
-  @Test func forgottenDuringItsLastRemovalItIsForgottenAfterwards() {
+  @Test func aTaskForgottenDuringItsLastRemovalIsDroppedAfterIt() {
     let record = machine(in: .ended).record
     var machine = TaskMachine(record: record, boot: .unknown)
     #expect(machine.handle(.begin(nil), now: start).map(name) == ["shutdown", "remove"])

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Worker
 
-/// What one task does on its node, event by event.
+/// The task machine's behaviour, event by event.
 @Suite struct TaskMachineTests {
   private let start = Timestamp(seconds: 1_000_000)
   private let boot = BootID(rawValue: "1")
@@ -133,7 +133,7 @@ import Testing
     #expect(machine.container.task.control.kills)
   }
 
-  @Test func theUsualLife() {
+  @Test func aNewTaskIsCreatedJournaledAndStarted() {
     var machine = machine()
     let begun = machine.handle(.begin(nil), now: start)
     #expect(begun.contains(.create) && states(begun) == [.preparing])
@@ -173,8 +173,8 @@ import Testing
     #expect(machine.handle(.exited(ExitStatus(code: 0, reason: "exited", at: start)), now: start) == [.save, .remove])
   }
 
-  /// The journal may wait for the disk, and nobody answers behind the ports any more.
-  @Test func portsAreGivenUpBeforeThatIsWritten() {
+  /// A journal write may wait for the disk, while nothing answers behind the ports any more.
+  @Test func portsAreWithdrawnBeforeTheJournalIsWritten() {
     var machine = running { $0.ports = [PublishedPort(hostPort: 80, containerPort: 80)] }
     let exited = machine.handle(.exited(ExitStatus(code: 3, reason: "", at: start)), now: start)
     #expect(exited.first == .publish(false) && exited.suffix(2) == [.save, .remove])
@@ -189,7 +189,7 @@ import Testing
     #expect(unready.prefix(2) == [.publish(false), .save])
   }
 
-  @Test func whatThisNodeCannotRunIsLeftToAnother() {
+  @Test func aTaskThatThisNodeCannotRunIsRejected() {
     var machine = machine()
     _ = machine.handle(.begin(nil), now: start)
     #expect(machine.handle(.rejected(message: "built for arm64"), now: start) == [.save, .remove])
@@ -199,7 +199,7 @@ import Testing
     #expect(machine.handle(.forgotten, now: start) == [.forget])
   }
 
-  @Test func anImageThatIsMissingIsToldAndTriedAgain() {
+  @Test func aMissingImageIsReportedAndRetried() {
     var machine = machine()
     _ = machine.handle(.begin(nil), now: start)
     _ = machine.handle(.failed(message: "manifest unknown"), now: start)
@@ -246,7 +246,7 @@ import Testing
     #expect(machine.container.task.lingers)
   }
 
-  @Test func shutdownWhileItIsBeingMade() {
+  @Test func aShutdownDuringCreationCancelsIt() {
     var machine = machine()
     _ = machine.handle(.begin(nil), now: start)
     #expect(machine.handle(.assigned(unwanted()), now: start).contains(.cancelCreate))
@@ -254,7 +254,7 @@ import Testing
     #expect(states(machine.handle(.removed(), now: start)) == [.shutdown])
   }
 
-  @Test func shutdownWhileItWaitsOrIsRemoved() {
+  @Test func aShutdownDuringARemovalOrARestartDelayEndsTheTask() {
     var machine = running()
     _ = machine.handle(.exited(ExitStatus(code: 1, reason: "", at: start)), now: start)
     _ = machine.handle(.assigned(unwanted()), now: start)
@@ -282,7 +282,8 @@ import Testing
     #expect(machine.record.status.lastExit == exit)
   }
 
-  @Test(arguments: [nil, RuntimeContainer.State.lost]) func aContainerLostWithItsRuntimeEndedIfItHadStarted(
+  @Test(arguments: [nil, RuntimeContainer.State.lost])
+  func aContainerLostWithItsRuntimeCountsAsExitedOnlyIfItHadStarted(
     _ found: RuntimeContainer.State?
   ) {
     var machine = TaskMachine(record: running().record, boot: boot)
@@ -290,14 +291,14 @@ import Testing
     #expect(machine.record.status.lastExit?.code == -1)
     #expect(machine.record.next == .restart(after: .seconds(1), message: "lost when its runtime went down"))
 
-    // One that was never started is simply made again, as the same attempt.
+    // A container that never started is created again, as the same attempt.
     machine = self.machine()
     let actions = machine.handle(.begin(found), now: start)
     #expect(actions.contains(.create) && machine.record.attempt == 0)
   }
 
-  /// However often the machine goes down: its containers start again at once, and none of it counts against them.
-  @Test(arguments: [nil, RuntimeContainer.State.lost]) func aContainerLostWithItsMachineIsNotToBlame(
+  /// After each reboot the containers restart at once, and the restart policy does not count it.
+  @Test(arguments: [nil, RuntimeContainer.State.lost]) func aContainerLostWithItsMachineRestartsAtOnceAndIsNotCounted(
     _ found: RuntimeContainer.State?
   ) {
     var record = running { $0.restart.maxAttempts = 1 }.record
@@ -321,9 +322,8 @@ import Testing
     #expect(machine.record.status.message == "lost when its machine went down; the restart policy is none")
   }
 
-  /// Any order of events: never two calls to the runtime at once, never a container made while another may exist, and
-  /// in the end nothing.
-  @Test(arguments: 0..<200) func randomLives(_ seed: UInt64) {
+  /// For any order of events, no container is created while another may exist, and none is left in the end.
+  @Test(arguments: 0..<200) func randomEventsNeverOverlapOrLeakContainers(_ seed: UInt64) {
     var random = SeededGenerator(seed: seed)
     var machine = machine { spec in
       spec.restart.maxAttempts = 3

@@ -18,7 +18,7 @@ import VolumeStorage
     try await trash.add(VolumeCopy(ClusterVolume(id: VolumeID(id), name: id), deletedAt: Timestamp(seconds: seconds)))
   }
 
-  /// One run of the daemon.
+  /// Simulates a daemon that runs for this long.
   private func run(for time: Duration, isDiskLow: @escaping @Sendable () -> Bool = { false }) async {
     let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let collector = TrashCollector(trash: trash, logger: logger, isDiskLow: isDiskLow)
@@ -26,7 +26,7 @@ import VolumeStorage
     for _ in 0..<Int(time / TrashPolicy.interval) { await collector.tick(&policy) }
   }
 
-  /// By the node's clock, one was deleted decades ago and the other will be in decades.
+  /// By the node's clock, one entry was deleted decades ago and the other decades in the future.
   @Test func anEntryIsKeptForAWeekOfRunningTimeWhateverTheClockSays() async throws {
     try await delete("past", at: 0)
     try await delete("future", at: 4_000_000_000)

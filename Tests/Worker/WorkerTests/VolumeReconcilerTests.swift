@@ -88,7 +88,7 @@ import Testing
     #expect(names(in: "\(base)/image") == ["seed"])
   }
 
-  /// The first hangs in mount(2), the second when the mounted directory is read.
+  /// The first case hangs in mount(2), the second when the mounted directory is read.
   @Test(arguments: ["/export", ""]) func aMountThatHangsIsReportedAndTimesOut(path: String) async throws {
     let volumes = reconciler(timeout: .seconds(3))
     try await HungFileSystem.with { hung in

@@ -49,7 +49,7 @@ import Testing
     #expect(try await state().load() == Assignment())
   }
 
-  @Test func aBackupThatWasRunningHasFailedAndTheLastSuccessStays() async throws {
+  @Test func anInterruptedBackupCountsAsFailedAndKeepsTheLastSnapshot() async throws {
     let blank = BackupRecord("v", at: "d")
     await BackupLedger(try Journal(path: path), logger: TemporaryContainerd.silence).update(blank) {
       $0.snapshotID = "good"

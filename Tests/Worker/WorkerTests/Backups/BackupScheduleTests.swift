@@ -41,7 +41,8 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
 }
 
 @Suite struct BackupRetentionTests {
-  /// Days on which snapshots were made, in the order of making, to those that are kept.
+  /// Takes the days on which snapshots were made, in the order of creation, and returns the days of those that are
+  /// kept.
   private func kept(
     _ keep: String, of days: [Double], now: Double = 1000, change: (Double, inout BackupSnapshot) -> Void = { _, _ in }
   ) throws -> [Double] {
@@ -61,12 +62,12 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
     #expect(try kept("2y", of: [-400, -20, -10, 1, 2]) == [-10, 2])
   }
 
-  @Test func aManualBackupDoesNotReplaceThatOfTheNight() throws {
+  @Test func aManualBackupDoesNotExpireTheNightlyOne() throws {
     #expect(try kept("1d", of: [0.1, 1.1, 1.5]) == [1.1, 1.5])
     #expect(try kept("1", of: [0.1, 1.1, 1.5]) == [1.5])
   }
 
-  @Test func wrongClocksExpireNothingElse() throws {
+  @Test func snapshotsWithWrongTimesDoNotExpireOthers() throws {
     #expect(try kept("2d", of: [1, 2, 5000, 5001], now: 4) == [1, 2, 5000, 5001])
     #expect(try kept("2d", of: [1, 2, -9000]) == [1, 2, -9000])
   }
@@ -76,7 +77,9 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
     #expect(try kept("2", of: [1, 2, 3, 4]) { $1.isIncomplete = $0 == 3 } == [2, 3, 4])
   }
 
-  @Test(arguments: ["", "0d", "7d,", "7d,3d", "-1", "7x", "99999d", "d"]) func refuses(text: String) {
+  @Test(arguments: ["", "0d", "7d,", "7d,3d", "-1", "7x", "99999d", "d"]) func refusesAnInvalidRetentionPolicy(
+    text: String
+  ) {
     #expect(throws: WarrenError.self) { try BackupRetention(text) }
   }
 }

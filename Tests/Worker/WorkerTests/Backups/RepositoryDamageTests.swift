@@ -3,7 +3,7 @@ import Testing
 
 @testable import Restic
 
-/// The lines are those of restic 0.14.0 and 0.19.1.
+/// The sample output comes from restic 0.14.0 and 0.19.1.
 @Suite struct RepositoryDamageTests {
   private static let pack = String(repeating: "9a", count: 32)
   private let restic = Restic(BackupAccess(repository: "/mnt/access denied", password: "p"), .volumes)
@@ -39,7 +39,7 @@ import Testing
     #expect(read(line).error(status: 1, of: restic).cause is RepositoryDamage)
   }
 
-  @Test func theNameOfAFileDoesNotFeignDamage() {
+  @Test func aFileNameIsNotMistakenForDamage() {
     let messages = read("ignoring error for /data/unknown blob: write /t/data/unknown blob: read-only file system")
     #expect(messages.error(status: 1, of: restic).code == .failedPrecondition)
   }
@@ -55,9 +55,9 @@ import Testing
   @Test(arguments: [
     "Fatal: load <index/61996038f5>: invalid data returned", "Fatal: id 61996038 not found in repository",
   ])
-  func damageToTheIndexIsToldFromLostData(line: String) { #expect(read(line).damage.concernsIndex) }
+  func indexDamageIsDistinguishedFromLostData(line: String) { #expect(read(line).damage.concernsIndex) }
 
-  @Test func aDamagedKeyIsNotForARepair() {
+  @Test func aDamagedKeyIsReportedAsUnrepairable() {
     let error = read("Fatal: LoadRaw(<key/d549cb2427>): invalid data returned").error(status: 1, of: restic)
     #expect(error.code == .failedPrecondition && error.message.contains("no repair can heal"))
   }

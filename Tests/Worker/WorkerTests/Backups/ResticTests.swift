@@ -33,7 +33,7 @@ import Testing
     #expect(command.contains("StrictHostKeyChecking=yes") && command.hasSuffix("-i /run/key -l me -p 2222 ::1 -s sftp"))
   }
 
-  @Test func deletedFilesAreToldFromUnreadableOnes() {
+  @Test func deletedFilesAreDistinguishedFromUnreadableOnes() {
     var messages = ResticMessages(of: "/r", directory: "/usr")
     messages.add(#"{"error":{"Op":"lstat","Err":2},"during":"archival","item":"/a"}"#)
     messages.add(#"{"error":{"message":"lstat b: no such file or directory"},"during":"archival","item":"/b"}"#)
@@ -73,7 +73,7 @@ import Testing
     #expect(messages.error(status: 1, of: restic).message.contains("give at most one"))
   }
 
-  /// With the real restic.
+  /// Runs the real restic.
   @Test func nodesWriteVolumesAndCannotOpenTheState() async throws {
     let owner = BackupAccess(repository: "\(NSTemporaryDirectory())/warren-restic-\(UUID())", password: "owner's")
     defer { try? FileManager.default.removeItem(atPath: owner.repository) }

@@ -9,7 +9,7 @@ import Testing
 @Suite struct IngressReconcilerTests {
   private let certificate = ProxyCertificate(id: "a", chain: "{{{ env \"X\" }}\nchain", key: "private-key")
 
-  @Test func textIsNeverATemplate() throws {
+  @Test func templateSyntaxInValuesIsEscaped() throws {
     let file = try TraefikConfiguration([.certificate(certificate)]).file()
     #expect(!String(decoding: file, as: UTF8.self).contains("{{"))
     let root = try #require(try JSONSerialization.jsonObject(with: file) as? [String: [String: Any]])

@@ -7,7 +7,8 @@ import TestKit
 
 @testable import Worker
 
-/// The primary n1 of a group, with a leader that gives one answer, and a kernel that follows `FenceRules`.
+/// A group's primary node, n1, with a fake leader that always gives `answer`, and a fake kernel that follows
+/// `FenceRules`.
 struct LeaseFixture: Sendable {
   private struct Kernel {
     var timers: [UInt32: Duration] = [:]
@@ -61,14 +62,15 @@ struct LeaseFixture: Sendable {
     }
   }
 
-  /// How long traffic still passes; nil without a fence.
+  /// Returns how long the container's fence stays open; nil without a fence.
   func timeLeft(of container: String) -> Duration? {
     guard let kernel = kernels.withLockedValue({ $0[container] }), kernel.rules != .remove else { return nil }
     guard case .open(let timer) = kernel.rules else { return .zero }
     return max(kernel.timers[timer, default: .zero] - node.clock.now.offset, .zero)
   }
 
-  /// Lets time pass only while a task waits for its lease, so that a busy machine loses none.
+  /// Waits for a status. The clock advances only while a task waits for its lease, so that a slow test machine does not
+  /// make a lease expire.
   func untilStatus(_ holds: (TaskStatus) -> Bool) async throws {
     try await eventually("the task has that status") {
       if let status = await node.manager.status("t"), holds(status) { return true }

@@ -43,7 +43,7 @@ struct LeaseReconcilerTests {
     }
   }
 
-  @Test func aPlanThatIsGoneFreesNoOldWriter() async throws {
+  @Test func aWriterWhosePlanIsGoneWaitsForTheLeadersConfirmation() async throws {
     try await AgentFixture.with { node in
       let site = LeaseFixture(node: node)
       site.answer.withLockedValue { $0 = nil }
@@ -66,7 +66,7 @@ struct LeaseReconcilerTests {
   }
 
   @Test(arguments: ["", "[{", "{}", "[{\"task\":1}]"])
-  func aDamagedListIsFilledFromThePlans(text: String) async throws {
+  func aDamagedLeaseFileIsRebuiltFromThePlans(text: String) async throws {
     try await AgentFixture.with { node in
       let path = "\(node.directory)/leases.json"
       try text.write(toFile: path, atomically: true, encoding: .utf8)

@@ -92,7 +92,7 @@ import Testing
     try await pair.expectPromotion()
   }
 
-  @Test(arguments: ["v", "renewed"]) func aDirectoryMadeAnewMovesItsLastCopyToTheTrash(dataID: String) async throws {
+  @Test(arguments: ["v", "renewed"]) func aRecreatedDirectoryMovesItsLastCopyToTheTrash(dataID: String) async throws {
     try await pair.shell("rm -r source; mkdir source")
     pair.plan.volumes[0].dataID = dataID
     try await pair.assign(to: pair.a, pair.b)
@@ -103,7 +103,7 @@ import Testing
     #expect(await pair.replica?.dataIDs == [dataID])
   }
 
-  @Test func onlyAFailoverStartsAMemberWithoutACopyEmpty() async throws {
+  @Test func onlyAFailoverMayPromoteAMemberThatHasNoCopy() async throws {
     let volumes = ["v": VolumeCopy(dataID: "new", name: "rows"), "w": VolumeCopy(dataID: "empty", name: "cache")]
     let promotion = ReplicaPromotion(group: "g", epoch: 1, volumes: volumes)
     await pair.expectFailure(.failedPrecondition, "no full copy") {

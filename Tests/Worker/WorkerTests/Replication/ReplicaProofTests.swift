@@ -21,7 +21,8 @@ import Testing
       truncate -s 10M source/sparse; cp -a source earlier
       """)
     try await pair.copy()
-    // Until then each pass compares the files by content, and would repair them unnoticed.
+    // Wait until the files are 2 s old. Before that each pass compares them by content, and would repair them
+    // unnoticed.
     try await Task.sleep(for: .milliseconds(2100))
     try await pair.shell("echo new >source/h")
     try await pair.settle()
@@ -53,7 +54,7 @@ import Testing
     ("rm \(incoming)/d/f", "rows/d/f"), ("touch \(incoming)/d/extra", "rows/d"), ("chmod 600 \(incoming)/g", "rows/g"),
     ("ln -sfn d \(incoming)/link", "rows/link"),
   ])
-  func verifyNamesAndRepairs(_ damage: String, _ name: String) async throws {
+  func verifyReportsAndRepairsADamagedFile(_ damage: String, _ name: String) async throws {
     try await pair.shell(damage)
     #expect(try await pair.verify().contains(name))
     #expect(await pair.status?.verification.verifiedAt == nil)
@@ -86,7 +87,7 @@ import Testing
     #expect(try await pair.shell("cat \(Self.incoming)/.warren-restore-*") == "mine\n")
   }
 
-  @Test func aVolumeWhoseDirectoryIsMadeAnewLeavesItsLastCopyInTheTrash() async throws {
+  @Test func aVolumeWhoseDirectoryIsRecreatedLeavesItsLastCopyInTheTrash() async throws {
     try await pair.shell("mkdir a/own; cp -a source/d a/own/data")
     pair.plan.volumes[0].path = ""
     pair.plan.volumes[0].dataID = "own"
@@ -125,7 +126,7 @@ import Testing
     try await expectEqualData(in: "b/new/data")
   }
 
-  @Test func theSecondCopiesGiveWayAndTheReplicaStaysWhole() async throws {
+  @Test func extraCopiesAreRemovedForSpaceAndTheReplicaStaysWhole() async throws {
     try await pair.sync(isFinal: false)
     for node in [pair.a, pair.b] { await node.replication.giveWay(toBytes: 0) }
     try await pair.shell("test -d a/v.copy; test -d \(Self.spare)")

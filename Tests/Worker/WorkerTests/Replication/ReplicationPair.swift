@@ -9,7 +9,7 @@ import Testing
 
 /// The nodes `a` and `b` on loopback, with real rsync. The primary `a` has the path `source`. Needs root.
 final class ReplicationPair {
-  /// Data with no containers.
+  /// A source of data that no container uses.
   private struct Source: ReplicaSource {
     let store: CopyStore
 
@@ -58,7 +58,7 @@ final class ReplicationPair {
   let a: Node
   let b: Node
   var plan: StandbyPlan
-  /// Each pair has its own addresses, so that tests which chose the same port do not meet.
+  /// Each pair has its own addresses, so that tests which chose the same port do not collide.
   private let network = "127.\(Int.random(in: 1...250))"
   private let listening: Task<Void, Never>
 
@@ -103,7 +103,7 @@ final class ReplicationPair {
     try await Program.text("sh", ["-ec", "cd \(base); \(script)"], to: "run the test's script")
   }
 
-  /// One copy, as the schedule makes it.
+  /// Sends one copy, as the schedule would.
   @discardableResult func copy(
     _ method: ReplicaSender.Method = .copy(maxFreeze: .seconds(60)), report: @escaping FetchReport = { _, _ in }
   ) async throws -> ReplicaSender.Outcome {
@@ -114,7 +114,7 @@ final class ReplicationPair {
     ReplicaSender(plan: plan, peers: a.peers, source: a.source, store: a.store, isFenced: { _ in true }, report: report)
   }
 
-  /// Until the index is trusted for every file.
+  /// Repeats copies until one finds no change, which means that the index covers every file.
   func settle(_ method: ReplicaSender.Method = .copy(maxFreeze: .seconds(60))) async throws {
     try await eventually("a copy finds no change") { try await copy(method).changedBytes == nil }
   }
@@ -124,8 +124,8 @@ final class ReplicationPair {
     try await a.replication.syncReplica(request) { _, _ in }
   }
 
-  /// `volume verify`.
-  /// - Returns: the files that have differed.
+  /// Does what `volume verify` does.
+  /// - Returns: the files that differed.
   func verify() async throws -> [String] {
     var request = ReplicaSync(group: "g", generation: plan.generation, isFinal: false)
     request.verifies = true
@@ -133,18 +133,18 @@ final class ReplicationPair {
     return try #require(await status).verification.differences
   }
 
-  /// The primary's.
+  /// The replica's status on the primary.
   var status: ReplicaStatus? { get async { await a.replication.listReplicas().first } }
 
   var replica: Replica? { get async { await b.replication.listReplicas().first?.replica } }
 
-  /// Into `b/new/data`.
+  /// Promotes the replica into `b/new/data`.
   @discardableResult func promote(epoch: UInt64 = 1) async throws -> Replica {
     let volumes = ["v": VolumeCopy(dataID: "new", name: "rows")]
     return try await b.replication.promoteReplica(ReplicaPromotion(group: "g", epoch: epoch, volumes: volumes))
   }
 
-  /// Names, contents, owners, modes, links, mtimes and extended attributes, which include ACLs.
+  /// Lists the directory's names, contents, owners, modes, links, mtimes and extended attributes, which include ACLs.
   func describe(_ directory: String) async throws -> String {
     try await shell(
       """
