@@ -43,6 +43,7 @@ nav:
       - operations/troubleshooting.md
       - operations/ports.md
       - operations/upgrade.md
+      - operations/changes-since-020.md
       - operations/new-address.md
       - operations/replace-authority.md
       - operations/lost-node.md
@@ -100,6 +101,7 @@ nav:
       - testing/manual.md
       - testing/simulation.md
       - testing/faults.md
+      - testing/benchmarks.md
       - testing/raft-script.md
       - testing/lima-setup.md
       - testing/containerd-versions.md
