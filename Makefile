@@ -1,7 +1,7 @@
 # The front door. `make help` lists what there is.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down cluster cluster-down test test-unit test-all soak build fmt lint check proto bench sim rollouts leases faults coverage install package reference site size clean deps
+.PHONY: help demo demo-down cluster cluster-down test test-unit test-all soak build fmt lint check proto bench sim rollouts leases faults coverage install package reference screenshot site size clean deps
 
 PREFIX ?= /usr/local
 SWIFT ?= scripts/swift.sh
@@ -59,7 +59,7 @@ proto: ## regenerate the committed protobuf code
 	@scripts/dependencies.sh build test
 	@api/generate.sh
 
-bench: build ## measure (release build); the figures in docs/operations/performance.md come from here
+bench: build ## measure (release build); see docs/testing/benchmarks.md
 	$(SWIFT) build $(RELEASE_FLAGS) --product warren-bench
 	@scripts/bench.sh bin/warren "$$($(SWIFT) build $(RELEASE_FLAGS) --show-bin-path)/warren-bench"
 
@@ -87,6 +87,9 @@ package: build ## a .deb and a tarball with their checksums, in dist/
 reference: ## regenerate docs/reference/cli.md
 	scripts/debug-build.sh --product warren
 	@scripts/manual.py "$$($(SWIFT) build --show-bin-path)/warren" --markdown >docs/reference/cli.md
+
+screenshot: ## regenerate docs/images/dashboard.png; "make demo" must be running; as root
+	@scripts/screenshot.sh
 
 site: ## the manual as a site with search, in .build/site/html; REPOSITORY_URL is where its links to source files lead
 	@scripts/site.sh

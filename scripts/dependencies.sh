@@ -85,6 +85,8 @@ for purpose in "$@"; do
     browser)
       need chromium chromium
       need chromedriver chromium-driver
+      need curl curl
+      need jq jq
       ;;
     conda)
       if ! command -v micromamba >/dev/null; then
