@@ -1,11 +1,12 @@
-/// Who takes part, and how.
+/// The membership of a Raft group: its voters and learners.
 package struct Configuration: Hashable, Sendable {
   package var voters = JointQuorum()
-  /// Receive the log, count for nothing.
+  /// Non-voting members: they receive the log, but count towards no quorum.
   package var learners: MemberSet = []
-  /// Voters of the old half that become learners once the joint configuration is left: nobody is both at a time.
+  /// Outgoing voters that become learners when the joint configuration is left. They wait here because a member is
+  /// never a voter and a learner at once.
   package var learnersNext: MemberSet = []
-  /// The leader leaves the joint configuration by itself, as soon as it is applied.
+  /// Whether the leader proposes to leave the joint configuration as soon as it has applied it.
   package var autoLeave = false
 
   package var isJoint: Bool { voters.isJoint }
@@ -17,7 +18,7 @@ package struct Configuration: Hashable, Sendable {
   }
 }
 
-/// A configuration as snapshots keep it.
+/// A configuration in the flat form that snapshots store (`ConfState` in etcd-io/raft).
 package struct ConfigurationState: Hashable, Sendable {
   package var voters: MemberSet
   package var votersOutgoing: MemberSet

@@ -1,10 +1,11 @@
-/// A proposed change of who takes part. Without changes and with `.auto` it leaves a joint configuration.
+/// A proposed membership change (`ConfChangeV2` in etcd-io/raft). A change with no steps and the `.auto` transition
+/// leaves a joint configuration.
 package struct ConfigurationChange: Hashable, Sendable {
   package struct Step: Hashable, Sendable {
     package enum Kind: UInt8, Sendable {
       case addVoter = 0
       case remove = 1
-      /// Changes nothing in the core; for what the application keeps about the member, in `context`.
+      /// A no-op for Raft, with which the application can replicate data about the member in `context`.
       case update = 2
       case addLearner = 3
     }
@@ -19,17 +20,17 @@ package struct ConfigurationChange: Hashable, Sendable {
   }
 
   package enum Transition: UInt8, Sendable {
-    /// One step at once; several by way of a joint configuration that ends by itself.
+    /// Applies a single step directly. Several steps use a joint configuration that is left automatically.
     case auto = 0
-    /// By way of a joint configuration that ends by itself.
+    /// Always uses a joint configuration, which is left automatically.
     case jointImplicit = 1
-    /// By way of a joint configuration that stays until it is left.
+    /// Always uses a joint configuration, which lasts until the application proposes to leave it.
     case jointExplicit = 2
   }
 
   package var steps: [Step]
   package var transition: Transition
-  /// For the application, such as the new member's address.
+  /// Opaque data for the application, such as the new member's address.
   package var context: [UInt8]
 
   package init(_ steps: [Step] = [], transition: Transition = .auto, context: [UInt8] = []) {
@@ -38,14 +39,14 @@ package struct ConfigurationChange: Hashable, Sendable {
     self.context = context
   }
 
-  /// Whether the joint configuration that this change needs ends by itself; nil when it needs none.
+  /// Whether the joint configuration that this change enters is left automatically; nil if it enters none.
   var jointAutoLeave: Bool? { transition != .auto || steps.count > 1 ? transition != .jointExplicit : nil }
 
   var leavesJoint: Bool { transition == .auto && steps.isEmpty }
 }
 
-/// An entry's payload: transition, number of steps, each step's kind and member (8 bytes, little endian), context. An
-/// empty payload leaves a joint configuration.
+/// The encoding in an entry's payload: the transition, the number of steps, each step's kind and member ID (8 bytes,
+/// little endian), then the context. An empty payload leaves a joint configuration.
 extension ConfigurationChange {
   package var encoded: [UInt8] {
     if self == ConfigurationChange() { return [] }

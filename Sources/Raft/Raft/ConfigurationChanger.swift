@@ -1,6 +1,11 @@
-/// Works out the configuration that follows from a change, and the progress of those in it. Safe because neighbouring
-/// configurations always have a quorum in common: one voter changes at a time, or both halves must agree (Raft thesis,
-/// 4.1 and 4.3).
+/// Computes the configuration that results from a membership change, and the `Progress` of its members.
+///
+/// Any quorum of one configuration must overlap any quorum of the next, or two leaders could be elected (Raft thesis,
+/// 4.1 and 4.3). These rules ensure that:
+/// - A simple change adds or removes at most one voter.
+/// - A larger change enters a joint configuration, where decisions need a majority of the outgoing voters and one of
+///   the incoming voters.
+/// - The only change allowed in a joint configuration is to leave it.
 package struct ConfigurationChanger: Sendable {
   package private(set) var configuration: Configuration
   package private(set) var tracker: ProgressTracker
@@ -12,7 +17,7 @@ package struct ConfigurationChanger: Sendable {
     self.lastIndex = lastIndex
   }
 
-  /// - Throws: `RaftError.invalidChange`; `self` is not to be used then.
+  /// - Throws: `RaftError.invalidChange`. The change may be half applied then, so discard the changer.
   package mutating func apply(_ change: ConfigurationChange) throws(RaftError) {
     if change.leavesJoint {
       try leaveJoint()
@@ -85,7 +90,7 @@ package struct ConfigurationChanger: Sendable {
     if progress.isLearner { return }
     remove(member)
     tracker[member] = progress
-    // A voter of the old half stays one until the joint configuration is left.
+    // An outgoing voter keeps its vote until the joint configuration is left.
     if configuration.voters.outgoing.contains(member) {
       configuration.learnersNext.insert(member)
     } else {
@@ -102,13 +107,13 @@ package struct ConfigurationChanger: Sendable {
     if !configuration.voters.outgoing.contains(member) { tracker[member] = nil }
   }
 
-  /// Probing starts at the end of the log. A new member counts as active, or the leader might step down before it was
-  /// heard of.
+  /// Tracks a new member, and probes it from the end of the log. It starts as recently active, or check-quorum could
+  /// make the leader step down before the member has had time to answer.
   private mutating func add(_ member: MemberID, isLearner: Bool) {
     tracker[member] = tracker.fresh(next: max(lastIndex, 1), isLearner: isLearner, recentActive: true)
   }
 
-  /// What must hold of any configuration, wherever it came from.
+  /// Checks the invariants of a configuration, whether it came from a change or from a snapshot.
   private func check() throws(RaftError) {
     let voters = configuration.voters
     for member in voters.members.union(configuration.learners).union(configuration.learnersNext)
@@ -127,7 +132,7 @@ package struct ConfigurationChanger: Sendable {
     }
   }
 
-  /// The configuration of a snapshot, built up by the same steps that led to it.
+  /// Rebuilds a snapshot's configuration by applying changes to an empty one, so that it passes the same checks.
   package static func restore(_ state: ConfigurationState, into tracker: ProgressTracker, lastIndex: LogIndex)
     throws(RaftError)
     -> ConfigurationChanger
@@ -152,7 +157,7 @@ package struct ConfigurationChanger: Sendable {
 }
 
 extension ConfigurationState {
-  /// What a change makes of it.
+  /// Returns the configuration that results from applying `change` to this one.
   /// - Throws: `RaftError.invalidChange`.
   package func followed(by change: ConfigurationChange) throws(RaftError) -> ConfigurationState {
     var changer = try ConfigurationChanger.restore(

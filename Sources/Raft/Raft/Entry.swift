@@ -1,9 +1,9 @@
 /// One entry of the replicated log.
 package struct Entry: Hashable, Sendable {
   package enum Kind: UInt8, Sendable {
-    /// A command for the state machine; empty for the one a new leader begins its term with.
+    /// A command for the state machine. The no-op entry with which a new leader begins its term has no data.
     case command = 1
-    /// A `ConfigurationChange` of one member without a transition: the form older clusters know.
+    /// A `ConfigurationChange` with one step and no transition: the older form (`EntryConfChange` in etcd-io/raft).
     case singleChange = 2
     /// Any `ConfigurationChange`.
     case configurationChange = 3
@@ -12,7 +12,7 @@ package struct Entry: Hashable, Sendable {
   package var term: Term
   package var index: LogIndex
   package var kind: Kind
-  /// Shared, never copied on its way through the core.
+  /// The payload. The core shares its storage and never copies it.
   package var data: [UInt8]
 
   package init(term: Term = 0, index: LogIndex = 0, kind: Kind = .command, data: [UInt8] = []) {
@@ -24,7 +24,7 @@ package struct Entry: Hashable, Sendable {
 
   package var position: LogPosition { LogPosition(term: term, index: index) }
 
-  /// What the entry counts for against size limits: about its bytes on the wire.
+  /// The entry's approximate size on the wire in bytes, which size limits count.
   package var size: Int {
     4 + Self.varintSize(term) + Self.varintSize(index)
       + (data.isEmpty ? 0 : 1 + Self.varintSize(UInt64(data.count)) + data.count)
@@ -35,10 +35,10 @@ package struct Entry: Hashable, Sendable {
 
 extension Collection<Entry> {
   package var totalSize: Int { reduce(0) { $0 + $1.size } }
-  /// Bytes of the payloads alone.
+  /// The total size of the payloads in bytes, without the entries' headers.
   package var payloadSize: Int { reduce(0) { $0 + $1.data.count } }
 
-  /// The longest beginning that fits into `limit`, but at least one entry.
+  /// Returns the longest prefix that fits into `limit` bytes, but at least one entry.
   func limited(to limit: Int) -> SubSequence {
     guard var size = first?.size else { return self[...] }
     var end = index(after: startIndex)

@@ -1,4 +1,4 @@
-/// The appends on their way to one member: a window over the last index of each message, in order.
+/// The flow-control window for one follower: the last index and the size of each unacknowledged append, oldest first.
 package struct Inflights: Hashable, Sendable {
   private struct Flight: Hashable {
     var last: LogIndex
@@ -6,10 +6,11 @@ package struct Inflights: Hashable, Sendable {
   }
 
   package let messageLimit: Int
-  /// 0 is without a limit. One message may exceed it, the next has to wait.
+  /// The limit on unacknowledged bytes; 0 means no limit. One message may exceed it, and the next must then wait.
   package let byteLimit: Int
   private var flights: [Flight] = []
-  /// Those before it have landed; their room is used again once they are half of all.
+  /// The number of acknowledged messages at the front of `flights`. They are removed in bulk, once they make up half of
+  /// the array.
   private var landed = 0
   private var bytes = 0
 
@@ -21,13 +22,13 @@ package struct Inflights: Hashable, Sendable {
   package var count: Int { flights.count - landed }
   package var isFull: Bool { count >= messageLimit || (byteLimit > 0 && bytes >= byteLimit) }
 
-  /// A message that ends with `last` went out. Only while the window is not full.
+  /// Records a sent append whose last entry is `last`. The window must not be full.
   package mutating func add(_ last: LogIndex, bytes size: Int) {
     flights.append(Flight(last: last, bytes: size))
     bytes += size
   }
 
-  /// Everything up to `index` has arrived.
+  /// Frees the appends that end at or before `index`, which the follower has acknowledged.
   package mutating func free(through index: LogIndex) {
     while landed < flights.count, flights[landed].last <= index {
       bytes -= flights[landed].bytes

@@ -1,12 +1,12 @@
-/// What is known of a stored snapshot without reading it. The one at index 0 has no data: it says with whom the log
-/// begins.
+/// The metadata and size of a stored snapshot. The snapshot at index 0 has no data: it only records the configuration
+/// that the log starts with.
 package struct LogSnapshotInfo: Hashable, Sendable {
-  /// The last entry that is in it, and that entry's term.
+  /// The index and term of the last entry that the snapshot covers.
   package var index: LogIndex
   package var term: Term
-  /// Who was a member as of `index`.
+  /// The membership as of `index`.
   package var configuration: ConfigurationState
-  /// In bytes.
+  /// The size of the data in bytes.
   package var size: Int
   package var chunks: Int
 
@@ -18,18 +18,20 @@ package struct LogSnapshotInfo: Hashable, Sendable {
     chunks = (size + Self.chunkSize - 1) / Self.chunkSize
   }
 
-  /// Small enough that writing one delays an entry by little.
+  /// The size of a chunk in bytes: small enough that writing one barely delays the next append.
   package static let chunkSize = 256 << 10
 
   package var metadata: SnapshotMetadata { SnapshotMetadata(index: index, term: term, configuration: configuration) }
 
-  /// Where the number-th chunk is in the data.
+  /// Returns the byte range of a chunk within the snapshot's data.
   package func range(ofChunk number: Int) -> Range<Int> {
     let start = min(number * Self.chunkSize, size)
     return start..<min(start + Self.chunkSize, size)
   }
 
-  /// - Throws: when a chunk is not one of this snapshot, or would be written into the newest one.
+  /// Validates a chunk before it is stored.
+  /// - Throws: if its number or size does not fit this snapshot, or it would overwrite the current snapshot, whose
+  ///   index is `newest`.
   package func check(_ data: [UInt8], asChunk number: Int, newest: LogIndex) throws(LogWriteError) {
     guard index != newest, 0..<chunks ~= number, data.count == range(ofChunk: number).count else {
       throw .wrongChunk(number, of: index)

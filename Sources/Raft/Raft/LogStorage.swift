@@ -1,34 +1,34 @@
-/// The disk of one member as its owner sees it: the log, the newest snapshot, term and vote, and what there is of a
-/// snapshot that is on its way.
+/// The durable storage of one member: the log, the newest snapshot, the hard state, and the chunks of a snapshot that
+/// is being received.
 ///
-/// **Durable.** When a call that writes returns, a crash takes nothing of it. A crash during the call leaves everything
-/// from before and, of this call, a beginning: its writes in their order, the hard state of each before its entries.
-/// Nothing is torn into something that counts.
+/// **Durability.** Once a write call returns, its data survives a crash. A crash during the call keeps all earlier data
+/// and a prefix of this call's writes: in order, and each write's hard state before its entries. A torn write is never
+/// read back as valid.
 ///
-/// **Errors.** What does not follow from what is there is refused, and what was damaged is not returned: both change
-/// nothing, and so does having no room. After any other error nothing is known about what is on the disk, and the owner
-/// must end.
+/// **Errors.** A write that is inconsistent with the stored log is rejected, and reading corrupt data throws. Neither
+/// changes anything, nor does a write to a full disk. After any other error the disk's content is unknown, and the
+/// caller must exit.
 ///
-/// Calls that write come one at a time. `RaftStorage` keeps it in a database, `RaftSimulator` on a disk that can be
-/// made to fail; one suite of tests holds both to this page (`LogStorageTests`).
+/// Write calls must not overlap. `RaftStorage` implements the protocol with a database, and `RaftSimulator` with a disk
+/// that injects faults. `LogStorageTests` checks both against this contract.
 package protocol LogStorage<Failure> {
   associatedtype Failure: Error
 
   var hardState: HardState { get }
-  /// The newest one; that at index 0 has no data.
+  /// The newest snapshot. The one at index 0 has no data.
   var snapshot: LogSnapshotInfo { get }
   /// The index of the last entry, or of the snapshot when no entry follows it.
   var lastIndex: LogIndex { get }
 
-  /// The entries that follow `index`, as many as fit into `byteLimit` and at least one; empty at the end of the log.
-  /// `index` is not before the snapshot.
+  /// Returns the entries after `index`, as many as fit into `byteLimit` but at least one; none at the end of the log.
+  /// `index` must not be before the snapshot's.
   func readEntries(after index: LogIndex, byteLimit: Int) throws(Failure) -> [Entry]
 
-  /// What a member begins with when it starts: all entries from the newest compaction on.
+  /// Loads the log that a member starts with: all entries since the last compaction.
   func stableLog() throws(Failure) -> StableLog
 
-  /// Writes hard states and entries. Entries that take the place of others remove everything after those. Term and
-  /// commit index never go back, a vote stays for its term, and what is committed is not replaced.
+  /// Writes hard states and entries. An entry that overwrites another also removes all later entries. The term and the
+  /// commit index never decrease, a vote never changes within its term, and committed entries are never overwritten.
   func write(_ batch: [LogWrite]) throws(Failure)
 
   // MARK: Snapshots
@@ -38,33 +38,31 @@ package protocol LogStorage<Failure> {
 
   func readSnapshotChunk(_ number: Int, of info: LogSnapshotInfo) throws(Failure) -> [UInt8]
 
-  /// Keeps a part of a snapshot that may become the newest one. Until then it counts for nothing.
+  /// Stores one chunk of a snapshot. It has no effect until the snapshot is adopted or installed.
   func writeSnapshotChunk(_ number: Int, _ data: [UInt8], of info: LogSnapshotInfo) throws(Failure)
 
-  /// Compaction: a snapshot of this log whose chunks are all there becomes the newest, and the entries in it go. Those
-  /// after it stay.
+  /// Compacts the log: a local snapshot whose chunks are all stored becomes the newest, and the entries that it covers
+  /// are removed. Later entries stay.
   func adoptSnapshot(_ info: LogSnapshotInfo) throws(Failure)
 
-  /// Begins to receive a snapshot from the leader, or goes on with it. What there is of another one that was being
-  /// received is given up.
-  /// - Returns: the number of the first chunk that is missing.
+  /// Starts or resumes receiving a snapshot from the leader. Discards any other partly received snapshot.
+  /// - Returns: the number of the first missing chunk.
   func receiveSnapshot(_ info: LogSnapshotInfo) throws(Failure) -> Int
 
-  /// What is being received, or was when the process ended.
+  /// Returns the snapshot that is being received, including one whose transfer a restart interrupted.
   func incomingSnapshot() throws(Failure) -> LogSnapshotInfo?
 
-  /// A snapshot from the leader whose chunks are all there takes the place of the whole log, together with the hard
-  /// state.
+  /// Replaces the whole log with a fully received snapshot from the leader, and writes the hard state with it.
   func installSnapshot(_ info: LogSnapshotInfo, hardState: HardState) throws(Failure)
 
-  /// Removes one chunk that belongs neither to the newest snapshot nor to one being received, nor to one of `others`.
-  /// False when there is none left.
+  /// Removes one chunk that belongs neither to the newest snapshot, nor to the one being received, nor to one of
+  /// `others`. Returns false if there is no such chunk.
   func removeStaleChunk(keeping others: Set<LogIndex>) throws(Failure) -> Bool
 
-  /// To be called now and then after writes: puts in order what is better done seldom.
+  /// Does periodic maintenance, such as a database checkpoint. Call it now and then after writes.
   func checkpointIfNeeded() throws(Failure)
 
-  /// Nothing can be called after it.
+  /// Closes the storage. No other method may be called afterwards.
   func close() throws(Failure)
 }
 

@@ -1,6 +1,6 @@
-/// What a member hands to its disk at a time.
+/// The hard state and entries that one `Ready` asks to have stored.
 package struct LogWrite: Hashable, Sendable {
-  /// Nil when it is what it was.
+  /// The new hard state; nil if it has not changed.
   package var hardState: HardState?
   package var entries: [Entry]
 
@@ -10,13 +10,13 @@ package struct LogWrite: Hashable, Sendable {
   }
 }
 
-/// What a batch of writes makes of a log. The last line of defence of every `LogStorage`: it does not exist when the
-/// batch would lose something.
+/// The effect of a batch of writes on a log. Every `LogStorage` builds one before it writes, as a last safety check:
+/// the initializer throws if the batch would leave a gap, overwrite committed entries, or take back a term or a vote.
 package struct LogChange: Sendable {
-  /// As the log is now and, at the end, as the batch leaves it.
+  /// The hard state and the last index after the batch.
   package private(set) var hardState: HardState
   package private(set) var lastIndex: LogIndex
-  /// Everything after it is replaced.
+  /// The last existing entry that the batch keeps. All later ones are overwritten.
   package private(set) var keptIndex: LogIndex
   private let snapshotIndex: LogIndex
 
@@ -40,8 +40,9 @@ package struct LogChange: Sendable {
 }
 
 extension HardState {
-  /// What is to be written for `new`: the commit index may have been written by itself, and what was queued before
-  /// knows less.
+  /// Returns the hard state to store for `new`. It keeps the higher commit index, because the index can be written
+  /// separately, ahead of writes that were queued earlier.
+  /// - Throws: if the term would decrease, or the vote would change within its term.
   package func followed(by new: HardState) throws(LogWriteError) -> HardState {
     guard new.term > term || new.term == term && (new.vote == vote || vote == .none) else {
       throw .hardStateGoesBack(from: self, to: new)
@@ -50,7 +51,7 @@ extension HardState {
   }
 }
 
-/// A bug of who writes: it would forget a promise.
+/// A write that the storage rejects because it would break Raft's guarantees. It indicates a bug in the caller.
 package enum LogWriteError: Error, Hashable, CustomStringConvertible {
   case misplacedEntries(first: LogIndex, last: LogIndex, committed: LogIndex)
   case hardStateGoesBack(from: HardState, to: HardState)

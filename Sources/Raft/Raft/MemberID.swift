@@ -1,4 +1,4 @@
-/// The number of a Raft member; never reused in the life of a cluster. 0 is nobody.
+/// The ID of a Raft member, which is never reused within a cluster. 0 (`none`) means no member.
 package struct MemberID: RawRepresentable, Hashable, Comparable, Sendable, ExpressibleByIntegerLiteral,
   CustomStringConvertible
 {
@@ -19,13 +19,14 @@ package typealias Term = UInt64
 /// The position of an entry in the log: 1 is the first, 0 is "before the first".
 package typealias LogIndex = UInt64
 
-/// An entry as the log identifies it: by the Log Matching property, two logs with the same position agree on everything
-/// before it.
+/// The term and index that identify an entry. By the Log Matching property, two logs that share a position agree on all
+/// entries up to it.
 package struct LogPosition: Hashable, Sendable {
   package var term: Term
   package var index: LogIndex
 
-  /// No real term or index comes near; what is beyond is garbage, and counting on from it would overflow.
+  /// The bound on terms and indexes. No real value comes near it, so larger ones are rejected as malformed before
+  /// arithmetic on them can overflow.
   static let limit: UInt64 = 1 << 62
 
   package init(term: Term, index: LogIndex) {

@@ -1,4 +1,4 @@
-/// A few members, in order.
+/// A small set of member IDs, kept as a sorted array.
 package struct MemberSet: Hashable, Sendable, RandomAccessCollection, ExpressibleByArrayLiteral {
   private var members: [MemberID] = []
 
@@ -21,7 +21,7 @@ package struct MemberSet: Hashable, Sendable, RandomAccessCollection, Expressibl
 
   package func union(_ other: MemberSet) -> MemberSet { MemberSet(members + other.members) }
 
-  /// How many are in one of the two only.
+  /// Returns the size of the symmetric difference: the number of members that are in only one of the two sets.
   func differences(from other: MemberSet) -> Int {
     members.count { !other.contains($0) } + other.members.count { !members.contains($0) }
   }

@@ -1,36 +1,36 @@
-/// What members tell one another, and what a member's disk and state machine tell it. Which fields matter depends on
-/// the kind.
+/// A message between members, or a local one from a member's own storage or state machine. The kind determines which
+/// fields are used.
 package struct Message: Hashable, Sendable {
   package enum Kind: UInt8, Sendable, CaseIterable {
     /// Entries for the leader to append; forwarded by followers.
     case propose = 1
-    /// AppendEntries of the paper.
+    /// The Raft paper's AppendEntries.
     case append
     case appendResponse
-    /// RequestVote of the paper.
+    /// The Raft paper's RequestVote.
     case vote
     case voteResponse
     case preVote
     case preVoteResponse
     case heartbeat
     case heartbeatResponse
-    /// InstallSnapshot of the paper.
+    /// The Raft paper's InstallSnapshot.
     case snapshot
     /// Asks the leader to hand leadership over to the sender; forwarded by followers.
     case transferLeader
-    /// Begin an election at once: the old leader wants it.
+    /// Tells the target of a leadership transfer to campaign at once.
     case timeoutNow
     case readIndex
     case readIndexResponse
-    /// From this member's own disk: what it was given to write is written.
+    /// A local message from the storage: the data that it was handed is durable.
     case storageAppendResponse
-    /// From this member's own state machine: what it was given to apply is applied.
+    /// A local message from the state machine: the entries that it was handed are applied.
     case storageApplyResponse
 
-    /// Never from another member.
+    /// Whether the kind is internal to a member, and must never be accepted from another.
     package var isLocal: Bool { self == .storageAppendResponse || self == .storageApplyResponse }
 
-    /// Whether it is meant for one term: without one, it must not be taken.
+    /// Whether the kind requires a term. Such a message with term 0 is malformed.
     var isOfTerm: Bool {
       switch self {
       case .propose, .readIndex, .storageAppendResponse, .storageApplyResponse: false
@@ -38,7 +38,7 @@ package struct Message: Hashable, Sendable {
       }
     }
 
-    /// Means something only from a member.
+    /// Whether the kind is a response. Responses are accepted only from members of the configuration.
     var isResponse: Bool {
       switch self {
       case .appendResponse, .voteResponse, .preVoteResponse, .heartbeatResponse, .readIndexResponse: true
@@ -50,23 +50,25 @@ package struct Message: Hashable, Sendable {
   package var kind: Kind
   package var to: MemberID
   package var from: MemberID
-  /// 0 in what is not bound to a term: forwarded requests, and what the state machine says.
+  /// The message's term; 0 for forwarded proposals and reads, and for `storageApplyResponse`.
   package var term: Term
-  /// With `index`, the position that the entries of an append follow, where the sender's log ends, or how far it is
-  /// committed.
+  /// With `index`, a log position: in an append, the entry before `entries`; in a vote request, the sender's last
+  /// entry; in a rejected vote, the sender's last committed entry.
   package var logTerm: Term
   package var index: LogIndex
   package var entries: [Entry]
   package var commit: LogIndex
   package var snapshot: Snapshot?
   package var isRejection: Bool
-  /// With a refused append: the logs cannot agree beyond this index.
+  /// In a rejected append: the highest index at which the two logs may still match.
   package var rejectHint: LogIndex
-  /// With a vote request: the leader itself asked for this election, so nobody need wait until it is given up.
+  /// In a vote request: the election is part of a leadership transfer, so voters answer even if they have recently
+  /// heard from the leader.
   package var isTransfer: Bool
-  /// With a heartbeat and its answer: confirms the leader's first so many reads. 0 confirms none.
+  /// In a heartbeat and its response: how many of the leader's ReadIndex requests the exchange confirms, counted from
+  /// the start of the term. 0 confirms none.
   package var readPosition: UInt64
-  /// With a read request and its answer: the requester's own mark.
+  /// In a ReadIndex request and its response: an opaque value by which the requester matches the two.
   package var context: [UInt8]
 
   package init(
@@ -92,8 +94,9 @@ package struct Message: Hashable, Sendable {
     self.context = context
   }
 
-  /// Speaks for its term: a vote, or anything a member says as leader or follower of that term. Must not leave before
-  /// the term is on the sender's disk: after a crash it might speak for that term again, with another log.
+  /// Whether the sender acts in the message's term, as a voter, candidate, leader or follower. Such a message must not
+  /// be sent before the term is durable, or after a crash the sender could act in the same term again with a different
+  /// log.
   package var isBoundToTerm: Bool {
     switch kind {
     case .propose, .readIndex, .preVote, .preVoteResponse: false
@@ -101,6 +104,6 @@ package struct Message: Hashable, Sendable {
     }
   }
 
-  /// Where the sender's log ends, in a vote request; how far it is committed, in a refused one.
+  /// `logTerm` and `index` as one value.
   var position: LogPosition { LogPosition(term: logTerm, index: index) }
 }

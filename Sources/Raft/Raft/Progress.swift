@@ -1,28 +1,28 @@
-/// What the leader knows of another member's log, and how it sends to it.
+/// The leader's record of one follower: how much of the log it has, and how entries are sent to it.
 package struct Progress: Hashable, Sendable {
   package enum State: Sendable {
-    /// Where the logs agree is not known: one append at a time.
+    /// The last matching index is unknown, so the leader sends one append at a time.
     case probe
-    /// It follows: appends are sent ahead of their acknowledgements.
+    /// The follower accepts appends, so the leader pipelines them without waiting for acknowledgements.
     case replicate
-    /// It needs a snapshot; nothing else is sent meanwhile.
+    /// The follower needs a snapshot, and is sent no appends meanwhile.
     case snapshot
   }
 
-  /// Known to be in its log.
+  /// The highest index known to be replicated on the follower.
   package private(set) var match: LogIndex
-  /// The next entry to send; always beyond `match`.
+  /// The index of the next entry to send; always greater than `match`.
   package private(set) var next: LogIndex
   package private(set) var state: State = .probe
-  /// The snapshot on its way.
+  /// The index of the snapshot that is being sent; 0 if there is none.
   package private(set) var pendingSnapshot: LogIndex = 0
-  /// It was heard of since the leader last looked whether it still has a quorum.
+  /// Whether the follower has responded since the leader's last quorum check.
   package var recentActive: Bool
-  /// A probe, or a full window, is unanswered.
+  /// Whether appends are paused because a probe, or a full in-flight window, is unacknowledged.
   package var isFlowPaused = false
   package var isLearner: Bool
   package private(set) var inflights: Inflights
-  /// The highest commit index sent to it.
+  /// The highest commit index sent to the follower.
   private var sentCommit: LogIndex = 0
 
   package init(
@@ -45,7 +45,7 @@ package struct Progress: Hashable, Sendable {
   }
 
   mutating func becomeProbe() {
-    // After a snapshot the probe begins behind it: whether it was applied will show.
+    // After a snapshot, probe from its index on. The response shows whether the follower installed it.
     let base = state == .snapshot ? max(match, pendingSnapshot) : match
     reset(.probe)
     next = base + 1
@@ -82,12 +82,12 @@ package struct Progress: Hashable, Sendable {
 
   mutating func sent(commit: LogIndex) { sentCommit = commit }
 
-  /// Whether telling it `commit` would move its own commit index, as far as its log is known to reach.
+  /// Whether sending `commit` could raise the follower's commit index, given the entries sent to it so far.
   func canAdvanceCommit(to commit: LogIndex) -> Bool { commit > sentCommit && sentCommit < next - 1 }
 
   mutating func landed(through index: LogIndex) { inflights.free(through: index) }
 
-  /// It acknowledged everything up to `index`. False when that was known.
+  /// Records that the follower has acknowledged all entries up to `index`. Returns false if that was already known.
   mutating func update(to index: LogIndex) -> Bool {
     guard index > match else { return false }
     match = index
@@ -96,8 +96,8 @@ package struct Progress: Hashable, Sendable {
     return true
   }
 
-  /// It refused the append that follows `rejected`, and the logs agree at `hint` at the latest. False for an answer to
-  /// an old message.
+  /// Moves `next` back after the follower rejected the append that follows index `rejected`. `hint` is the highest
+  /// index at which the logs may match. Returns false for a stale rejection.
   mutating func decrease(rejected: LogIndex, hint: LogIndex) -> Bool {
     if state == .replicate {
       guard rejected > match else { return false }

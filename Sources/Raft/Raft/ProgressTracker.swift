@@ -1,7 +1,7 @@
-/// Configuration, what is known of each member, and the votes of the election under way.
+/// Tracks the configuration, each member's `Progress`, and the votes of the current election.
 package struct ProgressTracker: Hashable, Sendable {
   package private(set) var configuration = Configuration()
-  /// In the order of the members. A few: a search from the start beats everything else.
+  /// The member IDs, sorted, with `progresses` in the same order. For so few members, a linear search is fastest.
   private var members: [MemberID] = []
   private var progresses: [Progress] = []
   private var votes: [(member: MemberID, granted: Bool)] = []
@@ -29,7 +29,7 @@ package struct ProgressTracker: Hashable, Sendable {
     }
   }
 
-  /// In place, without copying its window.
+  /// Changes a member's progress in place, which avoids copying its `Inflights`. Returns nil for an unknown member.
   mutating func change<Result>(_ member: MemberID, _ body: (inout Progress) -> Result) -> Result? {
     guard let place = members.firstIndex(of: member) else { return nil }
     return body(&progresses[place])
@@ -45,14 +45,14 @@ package struct ProgressTracker: Hashable, Sendable {
 
   /// The highest index that a quorum has in its log.
   package var committed: LogIndex {
-    // The closure is to hold these two, not all of `self`: it runs for every acknowledgement.
+    // Capture only these two arrays and not all of `self`, because this runs for every acknowledgement.
     let (members, progresses) = (members, progresses)
     return configuration.voters.committedIndex { member in
       members.firstIndex(of: member).map { progresses[$0].match } ?? 0
     }
   }
 
-  /// Whether a quorum was heard of lately.
+  /// Whether a quorum has responded since the last quorum check.
   var isQuorumActive: Bool {
     configuration.voters.result { member in
       guard let place = members.firstIndex(of: member), !progresses[place].isLearner else { return nil }
@@ -64,14 +64,14 @@ package struct ProgressTracker: Hashable, Sendable {
 
   mutating func resetVotes() { votes.removeAll() }
 
-  /// The first vote of a member counts.
+  /// Records a vote. Only a member's first vote counts.
   mutating func record(_ member: MemberID, granted: Bool) {
     if !votes.contains(where: { $0.member == member }) { votes.append((member, granted)) }
   }
 
   var tally: VoteResult { configuration.voters.result { member in votes.first { $0.member == member }?.granted } }
 
-  /// Takes on a configuration and the members that `change` made of it.
+  /// Switches to the configuration and the progress that `change` computed.
   package mutating func adopt(_ change: ConfigurationChanger) {
     configuration = change.configuration
     members = change.tracker.members

@@ -4,15 +4,16 @@ package enum VoteResult: Sendable {
   case won
 }
 
-/// Two majorities have a member in common: whatever one of them agreed to, the next one knows (Raft paper, 5.4.3).
+/// Majority arithmetic over one set of voters. Any two majorities overlap, so each includes a member that knows what
+/// the previous one agreed to (Raft paper, 5.4.3).
 package enum MajorityQuorum {
-  /// The highest index that a majority has acknowledged. Without members everything is: a half of a joint quorum that
-  /// is empty decides nothing.
+  /// Returns the highest index that a majority has acknowledged. An empty set returns `.max`, so that the empty half of
+  /// a joint quorum does not limit the result.
   package static func committedIndex(_ members: MemberSet, acknowledged: (MemberID) -> LogIndex) -> LogIndex {
     let count = members.count
     if count == 0 { return .max }
     if count == 1 { return acknowledged(members[0]) }
-    // In the order of acknowledgement, the one at this place is reached by a majority.
+    // Insertion-sort the acknowledged indexes, then take the highest one that a majority has reached.
     return withUnsafeTemporaryAllocation(of: LogIndex.self, capacity: count) { indexes in
       for (place, member) in members.enumerated() {
         let index = acknowledged(member)
@@ -27,7 +28,7 @@ package enum MajorityQuorum {
     }
   }
 
-  /// - Parameter vote: nil for one who has not voted.
+  /// - Parameter vote: returns nil for a member that has not voted.
   package static func result(_ members: MemberSet, vote: (MemberID) -> Bool?) -> VoteResult {
     if members.isEmpty { return .won }
     var granted = 0
@@ -45,11 +46,11 @@ package enum MajorityQuorum {
   }
 }
 
-/// The voters: while a change of several of them is under way, a majority of the new and one of the old (Raft paper, 6:
-/// joint consensus).
+/// The voters of a configuration. During joint consensus, a decision needs a majority of the incoming voters and one of
+/// the outgoing voters (Raft paper, 6).
 package struct JointQuorum: Hashable, Sendable {
   package var incoming: MemberSet
-  /// Empty unless a change is under way.
+  /// The previous voters; empty unless the configuration is joint.
   package var outgoing: MemberSet
 
   package init(incoming: MemberSet = [], outgoing: MemberSet = []) {

@@ -1,12 +1,12 @@
 extension RaftCore {
-  /// Begins an election, unless this member cannot win one.
+  /// Starts an election, unless this member is the leader or is not eligible.
   mutating func campaign() { hup(preVote: options.preVote, isTransfer: false) }
 
-  /// Without pre-vote: the old leader itself asked for it.
+  /// Starts an election without pre-vote, because the leader asked for it.
   mutating func campaignForTransfer() { hup(preVote: false, isTransfer: true) }
 
   private mutating func hup(preVote: Bool, isTransfer: Bool) {
-    // With a change of members that is committed but not applied, it might count the wrong votes.
+    // While a committed membership change is unapplied, the member could count the votes of the wrong voters.
     guard role != .leader, isPromotable, !hasUnappliedChange else { return }
     candidacies += 1
     requestVotes(preVote: preVote, isTransfer: isTransfer)
@@ -24,7 +24,7 @@ extension RaftCore {
     let last = log.last
     for member in tracker.configuration.voters.members {
       if member == id {
-        // The own vote counts once it is on the disk, like any other.
+        // The member's own vote goes through the queue like any other, so that it counts only once it is durable.
         send(Message(preVote ? .preVoteResponse : .voteResponse, to: id, term: asked))
       } else {
         send(
@@ -35,7 +35,7 @@ extension RaftCore {
     }
   }
 
-  /// Changes neither term nor vote: asking costs nobody anything.
+  /// Changes neither the term nor the vote, so a failed pre-vote disrupts no other member.
   private mutating func becomePreCandidate() {
     tracker.resetVotes()
     leader = .none
@@ -57,9 +57,9 @@ extension RaftCore {
       $0.becomeReplicate()
       $0.recentActive = true
     }
-    // Some entry of the log may be a change of members: no other before all of it is applied.
+    // Any entry in the log may be a membership change, so accept no new change until all of them are applied.
     pendingChangeIndex = log.lastIndex
-    // Entries of earlier terms are committed by way of one of the own (Raft paper, 5.4.2).
+    // Append a no-op: entries of earlier terms commit only through an entry of this term (Raft paper, 5.4.2).
     _ = appendAsLeader([Entry()])
   }
 

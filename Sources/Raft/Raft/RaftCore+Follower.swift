@@ -28,7 +28,7 @@ extension RaftCore {
     message.to = leader
     let sender = message.from
     send(message)
-    // The leader answers, or hands over to, the one who asked.
+    // Keep the original sender: the leader answers that member, or transfers leadership to it.
     if sender != .none { messages[messages.count - 1].from = sender }
   }
 
@@ -37,9 +37,10 @@ extension RaftCore {
     self.leader = leader
   }
 
-  /// To be elected without waiting, when the leader is known to be gone.
+  /// Forgets a leader that is known to be gone, so that this member grants votes without waiting for the election
+  /// timeout.
   mutating func forgetLeader() {
-    // A lease rests on members not doing that.
+    // Lease-based reads rely on followers granting no vote before the timeout.
     guard role == .follower, options.readOnly != .lease else { return }
     leader = .none
   }
@@ -51,7 +52,7 @@ extension RaftCore {
     if let last = try log.append(message.entries, after: previous, commit: message.commit) {
       return send(Message(.appendResponse, to: message.from, index: last))
     }
-    // A guess at where the logs agree that skips this member's own, later terms at once.
+    // The hint skips this log's entries of later terms, which cannot match, so the leader need not probe each of them.
     let hint = log.conflict(at: min(previous.index, log.lastIndex), term: previous.term)
     send(
       Message(
@@ -59,7 +60,8 @@ extension RaftCore {
         rejectHint: hint.index))
   }
 
-  /// Positions follow one another, terms never go down and none is beyond the leader's.
+  /// Whether an append is well formed: its indexes are consecutive, and its terms never decrease or exceed the
+  /// leader's.
   private static func isConsistent(_ message: Message) -> Bool {
     var (index, term) = (message.index, message.logTerm)
     guard term <= message.term, index < LogPosition.limit else { return false }
@@ -71,14 +73,15 @@ extension RaftCore {
     return true
   }
 
-  /// False when the snapshot brings nothing.
+  /// Replaces the log with a snapshot from the leader. Returns false if the snapshot is stale, omits this member, or
+  /// ends at an entry that the log already has.
   private mutating func restore(_ snapshot: Snapshot?) throws(RaftError) -> Bool {
     guard let snapshot else { throw .malformed }
     let metadata = snapshot.metadata
     guard metadata.index > log.committed else { return false }
     guard metadata.index < LogPosition.limit, metadata.term <= term else { throw .malformed }
     let configuration = metadata.configuration
-    // Outgoing voters include those that become learners.
+    // `learnersNext` need not be checked: it is a subset of the outgoing voters.
     let members = configuration.voters.union(configuration.votersOutgoing).union(configuration.learners)
     guard members.contains(id) else { return false }
     if log.matches(snapshot.position) {

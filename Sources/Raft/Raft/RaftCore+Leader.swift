@@ -10,8 +10,8 @@ extension RaftCore {
     }
   }
 
-  /// Appends to the own log and sends on.
-  /// - Throws: `.proposalDropped`; `.malformed` for a change of members that cannot be read.
+  /// Appends the entries to the leader's log and replicates them.
+  /// - Throws: `.proposalDropped`; `.malformed` for a membership change that cannot be decoded.
   mutating func propose(_ proposed: [Entry]) throws(RaftError) {
     guard !proposed.isEmpty else { throw .malformed }
     guard tracker[id] != nil, transferee == .none else { throw .proposalDropped }
@@ -20,7 +20,7 @@ extension RaftCore {
     for place in entries.indices where entries[place].kind != .command {
       let change = try ConfigurationChange(encoded: entries[place].data)
       if options.validatesConfigurationChanges, !mayChange(change, pending: pending) {
-        // In its place, so that indexes stay what the others proposed along expect.
+        // Replace the refused change with a no-op, so that the other entries of the batch keep their indexes.
         entries[place] = Entry()
       } else {
         pending = log.lastIndex + UInt64(place) + 1
@@ -37,7 +37,8 @@ extension RaftCore {
     return tracker.configuration.isJoint == change.steps.isEmpty
   }
 
-  /// False when too much is uncommitted already. Empty entries always go.
+  /// Returns false, and appends nothing, if the entries would exceed `maxUncommittedSize`. Empty entries are always
+  /// accepted.
   mutating func appendAsLeader(_ proposed: [Entry]) -> Bool {
     let size = proposed.payloadSize
     if uncommittedSize > 0, size > 0, uncommittedSize + size > options.maxUncommittedSize { return false }
@@ -49,18 +50,18 @@ extension RaftCore {
       entries[place].index = last + 1 + UInt64(place)
     }
     log.append(entries)
-    // The own acknowledgement counts once the entries are on the disk, like any other.
+    // The leader acknowledges to itself like any follower, so that its copy counts only once it is durable.
     send(Message(.appendResponse, to: id, index: log.lastIndex))
     return true
   }
 
-  // MARK: Handing leadership over (Raft thesis, 3.10)
+  // MARK: Leadership transfer (Raft thesis, 3.10)
 
   mutating func transfer(to member: MemberID) {
     guard let progress = tracker[member], !progress.isLearner, transferee != member else { return }
     transferee = .none
     if member == id { return }
-    // It has an election timeout to take over.
+    // The transferee has one election timeout to take over.
     electionElapsed = 0
     transferee = member
     if progress.match == log.lastIndex {
@@ -70,17 +71,18 @@ extension RaftCore {
     }
   }
 
-  // MARK: Reads without the log (Raft thesis, 6.4)
+  // MARK: ReadIndex: reads that bypass the log (Raft thesis, 6.4)
 
   private mutating func read(_ message: Message) {
-    // What earlier leaders committed, or this member itself before a restart, is not known before.
+    // Until an entry of this term is committed, the commit index may lag behind what earlier leaders committed, or this
+    // member itself before a restart.
     guard log.term(log.committed) == term else { return earlyReads.append(message) }
     confirm(message)
   }
 
   private mutating func confirm(_ message: Message) {
     switch options.readOnly {
-    // Nobody else could lead.
+    // A single voter needs no confirmation: no other member can be the leader.
     case .safe where tracker.isSingleton: answer(read: message, at: log.committed)
     case .safe:
       reads.add(.init(from: message.from, context: message.context, index: log.committed))
@@ -90,7 +92,7 @@ extension RaftCore {
     }
   }
 
-  /// To be called when an entry of the own term was committed.
+  /// Starts confirming the reads that waited for the first commit of this term. Call it after the commit index rises.
   mutating func confirmEarlyReads() {
     guard !earlyReads.isEmpty, log.term(log.committed) == term else { return }
     let early = earlyReads
@@ -104,14 +106,14 @@ extension RaftCore {
       $0.recentActive = true
       $0.isFlowPaused = false
     }
-    // It misses something, or it is not known what: a message may have been lost.
+    // The follower is behind, or its position is unknown. An append may have been lost, so send another.
     if progress.match < log.lastIndex || progress.state == .probe { sendAppend(to: message.from) }
     guard options.readOnly == .safe, message.readPosition != 0 else { return }
     reads.acknowledge(message.from, position: message.readPosition)
     answerConfirmedReads()
   }
 
-  /// To be called when a voter confirmed this leader, or when others became the voters.
+  /// Answers the reads that a quorum has confirmed. Call it after a heartbeat response or a change of voters.
   mutating func answerConfirmedReads() {
     for request in reads.advance(tracker.configuration.voters) {
       answer(read: Message(.readIndex, from: request.from, context: request.context), at: request.index)

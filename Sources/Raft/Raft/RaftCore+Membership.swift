@@ -1,5 +1,5 @@
 extension RaftCore {
-  /// Makes a committed change of members take effect.
+  /// Applies a committed membership change.
   /// - Throws: `.invalidChange`; nothing has changed then.
   mutating func apply(_ change: ConfigurationChange) throws(RaftError) -> ConfigurationState {
     var changer = ConfigurationChanger(tracker: tracker, lastIndex: log.lastIndex)
@@ -12,14 +12,14 @@ extension RaftCore {
     let state = tracker.configuration.state
     guard role == .leader else { return state }
     if tracker[id]?.isLearner != false {
-      // It led until its own removal was committed (Raft paper, 6).
+      // The leader was removed or demoted. It kept leading until that change was committed (Raft paper, 6).
       if options.stepsDownOnRemoval { becomeFollower(term, leader: .none) }
       return state
     }
     if state.voters.isEmpty { return state }
     answerConfirmedReads()
     if commit() {
-      // The new quorum may have more.
+      // The new quorum has committed entries that the old one had not.
       confirmEarlyReads()
       broadcastAppend()
     } else {

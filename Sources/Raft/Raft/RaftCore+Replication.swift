@@ -1,4 +1,4 @@
-// How the leader brings the others' logs to where its own is.
+// The leader's side of log replication.
 extension RaftCore {
   mutating func broadcastAppend() {
     for member in tracker.ids where member != id { sendAppend(to: member) }
@@ -8,16 +8,16 @@ extension RaftCore {
     let position = reads.position
     for member in tracker.ids where member != id {
       guard let progress = tracker[member] else { continue }
-      // Never beyond what it is known to have: its log may differ from there on.
+      // Cap the commit index at `match`: beyond it, the follower's log may differ from the leader's.
       let commit = min(progress.match, log.committed)
       send(Message(.heartbeat, to: member, commit: commit, readPosition: position))
       _ = tracker.change(member) { $0.sent(commit: commit) }
     }
   }
 
-  /// Sends what comes next, with a snapshot if need be.
-  /// - Parameter ifEmpty: whether a message without entries is worth sending, for the commit index or to see where the
-  ///   logs agree.
+  /// Sends the member its next entries, or a snapshot if the log cannot provide them. Returns whether it sent anything.
+  /// - Parameter ifEmpty: whether to send an append without entries, which carries the commit index and probes the
+  ///   follower's log.
   @discardableResult
   mutating func sendAppend(to member: MemberID, ifEmpty: Bool = true) -> Bool {
     guard let progress = tracker[member], !progress.isPaused else { return false }
@@ -26,7 +26,7 @@ extension RaftCore {
       return sendSnapshot(to: member, progress)
     }
     var entries: [Entry] = []
-    // With a full window an empty message still goes: if everything in it was lost, the answer shows.
+    // With a full window, send an empty append. If all in-flight appends were lost, its rejection reveals that.
     if progress.state != .replicate || !progress.inflights.isFull {
       guard let next = log.entries(from: progress.next, limit: options.maxMessageSize) else {
         return ifEmpty ? sendSnapshot(to: member, progress) : false
@@ -44,7 +44,7 @@ extension RaftCore {
   }
 
   private mutating func sendSnapshot(to member: MemberID, _ progress: Progress) -> Bool {
-    // One that is gone would not take it; one that is back is sent it then.
+    // Send no snapshot to a member that seems to be down. It gets one when it responds again.
     guard progress.recentActive, let snapshot = log.snapshotToSend else { return false }
     _ = tracker.change(member) { $0.becomeSnapshot(snapshot.metadata.index) }
     send(Message(.snapshot, to: member, snapshot: snapshot))
@@ -52,17 +52,18 @@ extension RaftCore {
   }
 
   mutating func acknowledge(_ message: Message) {
-    // Nobody has what was never sent.
+    // Ignore an acknowledgement of entries that the leader does not have, and so never sent.
     guard message.isRejection || message.index <= log.lastIndex else { return }
     guard tracker.change(message.from, { $0.recentActive = true }) != nil else { return }
     if message.isRejection { refused(message) } else { accepted(message) }
   }
 
-  /// Goes back to where the logs may agree: at most one probe for each term in which they differ.
+  /// Handles a rejected append by moving back to where the logs may match. This takes at most one probe for each term
+  /// in which they differ.
   private mutating func refused(_ message: Message) {
     var hint = message.rejectHint
     if message.logTerm > 0 {
-      // Where this log has a later term than the other there, they cannot agree.
+      // Skip the leader's entries whose term is higher than the follower's at the hint: they cannot match.
       hint = log.conflict(at: hint, term: message.logTerm).index
     }
     let decreased = tracker.change(message.from) { progress in
@@ -81,7 +82,7 @@ extension RaftCore {
       switch progress.state {
       case .probe: progress.becomeReplicate()
       case .replicate: progress.landed(through: index)
-      // Whatever brought it there: what it misses now is in the log.
+      // The follower can now catch up from the log, whether this snapshot or something else brought it that far.
       case .snapshot where progress.match + 1 >= first:
         progress.becomeProbe()
         progress.becomeReplicate()
@@ -101,12 +102,12 @@ extension RaftCore {
     if member == transferee, tracker[member]?.match == log.lastIndex { send(Message(.timeoutNow, to: member)) }
   }
 
-  /// Whether more is committed than before.
+  /// Advances the commit index to what a quorum has acknowledged. Returns whether it rose.
   mutating func commit() -> Bool { log.commit(LogPosition(term: term, index: tracker.committed)) }
 
-  // MARK: What the owner noticed
+  // MARK: Reports from the transport
 
-  /// Messages to it did not arrive: those on their way, too, are lost.
+  /// Falls back to probing a member that a message did not reach, because the appends in flight are probably lost too.
   mutating func reportUnreachable(_ member: MemberID) {
     guard role == .leader else { return }
     _ = tracker.change(member) { if $0.state == .replicate { $0.becomeProbe() } }
@@ -118,13 +119,14 @@ extension RaftCore {
       guard progress.state == .snapshot else { return }
       if !succeeded { progress.forgetSnapshot() }
       progress.becomeProbe()
-      // When it was taken, its answer follows; when not, a heartbeat's answer is soon enough to try again.
+      // Pause until the follower responds: with an acknowledgement if the snapshot arrived, or else to a heartbeat,
+      // which is soon enough for a retry.
       progress.isFlowPaused = true
     }
   }
 }
 
 extension RaftLog {
-  /// The newest there is to send to others; nil while there is none.
+  /// The newest snapshot that can be sent to a follower; nil if there is none.
   var snapshotToSend: Snapshot? { unstable.snapshot ?? stable.snapshot }
 }

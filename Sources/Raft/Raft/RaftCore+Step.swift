@@ -1,4 +1,4 @@
-// What a message means depends on its term first, then on the role.
+// Message dispatch: first by the message's term, then by this member's role.
 extension RaftCore {
   mutating func step(_ message: Message) throws(RaftError) {
     learnCommit(message)
@@ -22,15 +22,17 @@ extension RaftCore {
     }
   }
 
-  /// False when the message is to be ignored.
+  /// Handles a message from a higher term, usually by becoming a follower in it. Returns false if the message must be
+  /// ignored.
   private mutating func takeNewerTerm(_ message: Message) -> Bool {
     switch message.kind {
     case .vote, .preVote:
-      // Someone who cannot hear the leader must not unseat it for those who can (Raft thesis, 4.2.3).
+      // Leader stickiness: a member that is cut off must not depose a leader that the others still hear (Raft thesis,
+      // 4.2.3).
       let hearsLeader = options.checkQuorum && leader != .none && electionElapsed < options.electionTicks
       if hearsLeader && !message.isTransfer { return false }
       if message.kind == .vote { becomeFollower(message.term, leader: .none) }
-    // Granted for the term that the election would have; it is not there yet.
+    // A granted pre-vote carries the term of the future election, which has not begun yet.
     case .preVoteResponse where !message.isRejection: break
     case .append, .heartbeat, .snapshot: becomeFollower(message.term, leader: message.from)
     default: becomeFollower(message.term, leader: .none)
@@ -40,15 +42,15 @@ extension RaftCore {
 
   private mutating func answerOlderTerm(_ message: Message) {
     switch message.kind {
-    // A leader that nobody told of the newer term. With pre-vote and check-quorum, this member may be stuck in it:
-    // nobody takes over its term from a vote request. The answer makes the old leader step down, so that all agree on a
-    // term again.
+    // The sender is a leader of an older term. With pre-vote or check-quorum, this member's vote requests do not spread
+    // its higher term, so it could be stuck there. This response makes that leader step down, so that the group agrees
+    // on one term again.
     case .append, .heartbeat:
       if options.checkQuorum || options.preVote { send(Message(.appendResponse, to: message.from)) }
-    // Without an answer, members with and without pre-vote could wait for one another.
+    // Reject explicitly, or members with and without pre-vote could deadlock.
     case .preVote: refuse(message)
-    // Entries written in an earlier term may have been replaced meanwhile, by others with the same index. A snapshot
-    // stays true.
+    // Entries written in an earlier term may have been overwritten since, so their acknowledgement is ignored. A
+    // snapshot holds committed state, and is valid in any term.
     case .storageAppendResponse:
       if let snapshot = message.snapshot { stored(snapshot) }
     default: break
@@ -58,9 +60,9 @@ extension RaftCore {
   private mutating func answerVote(_ message: Message) {
     let isPreVote = message.kind == .preVote
     let mayVote = vote == message.from || (vote == .none && leader == .none) || (isPreVote && message.term > term)
-    // A learner votes, too: it may have been made a voter without knowing it yet, and the candidate knows.
+    // A learner votes too: the candidate may know of a promotion that the learner has not applied yet.
     guard mayVote, log.isUpToDate(message.position) else { return refuse(message) }
-    // With the term that was asked about: an answer with the own, older one would be ignored.
+    // Respond with the request's term. The candidate would ignore a pre-vote response with this member's older term.
     send(Message(isPreVote ? .preVoteResponse : .voteResponse, to: message.from, term: message.term))
     if !isPreVote {
       electionElapsed = 0
@@ -78,14 +80,14 @@ extension RaftCore {
     send(refusal)
   }
 
-  /// What is committed stays so, whatever the term: with the same entry at that place, the log up to there is committed
-  /// here, too.
+  /// Takes the commit index from a rejected vote (see `RaftOptions.refusalsTellCommit`). This is safe in any term: if
+  /// this log has the entry that the sender has committed, all entries up to it are committed.
   private mutating func learnCommit(_ message: Message) {
     guard message.isRejection, message.kind == .preVoteResponse || message.kind == .voteResponse, role != .leader else {
       return
     }
     guard log.commit(message.position) else { return }
-    // A change of members among it decides whose votes count: not in the middle of this election.
+    // A newly committed membership change alters whose votes count, so abandon this election.
     if role != .follower, hasUnappliedChange { becomeFollower(term, leader: .none) }
   }
 
@@ -102,7 +104,8 @@ extension RaftCore {
   private mutating func applied(through index: LogIndex, size: Int) {
     log.applied(through: index, size: size)
     guard role == .leader, tracker.configuration.autoLeave, log.applied >= pendingChangeIndex else { return }
-    // Dropped while leadership is handed over; then the next entry that is applied, or the next leader, tries again.
+    // Propose to leave the joint configuration. The proposal is dropped during a leadership transfer; it is then
+    // retried when the next entry is applied, here or by the next leader.
     try? propose([Entry(kind: .configurationChange)])
   }
 }

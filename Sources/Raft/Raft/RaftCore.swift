@@ -1,6 +1,12 @@
-/// The Raft state machine: takes ticks, messages and proposals, and changes its state and what is to be sent. It does
-/// nothing else: no clock, no disk, no network (Ongaro and Ousterhout, "In Search of an Understandable Consensus
-/// Algorithm"; Ongaro's thesis for the extensions).
+/// The Raft state machine. It takes ticks, messages and proposals, updates its state and queues messages. It has no
+/// clock, disk or network (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm"; Ongaro's thesis
+/// for the extensions).
+///
+/// Safety rests on these rules:
+/// - A member votes once in a term, and only for a candidate whose log is at least as up to date as its own.
+/// - Votes and acknowledgements, including a member's own, count only once they are durable (`messagesAfterAppend`).
+/// - A leader commits by counting replicas only for entries of its own term. Earlier entries commit with those.
+/// - A membership change takes effect when it is applied, and only one may be pending at a time.
 struct RaftCore: Sendable {
   let options: RaftOptions
   var term: Term = 0
@@ -10,29 +16,30 @@ struct RaftCore: Sendable {
   var log: RaftLog
   var tracker: ProgressTracker
 
-  /// Whom leadership is being handed to.
+  /// The target of the leadership transfer in progress; `.none` if there is none.
   var transferee = MemberID.none
-  /// A change of members at or before it may not be applied yet; no other is begun before.
+  /// The highest index that may hold an unapplied membership change. No new change is accepted until it is applied.
   var pendingChangeIndex: LogIndex = 0
-  /// Payload bytes proposed and not applied. Too small after a change of leader, never too large.
+  /// The payload bytes that this leader has appended but not applied. After a change of leader it may be too low, but
+  /// never too high.
   var uncommittedSize = 0
 
   var reads = ReadIndexQueue()
-  /// Wait until an entry of the own term is committed.
+  /// ReadIndex requests that wait for the first commit of this leader's term.
   var earlyReads: [Message] = []
   var readStates: [ReadState] = []
 
   var electionElapsed = 0
   var heartbeatElapsed = 0
-  /// Ticks until an election, drawn anew each time so that candidates rarely meet (Raft paper, 5.2).
+  /// The election timeout in ticks, randomized at each reset so that split votes are rare (Raft paper, 5.2).
   var electionTimeout = 0
-  /// Elections begun since a leader was heard of.
+  /// The number of elections that this member has started since it last knew a leader.
   var candidacies = 0
   var random: any RandomNumberGenerator & Sendable
 
-  /// To be sent at once.
+  /// Messages that may be sent at once.
   var messages: [Message] = []
-  /// To be sent once everything appended and voted so far is on the disk: they promise it.
+  /// Votes and acknowledgements, which may be sent only once all entries and hard state so far are durable.
   var messagesAfterAppend: [Message] = []
 
   init(
@@ -60,10 +67,11 @@ struct RaftCore: Sendable {
   var hardState: HardState { HardState(term: term, vote: vote, commit: log.committed) }
   var softState: SoftState { SoftState(leader: leader, role: role) }
 
-  /// May become the leader: it is a voter, as far as it knows, and not in the middle of receiving a snapshot.
+  /// Whether this member may campaign: it is a voter in its own configuration, and has no snapshot waiting to be
+  /// stored.
   var isPromotable: Bool { tracker[id]?.isLearner == false && !log.hasPendingSnapshot }
 
-  /// See `RaftOptions.candidateRetryTicks`.
+  /// Shortens a candidate's election timeout; see `RaftOptions.candidateRetryTicks`.
   mutating func drawCandidateRetry() {
     guard let retry = options.candidateRetryTicks else { return }
     electionElapsed = 0
@@ -75,18 +83,18 @@ struct RaftCore: Sendable {
     electionTimeout = options.electionTicks + Int.random(in: 0..<options.electionTicks, using: &random)
   }
 
-  /// Queues a message with the sender and, where it belongs to one, the term.
+  /// Queues a message, filling in the sender and, for most kinds, the current term.
   mutating func send(_ message: Message) {
     var message = message
     message.from = id
     switch message.kind {
-    case .vote, .voteResponse, .preVote, .preVoteResponse: break  // the term that is asked for, not always the own one
-    case .propose, .readIndex: break  // not bound to a term: forwarded
+    case .vote, .voteResponse, .preVote, .preVoteResponse: break  // the caller sets the term: see pre-vote
+    case .propose, .readIndex: break  // forwarded requests carry no term
     default: message.term = term
     }
     switch message.kind {
-    // They promise what is in the log or who was voted for, so that must be on the disk first (Raft thesis, 3.8). A
-    // refusal, too, may rest on what is not there yet.
+    // These responses promise entries or a vote, which must be durable first (Raft thesis, 3.8). Rejections wait too,
+    // because they may also depend on state that is not durable yet.
     case .appendResponse, .voteResponse, .preVoteResponse: messagesAfterAppend.append(message)
     default: messages.append(message)
     }
@@ -143,7 +151,7 @@ extension RaftCore {
     if electionElapsed >= options.electionTicks {
       electionElapsed = 0
       if options.checkQuorum { checkQuorum() }
-      // Whoever was to take over did not: go on leading.
+      // Abort a leadership transfer that has not finished within an election timeout.
       if role == .leader { transferee = .none }
     }
     guard role == .leader, heartbeatElapsed >= options.heartbeatTicks else { return }
@@ -151,7 +159,7 @@ extension RaftCore {
     broadcastHeartbeat()
   }
 
-  /// Gives up when no quorum was heard of since the last time: someone else may lead by now.
+  /// Steps down if no quorum has responded since the last check, because another member may be the leader by now.
   private mutating func checkQuorum() {
     if !tracker.isQuorumActive { becomeFollower(term, leader: .none) }
     let id = id

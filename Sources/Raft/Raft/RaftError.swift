@@ -1,19 +1,20 @@
-/// Why the core did not take something. Nothing has changed then, unless said otherwise.
+/// The reason why the core rejected an input. Its state is unchanged, unless stated otherwise.
 package enum RaftError: Error, Hashable, Sendable {
-  /// No leader, not the leader, being removed, handing leadership over, or too much is uncommitted. Try again.
+  /// The proposal can be retried: there is no leader, this member does not forward proposals, or the leader has been
+  /// removed, is transferring leadership or has too many uncommitted bytes.
   case proposalDropped
-  /// From somebody who is not a member.
+  /// A response came from a member that is not in the configuration.
   case unknownMember(MemberID)
-  /// Only this process may say that.
+  /// A local message kind came from another member.
   case localMessage
-  /// Contradicts itself: no correct member sends it.
+  /// The input is inconsistent or cannot be decoded. No correct member sends it.
   case malformed
-  /// The leader knows this member to have had entries that it does not have: its disk lost what it had acknowledged.
+  /// The leader's commit index for this member is beyond its log: its disk has lost acknowledged entries.
   case logLost(commit: LogIndex, last: LogIndex)
-  /// What the leader sends contradicts what was committed here. Going on would make members differ.
+  /// The leader's entries conflict with a committed entry. Continuing would make the members diverge.
   case conflictsWithCommitted(LogIndex)
-  /// A change of members that cannot be made from the present configuration.
+  /// The membership change is not valid in the current configuration.
   case invalidChange(String)
-  /// A stored state that contradicts its log.
+  /// The options or the stored state are inconsistent, such as a commit index beyond the log.
   case invalidState(String)
 }

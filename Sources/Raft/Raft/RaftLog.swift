@@ -1,13 +1,13 @@
-/// The whole log: what is on disk, what is on its way there, and how far it is committed and applied.
+/// A member's whole log: the durable part, the part that is not durable yet, and the commit and apply positions.
 package struct RaftLog: Hashable, Sendable {
   package var stable: StableLog
   private(set) var unstable: UnstableLog
   /// The highest index known to be on a quorum's disks.
   package private(set) var committed: LogIndex
-  /// Handed out to be applied; between it and `applied` is what is being applied.
+  /// The highest index handed to the state machine. The entries after `applied` up to this one are being applied.
   package private(set) var applying: LogIndex
   package private(set) var applied: LogIndex
-  /// Bytes being applied may reach this; then no more is handed out.
+  /// The limit on bytes being applied. Once it is reached, no more entries are handed out.
   private let applyingLimit: Int
   private var applyingSize = 0
   private var isApplyingPaused = false
@@ -25,7 +25,7 @@ package struct RaftLog: Hashable, Sendable {
   package var lastIndex: LogIndex { unstable.lastIndex ?? stable.lastIndex }
   package var last: LogPosition { LogPosition(term: term(lastIndex) ?? 0, index: lastIndex) }
 
-  /// Nil for what was cut off (but for the last of it) and beyond the end.
+  /// Returns an entry's term; nil if the entry is beyond the end or compacted. The last compacted entry's term is kept.
   package func term(_ index: LogIndex) -> Term? {
     if let term = unstable.term(index) { return term }
     guard index < unstable.offset, index + 1 >= firstIndex else { return nil }
@@ -34,13 +34,14 @@ package struct RaftLog: Hashable, Sendable {
 
   func matches(_ position: LogPosition) -> Bool { term(position.index) == position.term }
 
-  /// Whether a log that ends with `other` has at least what this one has (Raft paper, 5.4.1).
+  /// Whether a log that ends at `other` is at least as up to date as this one (Raft paper, 5.4.1).
   func isUpToDate(_ other: LogPosition) -> Bool {
     let own = last
     return other.term > own.term || (other.term == own.term && other.index >= own.index)
   }
 
-  /// Those within the range, as many as fit into `limit` and at least one; nil when part of it was cut off.
+  /// Returns the entries in `range`, as many as fit into `limit` bytes but at least one; nil if part of the range is
+  /// compacted or beyond the end.
   package func slice(_ range: Range<LogIndex>, limit: Int = .max) -> [Entry]? {
     if range.isEmpty { return [] }
     guard range.lowerBound >= firstIndex, range.upperBound <= lastIndex + 1 else { return nil }
@@ -55,7 +56,7 @@ package struct RaftLog: Hashable, Sendable {
     return Array(stored) + rest
   }
 
-  /// Everything from `index` on, as much as fits; nil when it was cut off.
+  /// Returns the entries from `index` on, up to `limit` bytes; nil if `index` is compacted.
   func entries(from index: LogIndex, limit: Int) -> [Entry]? {
     index > lastIndex ? [] : slice(index..<(lastIndex + 1), limit: limit)
   }
@@ -65,8 +66,8 @@ extension RaftLog {
   /// Adds a leader's own entries.
   mutating func append(_ entries: some Collection<Entry>) { unstable.append(entries) }
 
-  /// Takes entries from the leader when they continue this log, replacing what contradicts them. Returns the last one's
-  /// index; nil when something is missing before them.
+  /// Appends entries from the leader, overwriting any that conflict with them.
+  /// - Returns: the index of the last of `entries`; nil if this log has no entry at `previous`.
   /// - Throws: `.conflictsWithCommitted`.
   mutating func append(_ entries: [Entry], after previous: LogPosition, commit: LogIndex) throws(RaftError) -> LogIndex?
   {
@@ -80,8 +81,8 @@ extension RaftLog {
     return last
   }
 
-  /// The last position up to `index` whose term is at most `term`: no later one can be where two logs agree, if the
-  /// other is at `term` there. The term is nil where the log was cut off.
+  /// Returns the last position at or before `index` whose term is at most `term`. If another log has `term` at `index`,
+  /// the two cannot match at any later position. The returned term is nil if the search reached compacted entries.
   func conflict(at index: LogIndex, term bound: Term) -> (index: LogIndex, term: Term?) {
     var index = index
     while index > 0 {
@@ -92,15 +93,15 @@ extension RaftLog {
     return (0, 0)
   }
 
-  /// - Throws: `.logLost` when what is committed is not here.
+  /// - Throws: `.logLost` if `index` is beyond the end of the log.
   mutating func commit(to index: LogIndex) throws(RaftError) {
     guard index > committed else { return }
     guard index <= lastIndex else { throw .logLost(commit: index, last: lastIndex) }
     committed = index
   }
 
-  /// Commits up to there if the log has that entry. By counting, a leader does so with one of its own term only (Raft
-  /// paper, 5.4.2).
+  /// Commits up to `position` if the log has that entry, and returns whether the commit index rose. A leader passes its
+  /// current term, because it may count replicas only for its own entries (Raft paper, 5.4.2).
   mutating func commit(_ position: LogPosition) -> Bool {
     guard position.term != 0, position.index > committed, matches(position) else { return false }
     committed = position.index
@@ -123,7 +124,7 @@ extension RaftLog {
   }
 }
 
-// MARK: To the disk
+// MARK: Entries to store
 
 extension RaftLog {
   var hasUnstable: Bool { !unstable.entries.isEmpty }
@@ -138,7 +139,7 @@ extension RaftLog {
   mutating func stableSnapshot(_ index: LogIndex) { unstable.stableSnapshot(index) }
 }
 
-// MARK: To the state machine
+// MARK: Entries to apply
 
 extension RaftLog {
   /// - Parameter allowUnstable: whether committed entries may be applied before they are on this disk.
@@ -159,7 +160,7 @@ extension RaftLog {
     guard let last = entries.last else { return }
     applying = last.index
     applyingSize += entries.totalSize
-    // Either it is enough for now, or the size limit cut it off: what follows waits until these are applied.
+    // Pause if the limit is reached, or if it cut this batch short. The rest waits until these entries are applied.
     isApplyingPaused = applyingSize >= applyingLimit || last.index < appliable(allowUnstable)
   }
 

@@ -1,47 +1,50 @@
-/// How a member behaves. The defaults are Warren's; the rest exists to be compared with other implementations.
+/// The settings of one member. The defaults are the behaviour that Warren uses; the alternatives exist for comparison
+/// with other implementations.
 package struct RaftOptions: Hashable, Sendable {
   package enum ReadOnly: Sendable {
     /// A quorum confirms the leader before a read is answered.
     case safe
-    /// The leader trusts its clock: stale when that is wrong. Never used by Warren.
+    /// The leader answers from its lease, which gives stale reads if clocks drift. Warren never uses this.
     case lease
   }
 
   package var id: MemberID
-  /// A follower that hears nothing for this many ticks, up to twice as many, begins an election.
+  /// The minimum election timeout. The actual timeout is random, between this and twice this.
   package var electionTicks: Int
   package var heartbeatTicks: Int
-  /// A candidate that gets no majority asks again after so many ticks instead of a whole election timeout: it asks
-  /// because the leader is gone, and waits only for those who have not noticed yet. Doubled with each time, up to an
-  /// election timeout: the answers may just take longer. Nil: as etcd's, a whole one.
+  /// The range of ticks after which a candidate without a majority campaigns again. It can be shorter than an election
+  /// timeout because the leader is gone, and the candidate only waits for the others to notice. The wait doubles with
+  /// each attempt, up to an election timeout, in case responses are just slow. Nil waits a full timeout, as etcd does.
   package var candidateRetryTicks: ClosedRange<Int>?
-  /// Of the entries of one append, in bytes; a single larger entry still goes.
+  /// The limit on the entries of one append, in bytes. A single larger entry is still sent.
   package var maxMessageSize = Int.max
-  /// Of the entries being applied at a time.
+  /// The limit on the entries being applied at a time, in bytes.
   package var maxApplyingSize = Int.max
-  /// Payload bytes in the leader's log that are not committed; beyond, proposals are dropped.
+  /// The limit on uncommitted payload bytes in the leader's log. Proposals beyond it are dropped.
   package var maxUncommittedSize = Int.max
   package var maxInflightMessages = 256
-  /// 0 is without a limit.
+  /// The limit on unacknowledged bytes for each follower; 0 means no limit.
   package var maxInflightBytes = 0
-  /// A leader without a quorum for an election timeout gives up; who hears from a leader does not vote it out.
+  /// Whether a leader steps down after an election timeout without a quorum, and a follower ignores vote requests while
+  /// it hears from a leader.
   package var checkQuorum = true
   package var preVote = true
   package var readOnly = ReadOnly.safe
-  /// The owner writes and applies at its own pace and steps the responses; else it calls `advance` after each `Ready`.
+  /// Whether the caller stores and applies in the background, and steps the local responses itself. Otherwise it calls
+  /// `advance` after each `Ready`.
   package var asyncStorageWrites = true
   package var forwardsProposals = true
   package var validatesConfigurationChanges = true
   package var stepsDownOnRemoval = true
-  /// A refused vote says how far the log is committed, as tikv's raft-rs does. Without, two members of which one was
-  /// removed can be stuck: the removed one knows that it is, and wants no more votes, but has more of the log than the
-  /// other, whom it therefore refuses its own.
+  /// Whether a rejected vote carries the sender's commit index, as in tikv's raft-rs. Without it, a group of two can
+  /// get stuck after one member is removed: the removed member no longer campaigns, but has the longer log and so
+  /// rejects the other, which never learns that the removal is committed.
   package var refusalsTellCommit = true
-  /// Who knows the configuration that the log began with, which is not in the log; nil: everybody. Others need a
-  /// snapshot: by the log alone they would take themselves for the only members.
+  /// The members that know the initial configuration, which is not in the log; nil means all. Any other member must
+  /// start from a snapshot, because from the log alone it would conclude that it is the only member.
   package var founders: MemberSet?
 
-  /// Why nobody can be a member with these options; nil when all is well.
+  /// The reason why these options are invalid; nil if they are valid.
   var contradiction: String? {
     if id == .none { return "0 is no member" }
     if heartbeatTicks <= 0 || electionTicks <= heartbeatTicks { return "an election must take longer than a heartbeat" }

@@ -1,18 +1,26 @@
-/// A Raft member as its owner sees it: put in time, messages and requests; take out a `Ready` and act on it. A value,
-/// for one owner at a time.
+/// One Raft member as a deterministic value, with no clock, disk or network of its own.
 ///
-/// After the design of etcd's (https://pkg.go.dev/go.etcd.io/raft/v3), so that the two can be compared step by step.
+/// The caller drives it in a loop:
+/// 1. Feed it input: `tick` for time, `step` for messages, `propose` and `readIndex` for requests.
+/// 2. While `hasReady` is true, take a `Ready`. It lists what to send, store and apply, and in which order.
+/// 3. Report back: record writes with `changeStableLog`, pass committed membership changes to `apply`, and `step` the
+///    messages that the member addressed to itself.
+///
+/// `RaftCore` holds the algorithm, `RaftLog` the entries, and `ProgressTracker` the leader's record of each follower.
+/// The caller must serialize all calls; in a manager, `RaftMember` does that.
+///
+/// The design follows etcd's (https://pkg.go.dev/go.etcd.io/raft/v3), so that the two can be compared step by step.
 package struct RawNode: Sendable {
   private var core: RaftCore
   private var lastSoftState: SoftState
   private var lastHardState: HardState
 
   /// - Parameters:
-  ///   - hardState: as last written; empty for a new member.
-  ///   - configuration: as of the end of `stable`'s snapshot or of `applied`, whichever is later.
-  ///   - applied: what the state machine has already; not handed out again.
-  ///   - random: decides when elections begin.
-  /// - Throws: `RaftError.invalidState`, `.invalidChange` when these do not fit together.
+  ///   - hardState: the last one stored; empty for a new member.
+  ///   - configuration: the membership as of `stable`'s snapshot or of `applied`, whichever is later.
+  ///   - applied: the last index that the state machine has applied. Entries up to it are not handed out again.
+  ///   - random: the source of the randomized election timeouts.
+  /// - Throws: `RaftError.invalidState` or `.invalidChange` if the arguments are inconsistent.
   package init(
     options: RaftOptions, hardState: HardState = HardState(), configuration: ConfigurationState = ConfigurationState(),
     stable: StableLog = StableLog(), applied: LogIndex = 0,
@@ -25,22 +33,22 @@ package struct RawNode: Sendable {
     lastHardState = core.hardState
   }
 
-  // MARK: In
+  // MARK: Input
 
   package mutating func tick() { core.tick() }
 
-  /// Begins an election without waiting, if this member may.
+  /// Starts an election at once, if this member is eligible.
   package mutating func campaign() { core.campaign() }
 
-  /// Adds commands to the log, together or not at all. Whether they were committed shows when they are applied.
+  /// Proposes commands, all or none. The caller learns that they were committed only when they are handed out to apply.
   /// - Throws: `.proposalDropped`.
   package mutating func propose(_ commands: [[UInt8]]) throws(RaftError) {
     try core.step(Message(.propose, from: core.id, entries: commands.map { Entry(data: $0) }))
   }
 
-  /// Proposes a change of members. It takes effect when the owner finds it among the committed entries and calls
+  /// Proposes a membership change. It takes effect when the caller finds it among the committed entries and calls
   /// `apply`.
-  /// - Parameter asSingle: in the form that knows neither several steps nor transitions.
+  /// - Parameter asSingle: whether to use `Entry.Kind.singleChange`, the older form with one step and no transition.
   /// - Throws: `.proposalDropped`.
   package mutating func propose(_ change: ConfigurationChange, asSingle: Bool = false) throws(RaftError) {
     try core.step(
@@ -49,17 +57,16 @@ package struct RawNode: Sendable {
         entries: [Entry(kind: asSingle ? .singleChange : .configurationChange, data: change.encoded)]))
   }
 
-  /// To be called for each change of members among the committed entries, with `ConfigurationChange()` for one that was
-  /// refused.
-  /// - Throws: `.invalidChange`; the configuration stays as it is then.
+  /// Makes a membership change take effect. Call it for each change among the committed entries.
+  /// - Throws: `.invalidChange`; the configuration is unchanged then.
   @discardableResult
   package mutating func apply(_ change: ConfigurationChange) throws(RaftError) -> ConfigurationState {
     try core.apply(change)
   }
 
-  /// Takes a message from another member, or one that this member sent to itself.
-  /// - Throws: why it was not taken. The member goes on; but after `.logLost` and `.conflictsWithCommitted` its log is
-  ///   not to be trusted.
+  /// Processes a message from another member, or one that this member addressed to itself.
+  /// - Throws: the reason why the message was rejected. The member remains usable, except that after `.logLost` or
+  ///   `.conflictsWithCommitted` its log cannot be trusted.
   package mutating func step(_ message: Message) throws(RaftError) {
     if message.kind.isLocal, message.from != core.id { throw .localMessage }
     if message.kind.isResponse, core.tracker[message.from] == nil { throw .unknownMember(message.from) }
@@ -68,29 +75,30 @@ package struct RawNode: Sendable {
     try core.step(message)
   }
 
-  /// Asks from where on a read is linearizable; the answer is a `ReadState` with the same context. None comes when the
-  /// leader changes.
+  /// Requests the index from which a read is linearizable. The answer is a `ReadState` with the same context. The
+  /// request is silently dropped if the leader changes.
   package mutating func readIndex(context: [UInt8]) { try? core.step(Message(.readIndex, context: context)) }
 
   package mutating func transferLeadership(to member: MemberID) {
     try? core.step(Message(.transferLeader, from: member))
   }
 
-  /// For when the leader is known to be gone: votes, also this member's own, need not wait for an election timeout.
+  /// Forgets a leader that is known to be gone, so that an election need not wait for the election timeout.
   package mutating func forgetLeader() { core.forgetLeader() }
 
   package mutating func reportUnreachable(_ member: MemberID) { core.reportUnreachable(member) }
-  /// What became of the snapshot sent to a member. Has to be called, or nothing else is sent to it.
+  /// Reports the outcome of sending a snapshot. The member's appends stay paused until this call, or until the member
+  /// acknowledges the snapshot.
   package mutating func reportSnapshot(_ member: MemberID, succeeded: Bool) {
     core.reportSnapshot(member, succeeded: succeeded)
   }
 
-  /// To keep the picture of the disk true: after what a `Ready` named was written, and after compaction.
+  /// Updates the in-memory copy of the durable log. Call it after storing a `Ready`'s data, and after compaction.
   package mutating func changeStableLog<Result>(_ body: (inout StableLog) -> Result) -> Result {
     body(&core.log.stable)
   }
 
-  // MARK: Out
+  // MARK: Output
 
   package var hasReady: Bool {
     core.softState != lastSoftState || (core.hardState != lastHardState && !core.hardState.isEmpty)
@@ -99,7 +107,7 @@ package struct RawNode: Sendable {
       || core.log.hasNextCommitted(allowUnstable: allowsUnstable) || !core.readStates.isEmpty
   }
 
-  /// Takes out what is to be done; it is not handed out again.
+  /// Takes the pending work. Each item is handed out only once.
   package mutating func ready() -> Ready {
     var ready = Ready()
     if core.softState != lastSoftState {
@@ -132,7 +140,8 @@ package struct RawNode: Sendable {
     return ready
   }
 
-  /// Steps what a `Ready` has for the member itself, once all of it was done. Not with asynchronous writes.
+  /// Steps the messages that `ready` addresses to this member. Call it once all the work of `ready` is done, and only
+  /// if `asyncStorageWrites` is off.
   package mutating func advance(_ ready: Ready) {
     for message in ready.messagesAfterAppend + ready.messagesAfterApply where message.to == core.id {
       try? core.step(message)
@@ -142,32 +151,33 @@ package struct RawNode: Sendable {
   private var allowsUnstable: Bool { !core.options.asyncStorageWrites }
 }
 
-// MARK: A look inside
+// MARK: Inspection
 
 extension RawNode {
   package var id: MemberID { core.id }
   package var hardState: HardState { core.hardState }
   package var softState: SoftState { core.softState }
   package var isLeader: Bool { core.role == .leader }
-  /// A change of members is on its way or joint: as leader, this member turns others into empty entries.
+  /// Whether a membership change may be pending, or the configuration is joint. Meanwhile a leader turns further
+  /// changes into empty entries.
   package var isChangingMembers: Bool {
     core.pendingChangeIndex > core.log.applied || core.tracker.configuration.isJoint
   }
   package var transferee: MemberID { core.transferee }
   package var configuration: Configuration { core.tracker.configuration }
   package var log: RaftLog { core.log }
-  /// What a leader knows of the others; of no meaning elsewhere.
+  /// The replication progress of each member; meaningful only on the leader.
   package var progress: [(member: MemberID, progress: Progress)] {
     core.tracker.ids.compactMap { id in core.tracker[id].map { (id, $0) } }
   }
 
-  /// Fixes what chance decides otherwise, for tests: the ticks until the next election, until a role or term changes.
+  /// Overrides the randomized election timeout, for tests. It holds until the role or the term changes.
   package mutating func setElectionTimeout(_ ticks: Int) { core.electionTimeout = ticks }
 }
 
 extension RaftCore {
-  /// Says that everything handed out so far is written. With the newest position: if part of it is replaced before
-  /// that, the term tells.
+  /// Makes the message which reports that everything handed out so far is durable. It carries the last entry's term as
+  /// well as its index, so that it is ignored if that entry is overwritten in the meantime.
   func storageAppendResponse(snapshot: Snapshot?) -> Message? {
     guard log.hasUnstable || snapshot != nil else { return nil }
     var message = Message(.storageAppendResponse, to: id, from: id, term: term)

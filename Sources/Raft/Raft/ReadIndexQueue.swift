@@ -1,10 +1,10 @@
-/// Reads waiting for a quorum to confirm that this is still the leader. They are numbered in the order they came; a
-/// heartbeat carries the number of the newest, so one round confirms all of them (Raft thesis, 6.4).
+/// ReadIndex requests that wait for a quorum to confirm the leadership. Requests are numbered in order of arrival, and
+/// a heartbeat carries the newest number, so one round of heartbeats confirms all of them (Raft thesis, 6.4).
 struct ReadIndexQueue: Hashable, Sendable {
   struct Request: Hashable, Sendable {
     var from: MemberID
     var context: [UInt8]
-    /// The commit index when it came.
+    /// The commit index when the request arrived.
     var index: LogIndex
   }
 
@@ -12,17 +12,17 @@ struct ReadIndexQueue: Hashable, Sendable {
   private var confirmed: UInt64 = 0
   private var acknowledged: [MemberID: UInt64] = [:]
 
-  /// What a heartbeat carries now; 0 while no read waits.
+  /// The number of the newest request, for the next heartbeat; 0 if none is waiting.
   var position: UInt64 { waiting.isEmpty ? 0 : confirmed + UInt64(waiting.count) }
 
   mutating func add(_ request: Request) { waiting.append(request) }
 
-  /// Nobody can confirm reads that were not asked about.
+  /// Records a heartbeat response. `position` is capped, so that a bad response cannot confirm future requests.
   mutating func acknowledge(_ member: MemberID, position: UInt64) {
     acknowledged[member] = max(acknowledged[member] ?? 0, min(position, confirmed + UInt64(waiting.count)))
   }
 
-  /// Those that a quorum has confirmed by now.
+  /// Removes and returns the requests that a quorum has confirmed.
   mutating func advance(_ voters: JointQuorum) -> [Request] {
     let reached = voters.committedIndex { acknowledged[$0] ?? 0 }
     guard reached > confirmed else { return [] }

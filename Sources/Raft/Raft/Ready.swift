@@ -1,30 +1,31 @@
-/// What a member's owner has to do next. In this order, unless it writes and applies in the background:
+/// The work that a `RawNode` asks its caller to do. Unless the caller stores and applies in the background, it does it
+/// in this order:
 ///
-/// 1. send `messages`;
-/// 2. write `hardState`, `snapshot` and `entries`, and sync them if `mustSync`; only then send `messagesAfterAppend`;
-/// 3. apply `committedEntries`; only then step `messagesAfterApply`.
+/// 1. Send `messages`.
+/// 2. Write `hardState`, `snapshot` and `entries`, and sync them if `mustSync`. Only then send `messagesAfterAppend`.
+/// 3. Apply `committedEntries`. Only then step `messagesAfterApply`.
 ///
-/// Messages to the member itself are stepped, not sent. Writes must be finished in the order they were handed out, and
-/// so must applying.
+/// Messages addressed to the member itself are stepped, not sent. Writes must finish in the order in which they were
+/// handed out, and so must applies.
 package struct Ready: Sendable {
-  /// Nil when leader and role are what they were.
+  /// The new leader and role; nil if neither has changed.
   package var softState: SoftState?
-  /// Nil when it is what it was.
+  /// The hard state to store; nil if it has not changed.
   package var hardState: HardState?
-  /// Replaces the log: to be written before any later entries.
+  /// A snapshot that replaces the log. It must be stored before any later entries.
   package var snapshot: Snapshot?
-  /// To be written; those in the log from the first of them on are replaced.
+  /// The entries to store. They replace all stored entries from the first one's index on.
   package var entries: [Entry] = []
-  /// To be applied, in order. With asynchronous writes they are on this disk already.
+  /// The entries to apply, in order. With asynchronous writes they are already durable on this member.
   package var committedEntries: [Entry] = []
   package var readStates: [ReadState] = []
   package var messages: [Message] = []
   package var messagesAfterAppend: [Message] = []
   package var messagesAfterApply: [Message] = []
-  /// False when only the commit index has changed: it may be lost.
+  /// Whether the write must be synced. A change of only the commit index need not be, because it is learned again.
   package var mustSync = false
 
-  /// Whether anything is to be written or waits for what is being written.
+  /// Whether there is anything to store, or any message that must wait for earlier writes.
   package var hasAppend: Bool {
     hardState != nil || snapshot != nil || !entries.isEmpty || !messagesAfterAppend.isEmpty
   }

@@ -1,10 +1,10 @@
-/// What of the log is known to be on disk, from the newest compaction on. The owner of a `RawNode` keeps it in step
-/// with the disk.
+/// An in-memory copy of the durable entries since the last compaction. The caller of a `RawNode` keeps it in step with
+/// the disk.
 package struct StableLog: Hashable, Sendable {
-  /// The last entry that was cut off.
+  /// The position of the last compacted entry.
   package private(set) var base: LogPosition
   private var entries: [Entry] = []
-  /// What is sent to a member that needs entries from before `base`; nil while there is none to send.
+  /// The snapshot for followers that need compacted entries; nil if there is none.
   package var snapshot: Snapshot?
 
   package init(base: LogPosition = LogPosition(term: 0, index: 0), entries: [Entry] = [], snapshot: Snapshot? = nil) {
@@ -16,19 +16,19 @@ package struct StableLog: Hashable, Sendable {
   package var firstIndex: LogIndex { base.index + 1 }
   package var lastIndex: LogIndex { base.index + UInt64(entries.count) }
 
-  /// Nil for what was cut off, but for the very last of it, and beyond the end.
+  /// Returns an entry's term; nil if the index is before `base` or beyond the end.
   package func term(_ index: LogIndex) -> Term? {
     if index == base.index { return base.term }
     guard index > base.index, index <= lastIndex else { return nil }
     return entries[Int(index - firstIndex)].term
   }
 
-  /// Those within the range, as many as fit into `limit` and at least one.
+  /// Returns the entries in `range`, as many as fit into `limit` bytes but at least one.
   package func slice(_ range: Range<LogIndex>, limit: Int = .max) -> ArraySlice<Entry> {
     entries[Int(range.lowerBound - firstIndex)..<Int(range.upperBound - firstIndex)].limited(to: limit)
   }
 
-  /// Takes what was written: replaces whatever was there from the first of them on.
+  /// Records entries that were stored. They replace all entries from the first one's index on.
   package mutating func append(_ new: [Entry]) {
     guard let last = new.last, last.index > base.index else { return }
     let kept = new.drop { $0.index <= base.index }
@@ -38,7 +38,7 @@ package struct StableLog: Hashable, Sendable {
     entries.append(contentsOf: kept)
   }
 
-  /// Starts anew behind a snapshot.
+  /// Replaces the log with a snapshot, unless the snapshot is no newer than `base`.
   package mutating func restore(_ new: Snapshot) {
     guard new.metadata.index > base.index else { return }
     base = new.position
@@ -46,8 +46,7 @@ package struct StableLog: Hashable, Sendable {
     snapshot = new
   }
 
-  /// The lowest index from which on the entries up to `end` take at most `bytes`: where to cut the log off to keep
-  /// about that much.
+  /// Returns the index to compact through so that the remaining entries up to `end` take at most `bytes`.
   package func index(ofLast bytes: Int, through end: LogIndex) -> LogIndex {
     var index = min(end, lastIndex)
     var size = 0
@@ -59,7 +58,7 @@ package struct StableLog: Hashable, Sendable {
     return index
   }
 
-  /// Cuts off everything up to `index`. Nothing happens when it is gone already or does not exist yet.
+  /// Drops the entries up to and including `index`. Does nothing if that entry is already compacted or does not exist.
   package mutating func compact(through index: LogIndex) {
     guard index > base.index, let term = term(index) else { return }
     entries.removeFirst(Int(index - base.index))

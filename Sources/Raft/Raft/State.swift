@@ -1,9 +1,9 @@
-/// What a member must remember across a restart before its votes and acknowledgements count (Raft paper, figure 2:
-/// persistent state).
+/// The state that must be durable before a member's votes and acknowledgements count (Raft paper, figure 2: persistent
+/// state).
 package struct HardState: Hashable, Sendable {
   package var term: Term
   package var vote: MemberID
-  /// Known to be committed. May be behind after a crash: it is learned again.
+  /// The commit index. The stored value may lag after a crash, which is safe because the member learns it again.
   package var commit: LogIndex
 
   package init(term: Term = 0, vote: MemberID = .none, commit: LogIndex = 0) {
@@ -17,23 +17,23 @@ package struct HardState: Hashable, Sendable {
 
 package enum Role: Sendable {
   case follower
-  /// Asks whether it would win, before it disturbs anybody with a new term (Raft thesis, 9.6).
+  /// Running a pre-vote: asks whether it would win before it disrupts the group with a new term (Raft thesis, 9.6).
   case preCandidate
   case candidate
   case leader
 }
 
-/// What is known now and lost with the process.
+/// The volatile state, which is not stored: the current leader and this member's role.
 package struct SoftState: Hashable, Sendable {
   package var leader: MemberID
   package var role: Role
 }
 
-/// Up to here everything was applied when the log was cut off: what a snapshot stands for.
+/// The last entry that a snapshot covers, and the membership at that point.
 package struct SnapshotMetadata: Hashable, Sendable {
   package var index: LogIndex
   package var term: Term
-  /// Who was a member as of `index`.
+  /// The membership as of `index`.
   package var configuration: ConfigurationState
 
   package init(index: LogIndex = 0, term: Term = 0, configuration: ConfigurationState = ConfigurationState()) {
@@ -43,7 +43,7 @@ package struct SnapshotMetadata: Hashable, Sendable {
   }
 }
 
-/// The core looks at the metadata only; whoever carries messages decides where the data is.
+/// A snapshot of the state machine. The core reads only the metadata, so the transport may carry the data separately.
 package struct Snapshot: Hashable, Sendable {
   package var metadata: SnapshotMetadata
   package var data: [UInt8]
@@ -59,6 +59,6 @@ package struct Snapshot: Hashable, Sendable {
 /// A read may be served once everything up to `index` is applied (Raft thesis, 6.4).
 package struct ReadState: Hashable, Sendable {
   package var index: LogIndex
-  /// The `readIndex` request's.
+  /// The context that was passed to `readIndex`.
   package var context: [UInt8]
 }

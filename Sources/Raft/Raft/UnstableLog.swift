@@ -1,12 +1,12 @@
-/// What is not known to be on disk yet: entries, and a snapshot received from the leader. Both may be on their way to
-/// it.
+/// The entries, and any snapshot from the leader, that are not known to be durable yet. They may be in the middle of
+/// being written.
 struct UnstableLog: Hashable, Sendable {
   private(set) var snapshot: Snapshot?
   private var isSnapshotInProgress = false
   /// The index of the first of `entries`.
   private(set) var offset: LogIndex
   private(set) var entries: [Entry] = []
-  /// Those before it are being written.
+  /// The first index not yet handed out for writing. The entries before it are being written.
   private var offsetInProgress: LogIndex
 
   init(offset: LogIndex) {
@@ -26,18 +26,19 @@ struct UnstableLog: Hashable, Sendable {
     entries[Int(range.lowerBound - offset)..<Int(range.upperBound - offset)]
   }
 
-  /// Not handed out to be written yet.
+  /// The entries that have not been handed out for writing.
   var nextEntries: ArraySlice<Entry> { entries[Int(offsetInProgress - offset)...] }
   var hasNextEntries: Bool { offsetInProgress < offset + UInt64(entries.count) }
   var nextSnapshot: Snapshot? { isSnapshotInProgress ? nil : snapshot }
 
-  /// Everything is being written now.
+  /// Marks all entries and the snapshot as being written.
   mutating func acceptInProgress() {
     offsetInProgress = offset + UInt64(entries.count)
     if snapshot != nil { isSnapshotInProgress = true }
   }
 
-  /// Everything up to there is on disk, unless it was replaced meanwhile: then another acknowledgement follows.
+  /// Drops the entries up to `position`, which are now durable. Does nothing if that entry was overwritten meanwhile;
+  /// its replacement gets an acknowledgement of its own.
   mutating func stable(through position: LogPosition) {
     guard position.index >= offset, term(position.index) == position.term else { return }
     entries.removeFirst(Int(position.index + 1 - offset))
@@ -59,7 +60,7 @@ struct UnstableLog: Hashable, Sendable {
     isSnapshotInProgress = false
   }
 
-  /// Adds entries; what was there from the first of them on is replaced.
+  /// Appends entries, replacing all existing ones from the first one's index on.
   mutating func append(_ new: some Collection<Entry>) {
     guard let first = new.first?.index else { return }
     if first <= offset {
