@@ -1,15 +1,16 @@
 import Glibc
 
-/// The index of the last acknowledged entry, kept beside the database: a log that ends before it has lost its tail,
-/// which the database alone cannot know when its write-ahead log is damaged or gone.
+/// A small file beside the database that holds the index of the last acknowledged entry. A log that ends before that
+/// index has lost its tail, which SQLite cannot detect when its write-ahead log is damaged or missing.
 ///
-/// It is overwritten in place after each commit and never synced: it can be too old (then it finds less), never too
-/// new. It counts only for the very file it was written beside, so that a copy or a restored backup is not refused.
+/// The mark is overwritten in place after each transaction, without a sync. It can therefore be too low, and then
+/// detects less, but never too high. It is valid only for the database file that it was written beside, so a copy or a
+/// restored backup has no mark: a single manager accepts such a log, and one of several refuses it.
 final class AcknowledgedMark: Sendable {
   private let file: Int32
   private let database: FileIdentity
 
-  /// - Parameter database: the file that it is beside.
+  /// - Parameter database: the identity of the database file that the mark belongs to.
   init(path: String, of database: FileIdentity) throws {
     file = Glibc.open(path, O_CREAT | O_RDWR | O_CLOEXEC, 0o600)
     guard file >= 0 else { throw FileSystem.failure("open", path) }
@@ -18,32 +19,32 @@ final class AcknowledgedMark: Sendable {
 
   deinit { Glibc.close(file) }
 
-  /// Nil when there is none, or it is torn, or it belongs to another file.
+  /// The recorded index; nil if the mark is missing, torn, or belongs to another database file.
   var index: UInt64? {
     var bytes = [UInt8](repeating: 0, count: Self.count * 8)
     guard pread(file, &bytes, bytes.count, 0) >= 0 else { return nil }
     let numbers = bytes.withUnsafeBytes { buffer in
       (0..<Self.count).map { UInt64(littleEndian: buffer.loadUnaligned(fromByteOffset: $0 * 8, as: UInt64.self)) }
     }
-    // Of a version that knew the file's number only.
+    // The first format identified the database by its inode only.
     if numbers[..<4] == Self.numbers(Self.firstMagic, database.inode, numbers[2])[...] { return numbers[2] }
     return numbers == Self.numbers(Self.magic, database.inode, database.birth, numbers[3]) ? numbers[3] : nil
   }
 
-  /// Failing to write it only makes it older.
+  /// Overwrites the mark without a sync. A failure can be ignored, because it only leaves an older mark.
   @discardableResult func record(_ index: UInt64) -> Bool {
     let numbers = Self.numbers(Self.magic, database.inode, database.birth, index).map(\.littleEndian)
     return numbers.withUnsafeBytes { pwrite(file, $0.baseAddress, $0.count, 0) == $0.count }
   }
 
-  /// Once, when the file is new: from then on, a power loss leaves an older mark but always one.
+  /// Writes and syncs the first mark of a database. From then on, a power loss can leave an older mark, but never none.
   func establish(_ index: UInt64, in directory: String) throws {
     guard record(index), fdatasync(file) == 0 else { throw FileSystem.failure("write to", directory) }
     try FileSystem.sync(directory)
   }
 
-  /// Before entries are replaced by fewer ones: an older, higher mark must not survive a power loss and speak of
-  /// entries that were given up.
+  /// Lowers and syncs the mark before the log is truncated. Otherwise the higher mark could survive a power loss, and
+  /// the shorter log would be refused as damaged.
   func lower(to index: UInt64) {
     guard let known = self.index, known > index else { return }
     record(index)
@@ -55,7 +56,7 @@ final class AcknowledgedMark: Sendable {
   private static let magic: UInt64 = 0x326d_6e65_7272_6177
   private static let firstMagic: UInt64 = 0x316d_6e65_7272_6177
 
-  /// What is written: these, and a checksum of all but the first.
+  /// Returns the words of a mark: the magic number, the content, and a checksum of the content.
   private static func numbers(_ magic: UInt64, _ content: UInt64...) -> [UInt64] {
     [magic] + content + [UInt64(CRC32C.checksum(of: content))]
   }

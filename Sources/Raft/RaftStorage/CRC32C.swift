@@ -40,7 +40,7 @@ struct CRC32C {
     }
   }
 
-  /// Eight tables of 256, one after the other.
+  /// The eight lookup tables of 256 values each, concatenated.
   private static let tables: [UInt32] = {
     var tables = [UInt32](repeating: 0, count: 8 * 256)
     for byte in 0..<256 {

@@ -1,7 +1,7 @@
 package import Raft
 
-/// As snapshots keep it: the number of each list, its members (8 bytes, little endian), whether a joint configuration
-/// ends by itself.
+/// The encoding stored with a snapshot: for each of the four member lists, a count byte and the IDs (8 bytes each,
+/// little endian); then one byte for `autoLeave`.
 extension ConfigurationState {
   package var bytes: [UInt8] {
     var bytes: [UInt8] = []
@@ -12,7 +12,7 @@ extension ConfigurationState {
     return bytes + [autoLeave ? 1 : 0]
   }
 
-  /// Nil when that is not what `bytes` makes.
+  /// Decodes `bytes`; nil if they are malformed.
   package init?(bytes: [UInt8]) {
     var rest = bytes[...]
     func members() -> MemberSet? {

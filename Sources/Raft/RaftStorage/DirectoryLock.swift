@@ -7,8 +7,8 @@ import NIOConcurrencyHelpers
 package final class DirectoryLock: Sendable {
   private let held: NIOLockedValueBox<Int32?>
 
-  /// - Parameter path: of the file that is locked.
-  /// - Throws: `.failedPrecondition` naming the process that holds it.
+  /// - Parameter path: the lock file.
+  /// - Throws: `.failedPrecondition`, naming the process that holds the lock.
   package init(path: String, dataDirectory: String) throws {
     let file = Glibc.open(path, O_CREAT | O_RDWR | O_CLOEXEC, 0o600)
     guard file >= 0 else { throw FileSystem.failure("open", path) }
@@ -25,7 +25,7 @@ package final class DirectoryLock: Sendable {
       )
     }
     let pid = Array(String(getpid()).utf8)
-    // Only a hint for people: that it cannot be written takes nothing from the lock.
+    // The PID only serves the error message above, so the lock holds even if writing it fails.
     if ftruncate(file, 0) == 0 { _ = pwrite(file, pid, pid.count, 0) }
     held = NIOLockedValueBox(file)
   }
@@ -34,7 +34,7 @@ package final class DirectoryLock: Sendable {
 
   package func release() {
     held.withLockedValue { file in
-      // Closing alone would leave it locked while a child that is just being started still has the descriptor.
+      // Unlock explicitly: a child process between fork and exec shares the descriptor, and would keep the lock.
       if let file {
         flock(file, LOCK_UN)
         Glibc.close(file)

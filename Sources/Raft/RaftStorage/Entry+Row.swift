@@ -3,11 +3,11 @@ import GRDB
 import Raft
 
 extension Entry {
-  /// Of everything in the entry, so that a row that took another's place is noticed too.
+  /// A checksum of all fields. It includes the index, so that a row in the wrong place is detected too.
   var checksum: UInt32 { CRC32C.checksum(of: [index, term, UInt64(kind.rawValue)], and: data) }
 
   init(_ row: Row, _ location: LogLocation) throws {
-    // Other types than those written are damage too, not a reason to trap.
+    // A column of an unexpected type is reported as damage, and must not trap.
     guard let index = (row[0] as Int64?).flatMap(UInt64.init(exactly:)), let term = row[1] as Int64?,
       let kindNumber = (row[2] as Int64?).flatMap(UInt8.init(exactly:)), let data = row[3] as Data?,
       let checksum = row[4] as Int64?

@@ -2,18 +2,18 @@ import CLinux
 import ClusterModel
 import Glibc
 
-/// Tells a file from a copy of it: a file system may give the number of one that was removed to the next.
+/// Distinguishes a file from a copy of it. The inode alone is not enough, because file systems reuse inode numbers.
 struct FileIdentity: Equatable {
   var inode: UInt64
-  /// In nanoseconds since 1970; 0 where the file system does not keep it.
+  /// The creation time in nanoseconds since 1970; 0 if the file system does not record it.
   var birth: UInt64
 }
 
-/// The few calls on files that the log needs beside SQLite.
+/// The file operations that the log needs outside SQLite.
 enum FileSystem {
   static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 
-  /// Makes a directory only its owner can look into; one that exists is closed to others.
+  /// Creates a directory with mode 0700, or sets that mode on an existing one.
   static func makePrivateDirectory(_ path: String) throws {
     if mkdir(path, 0o700) == 0 { return }
     guard errno == EEXIST else { throw failure("make the directory", path) }
@@ -28,7 +28,7 @@ enum FileSystem {
     }
   }
 
-  /// Makes an empty file, readable by its owner alone.
+  /// Creates an empty file with mode 0600, unless the file exists.
   static func makePrivateFile(_ path: String) throws {
     let file = Glibc.open(path, O_CREAT | O_RDWR | O_CLOEXEC, 0o600)
     guard file >= 0 else { throw failure("make", path) }
@@ -46,7 +46,7 @@ enum FileSystem {
     guard Glibc.rename(old, new) == 0 else { throw failure("rename to \(new)", old) }
   }
 
-  /// Makes the entries of a directory (or the content of a file) survive a power loss.
+  /// Calls fsync, so that a directory's entries or a file's content survive a power loss.
   static func sync(_ path: String) throws {
     let file = Glibc.open(path, O_RDONLY | O_CLOEXEC)
     guard file >= 0 else { throw failure("open", path) }

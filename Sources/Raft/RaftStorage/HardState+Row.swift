@@ -4,7 +4,7 @@ import Raft
 extension HardState {
   var checksum: UInt32 { CRC32C.checksum(of: [term, vote.rawValue, commit]) }
 
-  /// Empty when none was written yet.
+  /// Reads the hard state, which is empty if none has been written.
   static func read(_ database: Database, _ location: LogLocation) throws -> HardState {
     guard let row = try Row.fetchOne(database, sql: "SELECT term, vote, commit_index, checksum FROM hard_state") else {
       return HardState()

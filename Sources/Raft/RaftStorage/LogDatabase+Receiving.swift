@@ -3,13 +3,12 @@ import FoundationEssentials
 import GRDB
 package import Raft
 
-/// A snapshot that comes from the leader is kept beside the current one until all of it is there. What it is and what
-/// there is of it survive a restart, so that the transfer goes on where it ended.
+/// A snapshot from the leader is stored beside the current one until it is complete. Its metadata and chunks survive a
+/// restart, so that the transfer can resume.
 extension LogDatabase {
-  /// Begins to receive a snapshot, or goes on with it. What there is of another one that was being received is given
-  /// up.
-  /// - Returns: the number of the first chunk that is missing.
-  /// - Throws: `.failedPrecondition` when the current snapshot is as new.
+  /// Starts or resumes receiving a snapshot. Discards any other partly received snapshot.
+  /// - Returns: the number of the first missing chunk.
+  /// - Throws: `.failedPrecondition` if the current snapshot is at least as new.
   package func receiveSnapshot(_ info: LogSnapshotInfo) throws(WarrenError) -> Int {
     guard info.index > snapshot.index else {
       throw WarrenError(
@@ -21,8 +20,8 @@ extension LogDatabase {
       if earlier == info { return try info.countChunks(database) }
       try database.execute(sql: LogSchema.incomingTable)
       try info.insert(into: database, table: "incoming_snapshot")
-      // What came of the earlier one, unless the log got as far by itself and those are the current one's by now;
-      // and what there is of the same entry, but of something else.
+      // Delete the chunks of the earlier transfer, and those of any other snapshot at the new index. Spare the current
+      // snapshot, which may have been taken locally at the earlier transfer's index since.
       try database.execute(
         sql: "DELETE FROM snapshot_chunks WHERE snapshot IN (?, ?) AND snapshot != ?",
         arguments: [Int64(earlier?.index ?? info.index), Int64(info.index), Int64(snapshot.index)])
@@ -30,12 +29,13 @@ extension LogDatabase {
     }
   }
 
-  /// What is being received, or was when the process ended.
+  /// Returns the snapshot that is being received, including one whose transfer a restart interrupted.
   package func incomingSnapshot() throws(WarrenError) -> LogSnapshotInfo? {
     try read { try LogSnapshotInfo.readIncoming($0, location) }
   }
 
-  /// - Throws: `.dataLoss` when a part is missing or is not what was written. It is received anew then, from the
+  /// Reads back all chunks of a received snapshot.
+  /// - Throws: `.dataLoss` if a chunk is missing or corrupt. The transfer is then forgotten, and starts from the
   ///   beginning.
   func verifyReceived(_ info: LogSnapshotInfo) throws(WarrenError) {
     do throws(WarrenError) {
@@ -52,14 +52,15 @@ extension LogDatabase {
 }
 
 extension LogSnapshotInfo {
-  /// How many of its chunks are there without a gap, from the first on.
+  /// Counts the snapshot's stored chunks, from the first up to the first gap.
   func countChunks(_ database: Database) throws -> Int {
     let numbers = try Int.fetchAll(
       database, sql: "SELECT number FROM snapshot_chunks WHERE snapshot = ? ORDER BY number", arguments: [Int64(index)])
     return zip(numbers, 0...).prefix { $0 == $1 }.count
   }
 
-  /// Nil also when what says so is damaged: then it is received anew.
+  /// Reads the record of the snapshot being received. Returns nil if there is none or it is damaged, so that the
+  /// transfer starts over.
   static func readIncoming(_ database: Database, _ location: LogLocation) throws -> LogSnapshotInfo? {
     guard try database.tableExists("incoming_snapshot"),
       try Int.fetchOne(database, sql: "SELECT count(*) FROM incoming_snapshot") == 1

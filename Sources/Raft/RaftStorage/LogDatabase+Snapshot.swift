@@ -3,9 +3,9 @@ import GRDB
 import NIOConcurrencyHelpers
 package import Raft
 
-/// Saving a snapshot takes several short transactions, so that entries can be appended between them: its chunks, then
-/// the one that makes it the snapshot and drops the entries in it, then the old one's chunks. A crash between two
-/// leaves the old snapshot with all its entries.
+/// Saving a snapshot takes several short transactions, so that entries can be appended between them: one for each
+/// chunk, one that makes the snapshot current and drops the entries that it covers, and one for each chunk of the old
+/// snapshot. A crash before the switch leaves the old snapshot with all its entries.
 extension LogDatabase {
   package func writeSnapshotChunk(_ number: Int, _ data: [UInt8], of info: LogSnapshotInfo) throws(WarrenError) {
     let newest = snapshot.index
@@ -14,8 +14,8 @@ extension LogDatabase {
     state.withLockedValue { $0.unchecked += data.count + 4096 }
   }
 
-  /// Makes a snapshot of this log whose chunks are all written the current one, and removes the entries it covers, in
-  /// one transaction.
+  /// Makes a local snapshot current and removes the entries that it covers, in one transaction. All its chunks must be
+  /// stored.
   package func adoptSnapshot(_ info: LogSnapshotInfo) throws(WarrenError) {
     let (newest, last) = (snapshot.index, lastIndex)
     try refusing { () throws(LogWriteError) in
@@ -35,9 +35,9 @@ extension LogDatabase {
     }
   }
 
-  /// Begins anew behind a snapshot from the leader whose chunks are all written, and are read for that once more: what
-  /// the log held contradicts it or is in it.
-  /// - Throws: `.dataLoss` when they are not all there and as they were sent; nothing is changed then.
+  /// Replaces the whole log with a snapshot from the leader, after verifying its chunks. All entries are deleted,
+  /// because each is either covered by the snapshot or conflicts with it.
+  /// - Throws: `.dataLoss` if a chunk is missing or corrupt; the log is unchanged then.
   package func installSnapshot(_ info: LogSnapshotInfo, hardState new: HardState) throws(WarrenError) {
     let before = state.withLockedValue { $0 }
     let hardState = try refusing { () throws(LogWriteError) in
@@ -63,13 +63,13 @@ extension LogDatabase {
     mark.record(info.index)
   }
 
-  /// - Throws: `.dataLoss` when it is not what was written.
+  /// - Throws: `.dataLoss` if the chunk is missing or corrupt.
   package func readSnapshotChunk(_ number: Int, of info: LogSnapshotInfo) throws(WarrenError) -> [UInt8] {
     try read { try info.readChunk(number, $0, location) }
   }
 
-  /// Removes one chunk that belongs neither to the current snapshot nor to one of those that are being sent or
-  /// received. False when there is none left.
+  /// Removes one chunk that belongs neither to the current snapshot nor to one that is being sent or received. Returns
+  /// false if there is no such chunk.
   package func removeStaleChunk(keeping others: Set<LogIndex> = []) throws(WarrenError) -> Bool {
     let known = others.union([snapshot.index])
     return try write { database in
@@ -83,8 +83,8 @@ extension LogDatabase {
     }
   }
 
-  /// The whole snapshot; nil when none was ever taken.
-  /// - Throws: `.dataLoss` when it is not what was written.
+  /// Reads the whole current snapshot; nil if none was ever taken.
+  /// - Throws: `.dataLoss` if it is corrupt.
   package func readSnapshot() throws(WarrenError) -> (info: LogSnapshotInfo, data: [UInt8])? {
     let info = snapshot
     if info.index == 0 { return nil }

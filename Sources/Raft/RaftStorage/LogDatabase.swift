@@ -4,18 +4,23 @@ package import Logging
 import NIOConcurrencyHelpers
 package import Raft
 
-/// What one Raft member must not forget: its log, its newest snapshot, its term and vote. One SQLite database in
-/// `DIR/raft`, in WAL mode with `synchronous=FULL`.
+/// The durable state of one Raft member: its log, its newest snapshot, and its term and vote.
 ///
-/// Every call blocks until it is done and may sync the disk: call it from a thread of one's own, never from the
-/// cooperative pool. When a call has failed with anything but `.resourceExhausted`, nothing is known about what is on
-/// the disk: end the process and start again.
+/// It is one SQLite database in `DIR/raft`, in WAL mode with `synchronous=FULL` (`LogSchema`). A batch of writes is one
+/// transaction. Snapshots are stored in chunks, so that appends can run between them.
+///
+/// A member that forgets what it has acknowledged breaks Raft's safety, so damage must be detected. Every row has a
+/// checksum, `WriteAheadLogScan` finds corruption that SQLite would silently skip, and `AcknowledgedMark` finds a lost
+/// tail. A damaged log is refused with `.dataLoss`; `LogRecovery` salvages or replaces it.
+///
+/// Every call blocks and may sync the disk, so call it from a dedicated thread, never from the cooperative pool. After
+/// any failure other than `.resourceExhausted`, the disk's content is unknown and the process must restart.
 package final class LogDatabase: MemberStorage {
   struct State {
     var lastIndex: LogIndex = 0
     var hardState = HardState()
     var snapshot: LogSnapshotInfo
-    /// About how much was written since the last checkpoint.
+    /// The approximate number of bytes written since the last checkpoint.
     var unchecked = 0
   }
 
@@ -27,17 +32,17 @@ package final class LogDatabase: MemberStorage {
   let mark: AcknowledgedMark
   private let lock: DirectoryLock
 
-  /// Whether there is a log, or what is left of one.
+  /// Whether the data directory holds a log, or any remains of one.
   package static func exists(dataDirectory: String) -> Bool {
     let location = LogLocation(dataDirectory: dataDirectory)
     return [location.database, location.writeAheadLog, location.mark].contains(where: FileSystem.exists)
       || location.recoveryWasInterrupted
   }
 
-  /// Makes an empty log and opens it. A crash meanwhile leaves either none or a whole one.
-  /// - Parameter founders: the members of a new cluster, without others this one; none for a member that joins a
-  ///   cluster and is told.
-  /// - Throws: `.alreadyExists` when there is one.
+  /// Creates an empty log and opens it. A crash leaves either no log or a complete one.
+  /// - Parameter founders: the initial voters. Nil means this member alone. Pass an empty set for a member that joins a
+  ///   cluster, and learns the configuration from the leader.
+  /// - Throws: `.alreadyExists` if there is a log.
   package static func create(
     dataDirectory: String, identity: LogIdentity, founders: MemberSet? = nil, logger: Logger
   ) throws -> LogDatabase {
@@ -60,10 +65,10 @@ package final class LogDatabase: MemberStorage {
     return try LogDatabase(location: location, lock: lock, logger: logger)
   }
 
-  /// Opens a log and checks that nothing is missing from it. What entries and snapshot hold is checked when they are
-  /// read.
-  /// - Throws: `.notFound`; `.failedPrecondition` when another process has it open; `.dataLoss` when it is damaged,
-  ///   naming the command to run.
+  /// Opens a log and checks that nothing is missing from it. The checksums of entries and snapshot chunks are verified
+  /// later, when they are read.
+  /// - Throws: `.notFound`; `.failedPrecondition` if another process has it open; `.dataLoss` if it is damaged, naming
+  ///   the command to run.
   package static func open(dataDirectory: String, logger: Logger) throws -> LogDatabase {
     let location = LogLocation(dataDirectory: dataDirectory)
     guard exists(dataDirectory: dataDirectory) else {
@@ -94,14 +99,14 @@ package final class LogDatabase: MemberStorage {
       return (queue, identity, mark, NIOLockedValueBox(State(snapshot: snapshot)))
     }
     try verifyComplete()
-    // What a torn transaction left behind the last whole one must not stay there: after the next power cut
-    // `WriteAheadLogScan` would count it.
+    // Truncate the write-ahead log. Otherwise `WriteAheadLogScan` could mistake the remains of a torn transaction for
+    // corruption after the next power cut.
     try checkpoint(.truncate)
   }
 
   package var location: LogLocation { place.among(snapshot.configuration != identity.alone) }
 
-  /// Indexes have no gaps, begin after the snapshot, and reach as far as was ever acknowledged.
+  /// Checks that the entries start right after the snapshot, have no gaps, and reach the last acknowledged index.
   private func verifyComplete() throws {
     let covered = snapshot.index
     let (first, last, count, hardState) = try location.translating {
@@ -123,8 +128,8 @@ package final class LogDatabase: MemberStorage {
     if let acknowledged, acknowledged > lastIndex {
       throw location.damage("it ends at entry \(lastIndex), but entry \(acknowledged) was acknowledged once.")
     }
-    // Alone, a copy is better than nothing. Among others, nobody can tell what the copied member acknowledged
-    // afterwards, or whom it voted for.
+    // A log without a valid mark is a copy. For a single manager, a copy is better than nothing. One of several must
+    // refuse it, because it may have acknowledged entries or voted after the copy was made.
     if acknowledged == nil, location.isAmongOthers, lastIndex > 0 || !hardState.isEmpty {
       throw location.damage("its files are not those that this manager wrote, but a copy of unknown age.")
     }
@@ -143,8 +148,8 @@ package final class LogDatabase: MemberStorage {
   package var hardState: HardState { state.withLockedValue { $0.hardState } }
   package var snapshot: LogSnapshotInfo { state.withLockedValue { $0.snapshot } }
 
-  /// Writes in one transaction: all of it is durable when this returns, nothing when it throws `.resourceExhausted`.
-  /// Entries that take the place of others remove everything after those.
+  /// Writes the batch in one transaction. All of it is durable on return, and none of it after `.resourceExhausted`. An
+  /// entry that overwrites another also removes all later entries.
   package func write(_ batch: [LogWrite]) throws(WarrenError) {
     let before = state.withLockedValue { $0 }
     let change = try refusing { () throws(LogWriteError) in
@@ -179,15 +184,15 @@ package final class LogDatabase: MemberStorage {
     }
   }
 
-  /// Puts a refusal into words.
+  /// Runs a validation, and turns its `LogWriteError` into a `WarrenError` that asks for a bug report.
   func refusing<Result>(_ check: () throws(LogWriteError) -> Result) throws(WarrenError) -> Result {
     do { return try check() } catch {
       throw WarrenError(.internalError, "\(error). Nothing was stored; report this as a bug of warren.")
     }
   }
 
-  /// The entries that follow `index`, as many as fit into `byteLimit` and at least one; empty at the end of the log.
-  /// - Throws: `.dataLoss` at the first entry that is not what was written.
+  /// Returns the entries after `index`, as many as fit into `byteLimit` but at least one; none at the end of the log.
+  /// - Throws: `.dataLoss` at the first missing or corrupt entry.
   package func readEntries(after index: LogIndex, byteLimit: Int) throws(WarrenError) -> [Entry] {
     try read { database in
       var entries: [Entry] = []
@@ -207,8 +212,8 @@ package final class LogDatabase: MemberStorage {
     }
   }
 
-  /// Moves what was written from the write-ahead log into the database when that has grown beyond 4 MiB. To be called
-  /// now and then after writes.
+  /// Checkpoints the write-ahead log into the database once about 4 MiB have been written. Call it now and then after
+  /// writes.
   package func checkpointIfNeeded() throws(WarrenError) {
     if state.withLockedValue({ $0.unchecked > Self.checkpointSize }) { try checkpoint(.passive) }
   }
@@ -218,15 +223,15 @@ package final class LogDatabase: MemberStorage {
       try location.translating { try queue.inDatabase { _ = try $0.checkpoint(mode) } }
       state.withLockedValue { $0.unchecked = 0 }
     } catch  where error.code == .resourceExhausted {
-      // The write-ahead log still has everything; it only goes on growing until there is space.
+      // Nothing is lost: the write-ahead log keeps the data, and grows until a checkpoint finds space.
       logger.warning("log.checkpoint.postponed", metadata: ["reason": "\(error)"])
     }
   }
 
   private static let checkpointSize = 4 << 20
 
-  /// GRDB's own `read` takes the process down after `close`, and the next chunk of a snapshot may be asked for until
-  /// the process ends.
+  /// Runs a read, or throws if the database is closed. GRDB's own `read` crashes after `close`, and the transport may
+  /// ask for snapshot chunks until the process exits.
   func read<Result>(_ body: (Database) throws -> Result) throws(WarrenError) -> Result {
     try location.translating {
       try queue.inDatabase { database in
@@ -238,7 +243,7 @@ package final class LogDatabase: MemberStorage {
     }
   }
 
-  /// Lets another process open the directory. Whatever is called after it throws.
+  /// Closes the database and releases the directory lock. Later reads and writes throw.
   package func close() throws(WarrenError) {
     try location.translating { try queue.close() }
     lock.release()

@@ -1,11 +1,11 @@
 package import ClusterModel
 import Raft
 
-/// Whose log a database holds; written once, when it is made.
+/// The cluster, node and member that a log belongs to. It is written once, when the database is created.
 package struct LogIdentity: Sendable, Equatable {
   package var clusterID: ClusterID
   package var nodeID: NodeID
-  /// The number of this member among the cluster's managers; never reused.
+  /// The Raft member ID, which is never reused within a cluster.
   package var memberID: UInt64
 
   package init(clusterID: ClusterID, nodeID: NodeID, memberID: UInt64 = 1) {
@@ -14,7 +14,7 @@ package struct LogIdentity: Sendable, Equatable {
     self.memberID = memberID
   }
 
-  /// The members of a cluster that has no others.
+  /// The configuration in which this member is the only one.
   var alone: ConfigurationState { ConfigurationState(voters: [MemberID(rawValue: memberID)]) }
 
   func checksum(format: UInt64) -> UInt32 {

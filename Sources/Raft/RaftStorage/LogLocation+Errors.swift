@@ -2,7 +2,7 @@ package import ClusterModel
 import GRDB
 
 extension LogLocation {
-  /// Runs database work and puts SQLite's errors into words.
+  /// Runs database work, and translates SQLite's errors into `WarrenError`s that say what to do.
   func translating<Result>(_ body: () throws -> Result) throws(WarrenError) -> Result {
     do { return try body() } catch { throw error as? WarrenError ?? describe(error) }
   }

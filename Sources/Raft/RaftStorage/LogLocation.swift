@@ -1,10 +1,10 @@
 package import ClusterModel
 import Glibc
 
-/// Where the parts of a log are, and the words for what can be wrong with them.
+/// The paths of a log's files, and the error messages about them.
 package struct LogLocation: Sendable {
   package let dataDirectory: String
-  /// Other members count on what this one has acknowledged.
+  /// Whether the log belongs to one of several managers. That decides which advice an error about damage gives.
   var isAmongOthers = false
 
   package init(dataDirectory: String) { self.dataDirectory = dataDirectory }
@@ -19,30 +19,30 @@ package struct LogLocation: Sendable {
   package var database: String { directory + "/log.sqlite" }
   var writeAheadLog: String { database + "-wal" }
   var mark: String { directory + "/log.mark" }
-  /// Holds a database being made; it becomes `directory` when it is whole.
+  /// The directory in which a new database is built. It is renamed to `directory` once it is complete.
   var unfinished: String { dataDirectory + "/raft.unfinished" }
 
   func lock() throws -> DirectoryLock {
     try DirectoryLock(path: dataDirectory + "/raft.lock", dataDirectory: dataDirectory)
   }
 
-  /// Where the number-th log was moved that a recovery replaced.
+  /// Returns the directory to which recovery number `number` moved the log that it replaced.
   func setAside(_ number: Int) -> String { "\(directory).old-\(number)" }
 
-  /// The number of the newest of them; 0 without any. Older ones may have been removed.
+  /// The highest number among the logs that were set aside; 0 if there are none. Older ones may have been removed.
   var lastSetAside: Int {
     let prefix = "raft.old-"
     let names = (try? FileSystem.list(dataDirectory)) ?? []
     return names.filter { $0.hasPrefix(prefix) }.compactMap { Int($0.dropFirst(prefix.count)) }.max() ?? 0
   }
 
-  /// The damaged log was moved away and the new one not yet put in its place.
+  /// Whether a recovery moved the damaged log away, but ended before it put the new one in place.
   var recoveryWasInterrupted: Bool {
     !FileSystem.exists(directory) && FileSystem.exists(unfinished) && lastSetAside > 0
   }
 
-  /// Has every later start refuse the log, as that of one of several whose files are a copy: it lacks what its member
-  /// has acknowledged.
+  /// Removes the `AcknowledgedMark` of a log that has lost acknowledged entries. One of several managers then takes its
+  /// files for a copy, and refuses them at every later start.
   package func disown() throws {
     guard unlink(mark) == 0 || errno == ENOENT else { throw FileSystem.failure("remove", mark) }
     try FileSystem.sync(directory)

@@ -3,13 +3,13 @@ import GRDB
 import Glibc
 package import Raft
 
-/// What a log begins with whose member is the first of a new group: a state that everything before has gone into.
+/// The initial content of the log of a new Raft group: one snapshot, which holds the state of the previous group.
 package struct LogBeginning: Sendable {
   package var identity: LogIdentity
   package var state: [UInt8]
-  /// The last entry in the state; entries go on after it.
+  /// The snapshot's index. New entries follow it.
   package var index: LogIndex
-  /// Terms go on after it.
+  /// The snapshot's term. New terms follow it.
   package var term: Term
 
   package init(identity: LogIdentity, state: [UInt8], index: LogIndex, term: Term) {
@@ -19,7 +19,7 @@ package struct LogBeginning: Sendable {
     self.term = term
   }
 
-  /// Makes a database of it, whole and synced, in the place where unfinished ones are.
+  /// Builds a complete, synced database with this content in `location.unfinished`.
   func build(_ location: LogLocation) throws(WarrenError) {
     let info = LogSnapshotInfo(index: index, term: term, configuration: identity.alone, size: state.count)
     try location.translating {
@@ -34,8 +34,8 @@ package struct LogBeginning: Sendable {
 }
 
 extension LogDatabase {
-  /// Puts a log there that begins so, where there is none. A crash meanwhile leaves either none or a whole one.
-  /// - Throws: `.alreadyExists` when there is one; `.resourceExhausted` when the disk is full.
+  /// Creates a log that starts with `beginning`. A crash leaves either no log or a complete one.
+  /// - Throws: `.alreadyExists` if there is a log; `.resourceExhausted` if the disk is full.
   package static func found(_ beginning: LogBeginning, dataDirectory: String) throws {
     let location = LogLocation(dataDirectory: dataDirectory)
     let lock = try location.lock()
@@ -48,8 +48,8 @@ extension LogDatabase {
     try FileSystem.sync(dataDirectory)
   }
 
-  /// Keeps a log aside that counts no more: there is none afterwards. Nothing is done when there is none.
-  /// - Throws: `.failedPrecondition` while it is in use.
+  /// Moves an obsolete log to `raft.given-up-N`, leaving the data directory without one. Does nothing if there is none.
+  /// - Throws: `.failedPrecondition` while the log is in use.
   package static func giveUp(dataDirectory: String) throws {
     let location = LogLocation(dataDirectory: dataDirectory)
     guard FileSystem.exists(location.directory) else { return }
@@ -63,20 +63,20 @@ extension LogDatabase {
 }
 
 extension LogRecovery {
-  /// What a log holds, as far as it is intact.
+  /// The intact part of a log.
   package struct Content: Sendable {
     package var report: Report
     package var snapshot: (index: LogIndex, data: [UInt8])?
-    /// All that follow the snapshot; whether the last of them were ever committed nobody can tell.
+    /// The intact entries after the snapshot. The last of them may never have been committed.
     package var entries: [Entry]
-    /// Of the last entry. Of several logs the one where it is highest has everything that was committed, and among
-    /// equal ones the longest (Raft, 5.4.1).
+    /// The term of the last entry. Of several logs, the one with the highest last term, and among those the longest,
+    /// has every committed entry (Raft paper, 5.4.1).
     package var lastTerm: Term
-    /// The newest that its member heard of.
+    /// The highest term that the log's member has seen.
     package var term: Term
   }
 
-  /// Reads it, without changing anything.
+  /// Reads the intact part of the log without changing it.
   /// - Throws: as `inspect`.
   package func read() throws -> Content {
     let lock = try location.lock()
@@ -84,11 +84,11 @@ extension LogRecovery {
     return try content()
   }
 
-  /// For the last of several managers: a log that begins with what `beginning` makes of the old one takes its place.
-  /// The old one is kept aside. After a crash meanwhile the log is still refused, or still the old one, and this can be
-  /// run again.
-  /// - Returns: where the old files are now.
-  /// - Throws: `.failedPrecondition` while a warren has it open; `.dataLoss` when not even its beginning can be read.
+  /// Starts a new group on the last surviving manager: replaces the log with the one that `beginning` derives from its
+  /// content, and keeps the old files. After a crash, the log is either the old one or refused, and this can be run
+  /// again.
+  /// - Returns: the directory that now holds the old files.
+  /// - Throws: `.failedPrecondition` while the log is in use; `.dataLoss` if not even its start can be read.
   package func refound(_ beginning: (Content) throws -> LogBeginning) throws -> String {
     let lock = try location.lock()
     defer { lock.release() }

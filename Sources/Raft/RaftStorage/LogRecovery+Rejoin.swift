@@ -2,19 +2,19 @@ import ClusterModel
 import Raft
 
 extension LogRecovery {
-  /// For one of several managers: keeps its log aside, whatever is wrong with it, and begins an empty one as a new
-  /// member of the same cluster on the same node. The new member knows nobody: it neither votes nor campaigns before
-  /// the others have made it a learner, brought it up to date and made it a voter. They remove the old member.
+  /// Sets the log of one of several managers aside, whatever its damage, and creates an empty log for a new member of
+  /// the same cluster and node. The new member has no configuration, so it neither votes nor campaigns until the leader
+  /// has added it as a learner, caught it up and promoted it. The leader removes the old member.
   ///
-  /// Under its old number it must not come back. Entries count as committed because it acknowledged them, and leaders
-  /// were elected by its vote; having forgotten either, it could help to elect a leader that does not have the entries,
-  /// or a second one in the same term.
+  /// The manager must not return under its old member ID. Entries were committed with its acknowledgements, and leaders
+  /// elected with its votes. Having forgotten those, it could help to elect a leader that lacks committed entries, or a
+  /// second leader in the same term.
   ///
-  /// After a crash meanwhile the log is still refused, and this can be run again.
-  /// - Parameter identity: with a member number that the cluster has never used.
-  /// - Returns: where the old files are now.
-  /// - Throws: `.notFound` without a log; `.failedPrecondition` while it is in use, and when it is another cluster's or
-  ///   node's, the only manager's, or of a member with this or a later number.
+  /// After a crash the log is still refused, and this can be run again.
+  /// - Parameter identity: the new identity, with a member ID that the cluster has never used.
+  /// - Returns: the directory that now holds the old files.
+  /// - Throws: `.notFound` without a log; `.failedPrecondition` if the log is in use, belongs to another cluster or
+  ///   node or to the only manager, or has a member ID that is not lower than the new one.
   package func rejoin(as identity: LogIdentity) throws -> String {
     guard LogDatabase.exists(dataDirectory: location.dataDirectory) else {
       throw WarrenError(.notFound, "\(location.dataDirectory) holds no cluster's log: there is nothing to replace")

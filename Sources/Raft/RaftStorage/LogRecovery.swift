@@ -2,22 +2,22 @@ import ClusterModel
 import GRDB
 import Raft
 
-/// What `warren cluster recover` does with a damaged log: goes on with the part before the damage and keeps the damaged
-/// files aside.
+/// Repairs a damaged log for `warren cluster recover`: keeps the entries before the damage, and sets the damaged files
+/// aside.
 package struct LogRecovery: Sendable {
   package struct Report: Sendable, Equatable {
     package var identity: LogIdentity
-    /// The last entry in the intact snapshot; 0 without one.
+    /// The last index that the intact snapshot covers; 0 without a snapshot.
     package var snapshotIndex: UInt64
-    /// The log can be continued after this entry; what follows it is lost.
+    /// The last entry that can be recovered. All later ones are lost.
     package var lastIntactIndex: UInt64
     /// The highest index known to have been acknowledged.
     package var lastKnownIndex: UInt64
-    /// Other members count on this log: it cannot be recovered in part.
+    /// Whether the log belongs to one of several managers. The others rely on all of it, so `recover` refuses it.
     package var isAmongOthers: Bool
-    /// What is wrong, for people; nil when nothing is.
+    /// A description of the damage for the user; nil if the log is intact.
     package var damage: String?
-    /// Where the damaged files are now; nil before `recover`.
+    /// The directory that now holds the damaged files; nil before `recover`.
     package var keptAside: String?
 
     package var lostEntries: UInt64 { lastKnownIndex - lastIntactIndex }
@@ -27,18 +27,17 @@ package struct LogRecovery: Sendable {
 
   package init(dataDirectory: String) { location = LogLocation(dataDirectory: dataDirectory) }
 
-  /// Looks, without changing anything.
-  /// - Throws: `.failedPrecondition` while a warren has the log open; `.dataLoss` when not even the beginning can be
-  ///   read.
+  /// Reports what can be recovered, without changing the log.
+  /// - Throws: `.failedPrecondition` while the log is in use; `.dataLoss` if not even its start can be read.
   package func inspect() throws -> Report {
     let lock = try location.lock()
     defer { lock.release() }
     return try salvage().report
   }
 
-  /// Puts a new log with the intact entries in the damaged one's place. After a crash meanwhile the log is still
-  /// refused, and this can be run again.
-  /// - Throws: `.failedPrecondition` for one of several managers, which has to `rejoin`.
+  /// Replaces the damaged log with a new one that holds its intact entries. After a crash the log is still refused, and
+  /// this can be run again.
+  /// - Throws: `.failedPrecondition` for one of several managers, which must `rejoin` instead.
   package func recover() throws -> Report {
     let lock = try location.lock()
     defer { lock.release() }
@@ -53,7 +52,7 @@ package struct LogRecovery: Sendable {
           try snapshot.info.insertChunk(number, chunk, into: database)
         }
         for entry in entries { try entry.insert(into: database) }
-        // The vote stands; what is lost is no longer committed.
+        // Keep the term and the vote, but lower the commit index to the last intact entry.
         hardState.commit = min(hardState.commit, report.lastIntactIndex)
         if !hardState.isEmpty { try hardState.insert(into: database) }
       }
@@ -62,7 +61,7 @@ package struct LogRecovery: Sendable {
     return report
   }
 
-  /// Puts the new log in the place of the old one. Returns where that is kept.
+  /// Swaps the newly built log for the old one. Returns the directory that now holds the old one.
   func replace() throws -> String {
     let aside = location.setAside(location.lastSetAside + 1)
     try FileSystem.rename(location.directory, to: aside)
@@ -71,7 +70,7 @@ package struct LogRecovery: Sendable {
     return aside
   }
 
-  /// After a crash in the middle of `replace`.
+  /// Moves the old log back if a crash interrupted `replace`.
   func undoInterrupted() throws {
     if location.recoveryWasInterrupted {
       try FileSystem.rename(location.setAside(location.lastSetAside), to: location.directory)
@@ -88,7 +87,7 @@ package struct LogRecovery: Sendable {
     return try readCopy(salvage)
   }
 
-  /// Works on a copy: opening a database may change it.
+  /// Runs `read` on a temporary copy of the database, because opening a database can change it.
   func readCopy<Result>(_ read: (Database) throws -> Result) throws -> Result {
     let copy = location.dataDirectory + "/raft.inspected"
     try FileSystem.removeDirectory(copy)
@@ -142,7 +141,7 @@ package struct LogRecovery: Sendable {
     }
     if damage == nil, (try? WriteAheadLogScan.verify(location)) == nil { damage = "the newest entries cannot be read" }
     let hasOthers = snapshot.info.configuration != identity.alone
-    // As when it is opened.
+    // The same check as in `LogDatabase.verifyComplete`.
     if damage == nil, mark == nil, hasOthers, last > 0 || !hardState.isEmpty {
       damage = "its files are not those that this manager wrote, but a copy of unknown age"
     }

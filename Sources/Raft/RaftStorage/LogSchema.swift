@@ -3,13 +3,14 @@ import FoundationEssentials
 import GRDB
 import Raft
 
-/// How the database is laid out and connected to.
+/// The database's tables, connection settings and format upgrades.
 enum LogSchema {
-  /// Grows when an older warren could not read the database correctly any more.
+  /// The format version. Raise it when an older warren could no longer read the database correctly.
   static let format: UInt64 = 2
 
-  /// `automatic checkpoints` are off: they would swallow errors. `EXCLUSIVE` keeps the index of the write-ahead log in
-  /// memory. What is written is read again after a start only, so few pages are kept (256 KiB).
+  /// Opens the database. Automatic checkpoints are off, because they would swallow errors. Exclusive locking keeps the
+  /// index of the write-ahead log in memory. The page cache is small (256 KiB), because entries are read back only at a
+  /// start.
   static func connect(to path: String) throws -> DatabaseQueue {
     var configuration = Configuration()
     configuration.label = "warren.log"
@@ -33,7 +34,7 @@ enum LogSchema {
     return queue
   }
 
-  /// Makes a database in a new directory, which replaces any that is there, and closes it, whole and synced.
+  /// Creates a complete database in `directory`, replacing any that is there, then closes and syncs it.
   static func build(
     in directory: String, identity: LogIdentity, snapshot: LogSnapshotInfo, fill: (Database) throws -> Void
   ) throws {
@@ -75,7 +76,7 @@ enum LogSchema {
     try FileSystem.sync(directory)
   }
 
-  /// What is being received from the leader; made when something is.
+  /// The table for the metadata of a snapshot that is being received. It is created by the first transfer.
   static let incomingTable = """
     CREATE TABLE IF NOT EXISTS incoming_snapshot (
       id INTEGER PRIMARY KEY CHECK (id = 1), "index" INTEGER NOT NULL, term INTEGER NOT NULL, size INTEGER NOT NULL,
@@ -89,8 +90,8 @@ enum LogSchema {
     );
     """
 
-  /// Brings a log of a manager that was alone, from before logs were replicated, to the present format: its only member
-  /// has voted for itself in the first term, and everything in it is committed. In one transaction.
+  /// Upgrades a format 1 log, which a single manager wrote before logs were replicated, in one transaction. Its only
+  /// member is recorded as having voted for itself in term 1, and all its entries as committed.
   static func upgrade(_ database: Database, _ location: LogLocation) throws {
     guard try UInt64.fetchOne(database, sql: "SELECT format FROM metadata") == 1 else { return }
     let identity = try readIdentity(database, location, format: 1)

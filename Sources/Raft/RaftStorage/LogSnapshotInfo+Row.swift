@@ -7,7 +7,7 @@ extension LogSnapshotInfo {
     CRC32C.checksum(of: [index, term, UInt64(size), UInt64(chunks)], and: configuration.bytes)
   }
 
-  /// Of the first format, which knew neither terms nor members.
+  /// The checksum of a snapshot record in format 1, which stored no configuration and always had term 1.
   static func firstFormatChecksum(index: LogIndex, size: Int) -> UInt32 {
     CRC32C.checksum(of: [index, 1, UInt64(size), UInt64((size + chunkSize - 1) / chunkSize)])
   }
@@ -27,7 +27,7 @@ extension LogSnapshotInfo {
     return info
   }
 
-  /// Removes what an interrupted save left behind. Writes nothing when there is nothing.
+  /// Removes the chunks that an interrupted save left behind. Writes nothing if there are none.
   static func dropStrayChunks(_ database: Database, keeping info: LogSnapshotInfo, and incoming: LogSnapshotInfo?)
     throws
   {

@@ -1,11 +1,10 @@
 package import ClusterModel
 package import Raft
 
-/// A log that knows whose it is and has words for what goes wrong: what a manager runs on.
+/// The `LogStorage` that a manager runs on. It adds the log's identity and location, and throws `WarrenError`s.
 ///
-/// Every call blocks until it is done and may sync the disk. `.resourceExhausted` says that there is no room and
-/// nothing was written, `.dataLoss` that something is not what was written; after other errors of calls that write, the
-/// process must end.
+/// Every call blocks and may sync the disk. `.resourceExhausted` means that the disk is full and nothing was written,
+/// and `.dataLoss` that stored data is corrupt. After any other error from a write, the process must exit.
 package protocol MemberStorage: LogStorage, Sendable where Failure == WarrenError {
   var identity: LogIdentity { get }
   var location: LogLocation { get }

@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Finds damage in SQLite's write-ahead log that SQLite takes for its end: it reads up to the first frame that fails
-/// its checksum and forgets the rest. Each commit is synced before the next begins, so a crash can tear the last
-/// transaction only: whole transactions after a bad frame mean that something acknowledged was damaged.
+/// Finds corruption in SQLite's write-ahead log that SQLite would mistake for the log's end: it reads up to the first
+/// frame with a bad checksum, and silently drops the rest. Each commit is synced before the next begins, so a crash can
+/// tear only the last transaction. More than one commit from the bad frame on means that acknowledged data was damaged.
 ///
 /// Format: https://www.sqlite.org/fileformat2.html#the_write_ahead_log
 struct WriteAheadLogScan {
@@ -40,8 +40,8 @@ struct WriteAheadLogScan {
           sum.add(buffer, offset + frameHeaderSize..<offset + frameHeaderSize + pageSize)
           bad = !isOurs || !sum.matches(number(offset + 16), number(offset + 20))
         }
-        // A frame of an earlier use of the file has another salt; a frame that ends a transaction says how big the
-        // database is.
+        // Count the commit frames, whose database size field is not zero. Frames left over from an earlier use of the
+        // file have a different salt.
         if bad, isOurs, number(offset + 4) != 0 { commitsAfterBad += 1 }
       }
       return commitsAfterBad > 1
