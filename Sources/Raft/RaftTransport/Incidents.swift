@@ -2,25 +2,25 @@ package import Logging
 import Metrics
 import NIOConcurrencyHelpers
 
-/// Counts what others do wrong, and logs the first of each kind within ten seconds: who sends garbage must not fill the
-/// disk.
+/// Counts transport errors, and logs each kind at most once in ten seconds, so that a peer that sends garbage cannot
+/// fill the disk.
 package final class Incidents: Sendable {
   package enum Kind: String, Sendable, CaseIterable {
-    /// A connection that is not wanted, by its `Hello` or certificate.
+    /// This member refused a connection, for example because of its `Hello` or certificate.
     case refused
-    /// Another member does not want our connection.
+    /// Another member refused this member's connection.
     case refusedByPeer
-    /// Bytes that are no frame. The connection was closed.
+    /// The bytes received were not a valid frame. The connection was closed.
     case garbage
-    /// A frame that has no place where it came. The connection was closed.
+    /// A frame was not allowed at that point of the protocol. The connection was closed.
     case unexpected
-    /// A frame of a kind this version does not know; left out.
+    /// A frame was of a kind that this version does not know. It was skipped.
     case unknown
-    /// A message that its sender may not send; left out.
+    /// A message had the wrong sender or receiver, or came over the wrong connection. It was dropped.
     case inadmissible
-    /// A message that is too large to be sent; left out.
+    /// A message could not be encoded, for example because it is too large. It was dropped.
     case unsendable
-    /// A snapshot did not get to its receiver.
+    /// A snapshot transfer failed.
     case snapshotFailed = "snapshot.failed"
   }
 

@@ -6,13 +6,20 @@ import NIOPosix
 package import Raft
 import ServiceLifecycle
 
-/// Carries messages as length-prefixed protobuf frames over TLS: to each member one connection for control and one for
-/// data, and one more while a snapshot is sent. Each member makes those it sends over. All of it happens on one event
-/// loop.
+/// The production `RaftTransport`: length-prefixed protobuf frames (`Frame`) over mutual TLS.
 ///
-/// It listens from `listen` on and talks from `attach` on, until `stop` or the graceful shutdown of its service.
+/// Each member dials the connections that it sends over. To each `Peer` it keeps one `Link` for control messages and
+/// one for entries, and it opens a third connection for each snapshot, so that heartbeats never wait behind data. A
+/// connection starts with a `Hello`, which the receiver checks against its peers and the sender's certificate.
+///
+/// `send` never blocks: it puts messages into the bounded `Outbox`, and reports the member as unreachable when one is
+/// dropped. `TransportCore` does everything else on one event loop. Links reconnect with a `Backoff`, and a
+/// `LossDetector` reports a peer whose process has died.
+///
+/// The transport binds its port in `listen`, accepts connections from `attach` on, and runs until `stop` or the
+/// graceful shutdown of its service.
 package final class NetworkTransport: RaftTransport, Service {
-  /// Where it listens, with the port that it got.
+  /// The listening address, with the port that was actually bound.
   package let address: HostPort
 
   private let loop: any EventLoop
@@ -30,7 +37,7 @@ package final class NetworkTransport: RaftTransport, Service {
     self.listener = listener
   }
 
-  /// - Throws: `.failedPrecondition` when it cannot listen there, or the certificates cannot be used.
+  /// - Throws: `.failedPrecondition` if the address cannot be bound, or the certificates cannot be used.
   package static func listen(
     _ configuration: TransportConfiguration, on loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.any(),
     logger: Logger
@@ -63,7 +70,7 @@ package final class NetworkTransport: RaftTransport, Service {
     return NetworkTransport(address: address, loop: loop, core: core, outbox: outbox, listener: listener)
   }
 
-  /// Whoever connects before `attach` waits in the kernel's queue.
+  /// Binds the listener without accepting yet. Until `attach`, connections wait in the kernel's backlog.
   private static func bind(
     _ configuration: TransportConfiguration, _ loop: any EventLoop, _ core: NIOLoopBound<TransportCore>
   ) async throws
@@ -99,8 +106,8 @@ package final class NetworkTransport: RaftTransport, Service {
     loop.execute { self.core.value.setPeers(peers, former: former) }
   }
 
-  /// For connections made from now on; those there are stay, unless the new ones trust an authority no more.
-  /// - Throws: `.failedPrecondition` when they cannot be used; the earlier ones stay then.
+  /// Sets the certificates for new connections. Existing connections stay, unless a root is no longer trusted.
+  /// - Throws: `.failedPrecondition` if the certificates cannot be used; the previous ones stay in effect.
   package func setCertificates(_ certificates: TransportCertificates) async throws {
     do { try await loop.submit { try self.core.value.setSecurity(.mutualTLS(certificates)) }.get() } catch {
       throw WarrenError(
@@ -108,7 +115,7 @@ package final class NetworkTransport: RaftTransport, Service {
     }
   }
 
-  /// Ends the connections of whoever showed a certificate that counts no more.
+  /// Closes the connections whose peer presented a certificate that no longer identifies that member.
   package func cutUntrusted() { loop.execute { self.core.value.cutUntrusted() } }
 
   package func run() async throws {
@@ -121,7 +128,8 @@ package final class NetworkTransport: RaftTransport, Service {
     await stop()
   }
 
-  /// Stops listening, sends what is queued if that takes little time, and ends all connections. Idempotent.
+  /// Stops listening, sends the queued messages for at most `TransportLimits.flush`, and closes all connections.
+  /// Idempotent.
   package func stop() async {
     listener.close(promise: nil)
     let loop = loop

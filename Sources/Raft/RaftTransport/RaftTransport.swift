@@ -1,67 +1,66 @@
 package import ClusterModel
 package import Raft
 
-/// Carries messages between the members of a Raft group. May lose, repeat, delay and reorder them; never changes one,
-/// never waits.
+/// Carries messages between the members of a Raft group. It may lose, duplicate, delay and reorder messages, but never
+/// alters one and never blocks.
 package protocol RaftTransport: Sendable {
-  /// Tells `user`, which is not kept alive by it, what comes from other members from now on. What came before is
-  /// dropped.
+  /// Delivers incoming messages to `user` from now on, without retaining it. Earlier messages are dropped.
   func attach(_ user: any RaftTransportUser)
 
-  /// Sends each message to the member it names. Returns at once: what does not fit into a member's queue is dropped and
-  /// told by `RaftTransportUser.unreachable`. A `.snapshot` message is followed by the snapshot itself, in the
-  /// background.
+  /// Sends each message to the member that it names, and returns at once. A message that does not fit into the member's
+  /// queue is dropped, and reported through `RaftTransportUser.unreachable`. A `.snapshot` message starts a transfer of
+  /// the snapshot in the background.
   func send(_ messages: [Message])
 
-  /// Where the other members are, from now on. Connections with members that are not among them are closed.
-  /// - Parameter former: members of earlier groups, which the cluster was recovered without. They are told so, and
-  ///   nothing else.
+  /// Sets the addresses of the other members, and closes the connections with members that are no longer listed.
+  /// - Parameter former: members that the cluster was recovered without. They are only told that they are superseded.
   func setPeers(_ peers: [MemberID: HostPort], former: [MemberID: HostPort])
 }
 
-/// A member as its transport sees it. Calls come from any thread and must return quickly, but for those that are
-/// `async`.
+/// The callbacks through which a transport reaches its member. They are called on any thread, and all but the `async`
+/// ones must return quickly.
 package protocol RaftTransportUser: AnyObject, Sendable {
-  /// Messages from one member, in the order in which they came; none is a `.snapshot`.
+  /// Delivers messages from one member, in order of arrival. None of them is a `.snapshot`.
   func receive(_ messages: [Message])
 
-  /// Something for the member was dropped.
+  /// Reports that a message to the member was dropped.
   func unreachable(_ member: MemberID)
 
-  /// The member's process is very probably gone: its connection was closed, and 2 or 3 attempts over some milliseconds
-  /// found nobody who completes a handshake. Told once, not again before there was a connection in between.
+  /// Reports that the member's process has very probably died: it closed its connections, and the reconnects of the
+  /// next few milliseconds completed no handshake. It is not reported again until the member has been connected.
   func lost(_ member: MemberID)
 
-  /// For its `PeerStatus`: `.none` when it knows of no leader, nil while it takes no part.
+  /// The leader to name in this member's `PeerStatus`: `.none` if it knows of no leader, and nil to send no status
+  /// while it is not taking part in Raft.
   var reportedLeader: MemberID? { get }
 
   func receive(_ status: PeerStatus, from member: MemberID)
 
-  // MARK: A snapshot on its way out
+  // MARK: Sending a snapshot
 
-  /// The snapshot to send in answer to a `.snapshot` message of this member: the newest there is, which may be newer
-  /// than the message's.
+  /// Returns the snapshot to transfer for a `.snapshot` message: the newest one, which may be newer than the message's.
   func snapshotToSend(to member: MemberID) async throws -> SnapshotOffer
   func readSnapshotChunk(_ number: Int, of offer: SnapshotOffer) async throws -> [UInt8]
-  /// Ends what a `.snapshot` message began.
+  /// Reports the outcome of the transfer that a `.snapshot` message started.
   func snapshotSent(to member: MemberID, succeeded: Bool)
 
-  // MARK: A snapshot on its way in
+  // MARK: Receiving a snapshot
 
-  /// The number of the first chunk that is missing here: not 0 when an earlier transfer of the same snapshot broke off.
-  /// - Throws: when it is not wanted.
+  /// Accepts an offered snapshot.
+  /// - Returns: the number of the first missing chunk, which is above 0 when an interrupted transfer resumes.
+  /// - Throws: to refuse the snapshot.
   func acceptSnapshot(_ offer: SnapshotOffer) async throws -> Int
   func storeSnapshotChunk(_ number: Int, _ data: [UInt8], of offer: SnapshotOffer) async throws
-  /// All chunks are stored. `message` is the `.snapshot` message, with the offer's metadata.
+  /// Called once all chunks are stored. `message` is the `.snapshot` message, with the offer's metadata.
   func receiveSnapshot(_ message: Message, _ offer: SnapshotOffer) async throws
 }
 
-/// A snapshot before its data: what it stands for and how much there is of it.
+/// The metadata and size of a snapshot, which are sent ahead of its chunks.
 package struct SnapshotOffer: Sendable, Hashable {
   package var metadata: SnapshotMetadata
-  /// In bytes, in all.
+  /// The total size in bytes.
   package var size: Int
-  /// In bytes; all chunks but the last are of this size.
+  /// The size in bytes of every chunk but the last.
   package var chunkSize: Int
 
   package var chunks: Int { (size + chunkSize - 1) / chunkSize }

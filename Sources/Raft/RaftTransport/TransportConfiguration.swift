@@ -4,32 +4,31 @@ import NIOCore
 package import NIOSSL
 package import Raft
 
-/// Who this member is to others, and how it talks to them.
+/// A member's identity, addresses, security and callbacks for its `NetworkTransport`.
 package struct TransportConfiguration: Sendable {
   package var cluster: ClusterID
   package var member: MemberID
-  /// Port 0 takes any that is free; an empty host means every address of the machine.
+  /// The address to listen on. Port 0 picks a free port; an empty host means every address of the machine.
   package var listen: HostPort
-  /// Takes the place of `listen` for the default address, which has a second port.
+  /// The listener for the default address, which also has a second port. If set, it is used instead of `listen`.
   package var ports: YieldingListener?
-  /// A member that does not answer on the first of these ports is tried on the second.
+  /// The default port and its fallback. A member that does not answer on the first is tried on the second.
   package var defaultPorts = OwnPort.raft
   package var security: TransportSecurity
   package var limits = TransportLimits()
-  /// Where others reach this member; told to each that it connects to. Nil: nothing is said.
+  /// The address at which others reach this member, sent in each `Hello`; nil sends none.
   package var advertised: HostPort?
-  /// A member that has proved who it is says that it is reached elsewhere than this transport was told. Called on the
-  /// event loop.
+  /// Called on the event loop when an authenticated member advertises a different address than `setPeers` gave.
   package var moved: @Sendable (MemberID, HostPort) -> Void = { _, _ in }
-  /// The number of the member that the present group began with, as far as this member knows; 0 for the first group.
-  /// Whoever has a lower number was given up when the cluster was recovered, and is told so.
+  /// Returns the ID of the first member of the current group, as far as this member knows; 0 if the cluster was never
+  /// recovered. Members with a lower ID are from before the recovery, and are refused as superseded.
   package var founder: @Sendable () -> UInt64 = { 0 }
-  /// A manager of the cluster says that this member was given up. Called on the event loop, with where that manager is
-  /// reached if it said so.
+  /// Called on the event loop when a manager says that the cluster was recovered without this member. The argument is
+  /// that manager's address, if known.
   package var superseded: @Sendable (HostPort?) -> Void = { _ in }
-  /// The clock that other members are told of; nil sends no `PeerStatus`.
+  /// The clock whose time is sent to other members; nil sends no `PeerStatus`.
   package var now: (@Sendable () -> Timestamp)?
-  /// How long elections wait at most after a start; see `ElectionHold`. Zero for not at all.
+  /// The longest time for which the `ElectionHold` delays elections after the first contact. Zero disables it.
   package var electionHold = Duration.zero
 
   package init(cluster: ClusterID, member: MemberID, listen: HostPort, security: TransportSecurity) {
@@ -41,23 +40,23 @@ package struct TransportConfiguration: Sendable {
 }
 
 package enum TransportSecurity: Sendable {
-  /// TLS 1.3, both sides show a certificate.
+  /// TLS 1.3, with a certificate on both sides.
   case mutualTLS(TransportCertificates)
-  /// Anybody may be anyone: refused for any address but the loopback's.
+  /// No authentication or encryption. The transport refuses it on any address other than loopback.
   case plaintextForTestsOnLoopback
 }
 
 package struct TransportCertificates: Sendable {
-  /// The own certificate first.
+  /// This member's certificate chain, leaf first.
   package var chain: [NIOSSLCertificate]
   package var key: NIOSSLPrivateKey
-  /// One of these must have signed what others show.
+  /// The authorities that are trusted to sign the certificates of peers.
   package var roots: [NIOSSLCertificate]
-  /// The member a certificate speaks for; nil for a certificate that is not a manager's. It is called after the chain
-  /// was verified.
-  package var member: @Sendable (NIOSSLCertificate) -> MemberID?
-  /// Whether a certificate is one of a manager of this cluster, known here or not. It is called after the chain was
+  /// Returns the member that a certificate identifies; nil if it is not a manager's. Called after the chain is
   /// verified.
+  package var member: @Sendable (NIOSSLCertificate) -> MemberID?
+  /// Returns whether a certificate belongs to a manager of this cluster, even one that this member does not know.
+  /// Called after the chain is verified.
   package var isManager: @Sendable (NIOSSLCertificate) -> Bool
 
   package init(
@@ -72,7 +71,8 @@ package struct TransportCertificates: Sendable {
     self.member = member
   }
 
-  /// Both sides verify the chain. No host name is looked for: the certificate names a member, wherever it runs.
+  /// Makes a TLS context that verifies the peer's chain but no host name, because a certificate identifies a member
+  /// wherever it runs.
   func context(isServer: Bool) throws -> NIOSSLContext {
     let chain = chain.map { NIOSSLCertificateSource.certificate($0) }
     var configuration =
@@ -89,25 +89,25 @@ package struct TransportCertificates: Sendable {
   }
 }
 
-/// Amounts and times that a transport holds to.
+/// The size limits and timeouts of a transport.
 package struct TransportLimits: Sendable {
   package var control = SendQueue.Limit(messages: 4096, bytes: 4 << 20)
   package var bulk = SendQueue.Limit(messages: 4096, bytes: 64 << 20)
-  /// For an attempt to connect, TLS and `Hello` included.
+  /// The timeout of a connection attempt, including TLS and the `Hello`.
   package var handshake = Duration.seconds(5)
-  /// The same right after a member was lost, when its absence is what is looked for.
+  /// The timeout of the fast attempts that check whether a member that closed its connections has died.
   package var hurriedHandshake = Duration.milliseconds(25)
-  /// Without an acknowledgement from the other machine's kernel, a connection is given up after this time.
+  /// The time after which a connection is closed if the peer's kernel acknowledges nothing (`TCP_USER_TIMEOUT`).
   package var silence = Duration.seconds(3)
-  /// Connections whose `Hello` has not come yet.
+  /// The limit on incoming connections whose `Hello` has not arrived.
   package var strangers = 64
-  /// Those of them that are of one source (`IPAddressText.source`), which several members may share.
+  /// The same limit for one source (`IPAddressText.source`), which several members may share.
   package var strangersOfOneSource = 16
-  /// A snapshot's transfer is given up when nothing comes from the other side for so long.
+  /// The time after which a snapshot transfer is aborted if the other side sends nothing.
   package var snapshotStall = Duration.seconds(30)
-  /// Chunks sent and not yet stored at the other side.
+  /// The limit on chunks that are sent but not yet stored by the receiver.
   package var chunksInFlight = 4
-  /// How long what is queued may take to leave when the transport stops.
+  /// The time that queued messages get to be sent when the transport stops.
   package var flush = Duration.milliseconds(500)
 
   package init() {}

@@ -1,11 +1,11 @@
-/// How long to wait before the next attempt to reach a member: at once, 2 and 3 ms after it was lost, then 10 ms
-/// doubling to 1 s, each a quarter more or less.
+/// The delays between attempts to connect to a member: three fast ("hurried") attempts after 0, 2 and 3 ms, then 10 ms
+/// doubling to 1 s, with 25% jitter.
 package struct Backoff: Sendable {
   package static let hurried: [Duration] = [.zero, .milliseconds(2), .milliseconds(3)]
   private static let first = Duration.milliseconds(10)
   private static let longest = Duration.seconds(1)
 
-  /// How often it may begin anew within a short time, and how soon once more after that.
+  /// A token bucket limits how often the backoff is reset: 8 times in a burst, then once every 250 ms.
   private static let hurries = 8
   private static let hurryInterval = Duration.milliseconds(250)
 
@@ -15,9 +15,10 @@ package struct Backoff: Sendable {
 
   package init() {}
 
-  /// There is reason to hope, or to be sure soon that there is none: begins anew. The death of one member asks for a
-  /// few, and another may follow at once; but whoever accepts connections only to close them must not keep us busy.
-  /// - Returns: whether it begins anew.
+  /// Resets the backoff, when the member may be back or may just have died. One death causes several resets and another
+  /// may follow at once, hence the burst. The limit keeps a peer that accepts connections only to close them from
+  /// causing a busy loop.
+  /// - Returns: whether the backoff was reset.
   package mutating func hurry(at now: Duration) -> Bool {
     let earned = Int((now - countedAt) / Self.hurryInterval)
     if earned > 0 {
@@ -30,10 +31,10 @@ package struct Backoff: Sendable {
     return true
   }
 
-  /// A connection ended.
+  /// Resets the backoff after a connection ended. If no reset is left, skips the fast attempts instead.
   package mutating func ended(at now: Duration) { if !hurry(at: now) { step = max(step, Self.hurried.count) } }
 
-  /// Whether the last attempt was one of the first.
+  /// Whether the latest attempt was one of the fast ones.
   package var isHurried: Bool { step <= Self.hurried.count }
 
   package mutating func next(_ generator: inout some RandomNumberGenerator) -> Duration {

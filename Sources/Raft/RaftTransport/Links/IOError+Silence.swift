@@ -2,6 +2,6 @@ import Glibc
 import NIOCore
 
 extension IOError {
-  /// Whether the other side was not heard of, in contrast to one that closed the connection.
+  /// Whether the peer timed out or was unreachable, as opposed to closing the connection.
   var isSilence: Bool { [ETIMEDOUT, EHOSTUNREACH, ENETUNREACH, EHOSTDOWN, ENETDOWN].contains(errnoCode) }
 }

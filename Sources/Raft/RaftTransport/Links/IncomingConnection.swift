@@ -3,24 +3,24 @@ import NIOCore
 import NIOSSL
 import Raft
 
-/// A connection that another member made. Used on its event loop only.
+/// A connection that another member opened to this one. Used on its event loop only.
 final class IncomingConnection: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
 
   private let core: TransportCore
   let channel: any Channel
-  /// As what it is counted while nobody knows who made it.
+  /// The source address under which the connection counts towards the limits on unauthenticated connections.
   let source: String
   let since = NIODeadline.now()
   private var reader = FrameSplitter(limit: FrameLimits.hello)
   private var timer: Scheduled<Void>?
   private var end = LossDetector.End.byPeer
   private var isOver = false
-  /// Nil before a `Hello` was accepted.
+  /// The member at the other end; nil until its `Hello` is accepted.
   private(set) var peer: Peer?
   private(set) var purpose = Purpose.control
-  /// Those read and not yet handed on.
+  /// The messages of the current read, which are delivered together when it completes.
   private var messages: [Message] = []
   private var frames: AsyncStream<Frame>.Continuation?
 
@@ -60,7 +60,7 @@ final class IncomingConnection: ChannelInboundHandler {
     case .status(let status) where peer != nil && purpose == .control:
       core.user?.receive(status, from: peer?.id ?? .none)
     case .offer, .chunk:
-      // A sender that holds to the window never fills the buffer.
+      // A sender that respects the chunk window never fills the buffer.
       if let frames, case .enqueued = frames.yield(frame) { return expectFrame() }
       fallthrough
     default:
@@ -129,7 +129,7 @@ final class IncomingConnection: ChannelInboundHandler {
     context.fireChannelInactive()
   }
 
-  /// Ends it, from this side if nothing else is said.
+  /// Closes the connection. `end` tells the `LossDetector` why; the default is that this side closed it.
   func close(_ end: LossDetector.End = .here) {
     if isOver { return }
     isOver = true

@@ -2,8 +2,8 @@ import Logging
 import NIOCore
 import Raft
 
-/// The connection over which messages of one purpose are sent to a member; made anew whenever it ends. Used on the
-/// event loop only.
+/// The outgoing connection to one member for one `Purpose`, which reconnects whenever it ends. Used on the event loop
+/// only.
 final class Link {
   private enum State {
     case waiting(Scheduled<Void>?)
@@ -12,7 +12,7 @@ final class Link {
     case closed
   }
 
-  /// Encoded at a time, in bytes: control is on the same event loop and must not wait long.
+  /// The bytes to encode in one write. The control link shares the event loop, and must not wait long.
   private static let batch = 256 << 10
 
   private let purpose: Purpose
@@ -20,7 +20,7 @@ final class Link {
   private let core: TransportCore
   private var state = State.waiting(nil)
   private var backoff = Backoff()
-  /// Whether the last attempt counts for the `ElectionHold`.
+  /// Whether the latest attempt began after the first contact with any member, and so counts for the `ElectionHold`.
   private var beganAfterContact = false
 
   init(_ purpose: Purpose, _ peer: Peer, _ core: TransportCore) {
@@ -38,7 +38,7 @@ final class Link {
 
   var isConnected: Bool { if case .up = state { true } else { false } }
 
-  /// Dropped when the connection is down or congested: the next one follows soon.
+  /// Sends a status, or drops it if the connection is down or congested: the next one follows within a second.
   func send(_ status: PeerStatus) {
     guard case .up(let connection) = state, let channel = connection.channel, channel.isWritable else { return }
     var buffer = channel.allocator.buffer(capacity: 48)
@@ -46,14 +46,15 @@ final class Link {
     channel.writeAndFlush(buffer, promise: nil)
   }
 
-  /// Something speaks for trying now.
+  /// Cuts the current backoff short, because the member may have come back or just died.
   func hurry() {
     guard case .waiting(let timer) = state, backoff.hurry(at: core.now) || timer == nil else { return }
     timer?.cancel()
     wait()
   }
 
-  /// The member is at another port: an attempt at the old one may wait long for an application that says nothing.
+  /// Abandons the current attempt and dials again, after the member's port has changed. An attempt at the old port
+  /// could hang on another program that accepts it and never answers.
   func redial() {
     if case .dialing(let connection) = state { connection.abandon() }
     hurry()
@@ -66,7 +67,7 @@ final class Link {
   }
 
   private func dial() {
-    // A timer may run although it was cancelled in the same turn of the loop.
+    // A timer can still fire if it was cancelled in the same iteration of the event loop.
     guard case .waiting = state else { return }
     core.outbox.open(peer.id, purpose)
     beganAfterContact = core.electionHold.hasBegun
@@ -96,7 +97,7 @@ final class Link {
     switch ending {
     case .failed(let answered):
       if !answered { peer.trySecondPort(of: core.configuration.defaultPorts, on: core.loop) }
-      // A short attempt says nothing about a member that is far away.
+      // A fast attempt has a short timeout, so its failure does not show that a distant member is down.
       if answered || beganAfterContact && !(backoff.isHurried && peer.isSuspected) { core.electionHold.settle(peer.id) }
       if purpose == .control { peer.failed(answered: answered) }
       if case .waiting(nil) = state { wait() }
@@ -108,7 +109,7 @@ final class Link {
     }
   }
 
-  /// Writes what is queued, as long as the connection takes it.
+  /// Writes queued messages for as long as the channel is writable.
   func drain() {
     guard case .up(let connection) = state, let channel = connection.channel else { return }
     while channel.isWritable {
@@ -129,7 +130,7 @@ final class Link {
     if purpose == .bulk { peer.metrics.queued(bytes: core.outbox.queuedBytes(peer.id)) }
   }
 
-  /// Completes once everything written so far is with the kernel.
+  /// Drains the queue, and returns a future that completes once the kernel has all written data; nil if not connected.
   func flush() -> EventLoopFuture<Void>? {
     guard case .up(let connection) = state, let channel = connection.channel else { return nil }
     drain()

@@ -1,11 +1,14 @@
-/// When a member's process is very probably gone: each connection with it was closed by the other end, and attempts to
-/// make a new one found nobody who completes a handshake.
+/// Detects that a member's process has very probably died, long before an election timeout would.
+///
+/// A member is lost when the other end has closed every connection with it, and `attempts` reconnects in a row have
+/// completed no handshake. A connection that timed out, or that this side closed, disarms the detector until the next
+/// handshake, so a network partition is not taken for a death.
 package struct LossDetector: Sendable {
-  /// How a connection ended that had been established.
+  /// The way in which an established connection ended.
   package enum End: Sendable {
-    /// End of file or a reset: what the kernel does when a process ends.
+    /// End of file or a reset, which the kernel sends when a process exits.
     case byPeer
-    /// Nothing came back for too long: the network, or the machine.
+    /// A timeout or an unreachable host: the network or the machine is down.
     case silence
     case here
   }
@@ -18,27 +21,28 @@ package struct LossDetector: Sendable {
 
   package init() {}
 
-  /// Whether all connections were closed by the other end, and it is not known yet what that means.
+  /// Whether the other end has closed all connections, and the reconnects have not yet shown whether it is dead.
   package var isSuspicious: Bool { isArmed && established == 0 }
 
-  /// A handshake was completed.
+  /// Records a completed handshake.
   package mutating func connected() {
     established += 1
     failures = 0
     isArmed = true
   }
 
-  /// The member answered, though it wants no connection.
+  /// Records that the member refused a connection, which shows that it is alive.
   package mutating func answered() { failures = 0 }
 
-  /// - Returns: whether the member is lost. Once, until there is a connection again.
+  /// Records the end of an established connection.
+  /// - Returns: whether the member is now lost. It is true only once until the next handshake.
   package mutating func ended(_ end: End) -> Bool {
     established -= 1
     if end != .byPeer { isArmed = false }
     return isLost()
   }
 
-  /// An attempt to connect found nobody.
+  /// Records a connection attempt that got no answer. Returns whether the member is now lost.
   package mutating func failed() -> Bool {
     failures += 1
     return isLost()

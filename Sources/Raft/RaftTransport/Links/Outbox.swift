@@ -1,7 +1,7 @@
 import NIOConcurrencyHelpers
 import Raft
 
-/// Where any thread leaves messages for the event loop to send.
+/// The thread-safe queues in which callers leave messages for the event loop to send.
 final class Outbox: Sendable {
   private struct Queues {
     var control: SendQueue
@@ -20,9 +20,9 @@ final class Outbox: Sendable {
     var isScheduled = false
   }
 
-  /// What does not go into a queue.
+  /// The work for the event loop that is in no send queue: drops to report, and snapshots to send.
   struct Leftovers {
-    /// How many messages for each member were dropped.
+    /// The number of dropped messages for each member.
     var dropped: [MemberID: Int] = [:]
     var snapshots: [Message] = []
   }
@@ -32,7 +32,7 @@ final class Outbox: Sendable {
 
   init(limits: TransportLimits) { self.limits = limits }
 
-  /// - Returns: whether the event loop must be woken; it is not told again before it has called `begin`.
+  /// - Returns: whether the caller must wake the event loop. It is true only once until the loop calls `begin`.
   func add(_ messages: [Message]) -> Bool {
     state.withLockedValue { state in
       for message in messages {

@@ -4,41 +4,42 @@ import NIOSSL
 import NIOTLS
 import Raft
 
-/// A connection that this member makes: handshake, then whatever is sent. Used on its event loop only.
+/// A connection that this member opens. It performs the TLS and `Hello` handshakes, then carries frames. Used on its
+/// event loop only.
 final class OutgoingConnection: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
 
-  /// How it ended.
   enum Ending {
-    /// No handshake was completed. The member may have answered even so.
+    /// The handshake was not completed. `answered` is true if the member replied with a refusal.
     case failed(answered: Bool)
     case abandoned
     case ended(LossDetector.End)
   }
 
   struct Callbacks {
-    /// The other side takes it.
+    /// Called when the peer has accepted the `Hello`.
     var up: () -> Void = {}
     var frame: (Frame) -> Void = { _ in }
     var writable: () -> Void = {}
-    /// The other side says that this member was given up.
+    /// Called when the peer says that the cluster was recovered without this member.
     var superseded: () -> Void = {}
-    /// Once, the last of all.
+    /// Called exactly once, after all other callbacks.
     var ended: (Ending) -> Void = { _ in }
   }
 
   private let hello: Hello
   private let security: TransportSecurity
   private let incidents: Incidents
-  /// Whatever member it turns out to be: for saying something that concerns them all.
+  /// Whether any manager's certificate will do, and not only that of `hello.to`. It is set for connections that only
+  /// tell a former member that it is superseded.
   private let toAnyManager: Bool
   private var callbacks: Callbacks?
   private var reader = FrameSplitter(limit: FrameLimits.hello)
   private var timer: Scheduled<Void>?
   private var isUp = false
-  /// Another manager of the cluster answers at the address. It is greeted only to hear whether it superseded this
-  /// member.
+  /// Whether a different manager of the cluster answered at the address. It is sent the `Hello` only to learn whether
+  /// this member is superseded.
   private var isAnotherManager = false
   private var isOver = false
   private var end = LossDetector.End.byPeer
@@ -57,7 +58,7 @@ final class OutgoingConnection: ChannelInboundHandler {
     timer = loop.assumeIsolated().scheduleTask(in: TimeAmount(limit)) { self.fail() }
   }
 
-  /// What to do with a TCP connection to the other member.
+  /// Takes over the established TCP connection, and starts the handshake on it.
   func adopt(_ channel: any Channel, _ context: NIOSSLContext?) {
     if isOver { return channel.close(promise: nil) }
     self.channel = channel
@@ -68,13 +69,13 @@ final class OutgoingConnection: ChannelInboundHandler {
     } catch { fail() }
   }
 
-  /// There is no connection, or it must not be any more.
+  /// Ends the attempt as failed, with no answer from the member.
   func fail() { finish(.failed(answered: false)) }
 
   /// Gives up the attempt without counting it as a sign that the member is gone.
   func abandon() { finish(.abandoned) }
 
-  /// Ends it from this side.
+  /// Closes the connection from this side.
   func close(_ end: LossDetector.End = .here) { finish(isUp ? .ended(end) : .failed(answered: false)) }
 
   func handlerAdded(context: ChannelHandlerContext) {
@@ -125,7 +126,7 @@ final class OutgoingConnection: ChannelInboundHandler {
       fail()
     } else if case .welcome(let refusal) = frame {
       if let refusal {
-        // Who is told that it was given up wants no more of us, which is as it should be.
+        // A former member is expected to refuse the connection, so that is not an incident.
         if !toAnyManager {
           incidents.report(
             .refusedByPeer, ["peer": "\(hello.to)", "reason": "\(refusal)", "purpose": "\(hello.purpose)"])
@@ -144,7 +145,7 @@ final class OutgoingConnection: ChannelInboundHandler {
     }
   }
 
-  /// Ends it when nothing comes for so long; called anew, it begins anew.
+  /// Closes the connection unless this is called again within `limit`.
   func expectFrame(within limit: Duration) {
     timer?.cancel()
     timer = channel?.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limit)) { self.close(.silence) }

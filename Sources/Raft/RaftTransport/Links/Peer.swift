@@ -8,24 +8,24 @@ import Raft
 final class Peer {
   let id: MemberID
   let address: HostPort
-  /// `address`, or its second port after an attempt has failed.
+  /// The address that the links dial: `address`, or the same host's second port if a probe found that open.
   private(set) var dialAddress: HostPort
   private var isTryingSecondPort = false
-  /// Of an earlier group: it is told that it was given up, and nothing else.
+  /// Whether the member belongs to a group from before a recovery. It is only told that it is superseded.
   let isFormer: Bool
   let metrics: PeerMetrics
   private(set) var links: [Link] = []
-  /// What it made, by purpose. The newest counts.
+  /// The connections that the member opened, by purpose. A new one replaces the old one.
   private var incoming: [Purpose: IncomingConnection] = [:]
-  /// The address that the last one came from.
+  /// The IP address that the member's latest connection came from.
   private(set) var origin: String?
   private var loss = LossDetector()
-  /// The connection of a snapshot on its way there.
+  /// The connection of the snapshot that is being sent to the member.
   var sending: OutgoingConnection?
   var isSendingSnapshot = false
-  /// As its last `Hello` said.
+  /// Whether the member understands `PeerStatus`, according to its latest `Hello`.
   var takesStatus = false
-  /// The last transfer from there.
+  /// The task that receives the latest snapshot from the member.
   var receiving: Task<Void, Never>?
   private let lost: () -> Void
 
@@ -39,7 +39,7 @@ final class Peer {
     links = isFormer ? [Link(.control, self, core)] : [Link(.control, self, core), Link(.bulk, self, core)]
   }
 
-  /// Whether its process may be gone.
+  /// Whether the member's process may have died.
   var isSuspected: Bool { loss.isSuspicious }
 
   func start() { for link in links { link.hurry() } }
@@ -49,7 +49,7 @@ final class Peer {
   func accepted(_ connection: IncomingConnection) {
     loss.connected()
     origin = connection.channel.remoteAddress?.ipAddress
-    // It made this one because it has given up the other.
+    // The member opens a new connection only after it has abandoned the old one, so count that as closed by the peer.
     let old = incoming.updateValue(connection, forKey: connection.purpose)
     old?.close(.byPeer)
     for link in links { link.hurry() }
@@ -60,7 +60,7 @@ final class Peer {
     ended(end)
   }
 
-  /// A connection, whichever side made it.
+  /// Records the end of an established connection in either direction.
   func ended(_ end: LossDetector.End) {
     tell(loss.ended(end))
     if end == .byPeer { for link in links { link.hurry() } }
@@ -71,13 +71,13 @@ final class Peer {
     metrics.connected()
   }
 
-  /// An attempt to connect was in vain.
+  /// Records a failed attempt to connect.
   func failed(answered: Bool) {
     if answered { loss.answered() } else { tell(loss.failed()) }
   }
 
-  /// The member may have yielded its port. The links do not wait for the answer, because a firewall may drop what is
-  /// sent to the second port.
+  /// Probes the second port, where the member listens if it has yielded the default port to another program. The links
+  /// do not wait for the result, because a firewall may silently drop packets to the second port.
   func trySecondPort(of ports: OwnPort, on loop: any EventLoop) {
     guard address.port == ports.port, !isTryingSecondPort else { return }
     isTryingSecondPort = true
@@ -95,7 +95,7 @@ final class Peer {
     lost()
   }
 
-  /// Ends the connections over which it showed such a certificate. Links make theirs anew.
+  /// Closes the connections on which the member presented a distrusted certificate. The links then reconnect.
   func cut(_ isDistrusted: (NIOSSLCertificate) -> Bool) {
     let shown = { (channel: (any Channel)?) in try? channel?.pipeline.syncOperations.nioSSL_peerCertificate() }
     for connection in links.map(\.connection) + [sending] where shown(connection?.channel).map(isDistrusted) == true {
@@ -104,7 +104,7 @@ final class Peer {
     for connection in incoming.values where shown(connection.channel).map(isDistrusted) == true { connection.close() }
   }
 
-  /// Ends all connections with it, for ever.
+  /// Closes all connections with the member, and does not reconnect.
   func close() {
     let links = links
     self.links = []

@@ -1,7 +1,7 @@
 import Metrics
 import Raft
 
-/// What goes on between this member and another.
+/// The metrics of the traffic with one other member.
 struct PeerMetrics {
   private let sent: Counter
   private let sentBytes: Counter

@@ -1,18 +1,18 @@
 import DequeModule
 package import Raft
 
-/// Messages for one member that wait until its connection takes them.
+/// A bounded queue of messages that wait for one connection to a member.
 package struct SendQueue: Sendable {
   package struct Limit: Sendable {
     package var messages: Int
-    /// Of payloads, contexts and about what is around them.
+    /// The limit on the messages' approximate size in memory: payloads, contexts and a fixed overhead.
     package var bytes: Int
   }
 
   private let limit: Limit
   private var messages: Deque<Message> = []
   package private(set) var bytes = 0
-  /// Whether there is, or may be soon, a connection that takes them.
+  /// Whether the connection is up or being dialed. A closed queue accepts no messages.
   package var isOpen = false
 
   package init(limit: Limit) { self.limit = limit }
@@ -20,7 +20,8 @@ package struct SendQueue: Sendable {
   package var count: Int { messages.count }
   package var isEmpty: Bool { messages.isEmpty }
 
-  /// False when it must be dropped: there is no connection or no room. A message of any size fits into an empty queue.
+  /// Queues a message. Returns false if it must be dropped, because the queue is closed or full. An empty queue accepts
+  /// a message of any size.
   package mutating func add(_ message: Message) -> Bool {
     guard isOpen, messages.count < limit.messages, messages.isEmpty || bytes + message.queueSize <= limit.bytes else {
       return false
@@ -30,7 +31,7 @@ package struct SendQueue: Sendable {
     return true
   }
 
-  /// The next ones, up to about `limit` bytes.
+  /// Removes and returns the oldest messages, up to about `limit` bytes.
   package mutating func take(_ limit: Int) -> [Message] {
     var taken: [Message] = []
     var size = 0
@@ -54,6 +55,6 @@ package struct SendQueue: Sendable {
 }
 
 extension Message {
-  /// About what it takes in memory, in bytes.
+  /// The message's approximate size in memory, in bytes.
   var queueSize: Int { 64 + context.count + entries.reduce(0) { $0 + 32 + $1.data.count } }
 }

@@ -1,6 +1,7 @@
 import NIOCore
 
-/// Options of every connection: nothing waits to be sent together, and an end that no longer answers is noticed.
+/// The socket options of every connection: Nagle's algorithm is off, and keepalives detect a peer that has stopped
+/// answering.
 struct SocketOption {
   let option: ChannelOptions.Types.SocketOption
   let value: Int
@@ -9,8 +10,8 @@ struct SocketOption {
     [
       SocketOption(option: .init(level: .tcp, name: .tcp_nodelay), value: 1),
       SocketOption(option: .init(level: .socket, name: .so_keepalive), value: 1),
-      // tcp(7): TCP_KEEPIDLE and TCP_KEEPINTVL in seconds, TCP_USER_TIMEOUT in milliseconds; the latter also decides
-      // how many probes.
+      // tcp(7): TCP_KEEPIDLE and TCP_KEEPINTVL in seconds, then TCP_USER_TIMEOUT in milliseconds, which also bounds the
+      // number of keepalive probes.
       SocketOption(option: .init(level: .tcp, name: .init(rawValue: 4)), value: 1),
       SocketOption(option: .init(level: .tcp, name: .init(rawValue: 5)), value: 1),
       SocketOption(option: .init(level: .tcp, name: .init(rawValue: 18)), value: Int(silence / .milliseconds(1))),

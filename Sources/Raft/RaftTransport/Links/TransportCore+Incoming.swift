@@ -4,11 +4,11 @@ import NIOCore
 import NIOSSL
 import Raft
 
-// What others make.
+// Accepting and authenticating incoming connections.
 extension TransportCore {
-  /// A connection to the listener. When there are too many whose maker has not said who it is, of one source or in all,
-  /// the one that came first goes: a member says so at once. Those from an address that a member has, or came from
-  /// before, make room for none from elsewhere.
+  /// Sets up a newly accepted connection. If too many connections have not sent their `Hello`, from one source or in
+  /// total, the oldest is closed, since a real member sends it at once. Connections from a member's known addresses are
+  /// exempt from the total, so that a flood from elsewhere cannot evict them.
   func accept(_ channel: any Channel) throws {
     if isStopped { return channel.close(promise: nil) }
     let address = channel.remoteAddress?.ipAddress ?? ""
@@ -33,7 +33,7 @@ extension TransportCore {
     peers.values.contains { $0.origin == address || $0.address.host == address }
   }
 
-  /// Why the connection is not wanted; nil when it is.
+  /// Returns the reason to refuse a connection; nil to accept it.
   func refusal(of hello: Hello, _ certificate: NIOSSLCertificate?) -> Refusal? {
     if hello.version != Hello.currentVersion { return .version }
     if hello.cluster != configuration.cluster { return .cluster }
@@ -46,14 +46,15 @@ extension TransportCore {
     return nil
   }
 
-  /// Whether a manager of this cluster says that this member was given up.
+  /// Whether the `Hello` comes from a manager of this cluster whose group was founded by a recovery without this
+  /// member.
   func isSuperseded(by hello: Hello, _ certificate: NIOSSLCertificate?) -> Bool {
     guard hello.cluster == configuration.cluster, hello.founder > configuration.member.rawValue else { return false }
     guard case .mutualTLS(let certificates) = security else { return true }
     return certificate.map(certificates.isManager) ?? false
   }
 
-  /// - Returns: who made it. `refusal` has found that it is a member.
+  /// Registers an accepted connection and returns its peer. `refusal` has already checked that the sender is a member.
   func accepted(_ connection: IncomingConnection, from member: MemberID) -> Peer? {
     let peer = peers[member]
     peer?.accepted(connection)
@@ -65,8 +66,8 @@ extension TransportCore {
     if let peer = connection.peer, peers[peer.id] === peer { peer.ended(connection, end) }
   }
 
-  /// Whether its sender may send it here, over a connection for that purpose. What is forwarded keeps the member it
-  /// came from.
+  /// Whether `sender` may send this message to this member over a connection for `purpose`. A forwarded request keeps
+  /// its original sender, so its `from` may be any member.
   func isAdmissible(_ message: Message, from sender: MemberID, _ purpose: Purpose) -> Bool {
     guard message.to == configuration.member, Purpose(of: message) == purpose else { return false }
     switch message.kind {

@@ -2,7 +2,7 @@ import ClusterModel
 import NIOCore
 import Raft
 
-// What members tell and ask each other beside Raft's messages.
+// The exchanges outside the Raft protocol: status reports, and the contacts that end the `ElectionHold`.
 extension TransportCore {
   /// Sends this member's status now and once a second, until the transport stops.
   func keepSendingStatus() {
@@ -15,7 +15,8 @@ extension TransportCore {
     loop.assumeIsolated().scheduleTask(in: .seconds(1)) { self.keepSendingStatus() }
   }
 
-  /// A connection with some member is up.
+  /// Called when a connection with any member is up. The first call redials the members that are not connected, and
+  /// starts the time limit of the `ElectionHold`.
   func madeContact() {
     guard !electionHold.hasBegun else { return }
     let silent = peers.values.filter { !$0.isFormer && $0.links.first?.isConnected != true }

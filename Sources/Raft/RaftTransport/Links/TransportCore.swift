@@ -5,7 +5,8 @@ import NIOPosix
 import NIOSSL
 import Raft
 
-/// The connections of a transport. Used on its event loop only; what others leave for it is in `outbox`.
+/// The peers and connections of a `NetworkTransport`. Used on its event loop only; other threads pass messages in
+/// through `outbox`.
 final class TransportCore {
   let loop: any EventLoop
   let configuration: TransportConfiguration
@@ -14,9 +15,9 @@ final class TransportCore {
   weak var user: (any RaftTransportUser)?
   var random = SystemRandomNumberGenerator()
   var peers: [MemberID: Peer] = [:]
-  /// All that others made, also those whose `Hello` has not come yet.
+  /// All incoming connections, including those whose `Hello` has not arrived.
   var incoming: [ObjectIdentifier: IncomingConnection] = [:]
-  /// Transfers of snapshots in both directions.
+  /// The running snapshot transfers, in both directions.
   var transfers: [Int: Task<Void, Never>] = [:]
   var transferCount = 0
   var electionHold = ElectionHold()
@@ -28,7 +29,7 @@ final class TransportCore {
   var limits: TransportLimits { configuration.limits }
   var now: Duration { .nanoseconds(Int64(NIODeadline.now().uptimeNanoseconds)) }
 
-  /// - Throws: what BoringSSL says of the certificates.
+  /// - Throws: BoringSSL's error if the certificates cannot be used.
   init(_ configuration: TransportConfiguration, _ loop: any EventLoop, _ outbox: Outbox, _ incidents: Incidents) throws
   {
     self.configuration = configuration
@@ -40,8 +41,8 @@ final class TransportCore {
     try setSecurity(configuration.security)
   }
 
-  /// For connections made from now on. Those there are go on, unless an authority counts no more: whom it vouched for
-  /// has to show another certificate then, and all connections are made anew.
+  /// Sets the certificates for new connections. Existing connections stay, unless a root is no longer trusted: then all
+  /// of them are closed, so that every peer must authenticate again.
   func setSecurity(_ new: TransportSecurity) throws {
     let old = security
     if case .mutualTLS(let certificates) = new {
@@ -53,7 +54,7 @@ final class TransportCore {
     for peer in peers.values { peer.cut { _ in true } }
   }
 
-  /// Ends connections whose other end showed a certificate that speaks for its member no more.
+  /// Closes the connections whose peer presented a certificate that no longer identifies that member.
   func cutUntrusted() {
     guard case .mutualTLS(let certificates) = security else { return }
     for peer in peers.values where !peer.isFormer { peer.cut { certificates.member($0) != peer.id } }
@@ -76,7 +77,7 @@ final class TransportCore {
     outbox.remove(peer.id)
   }
 
-  /// Sends what was left in the outbox.
+  /// Sends the messages in the outbox, and reports those that were dropped.
   func drain() {
     let leftovers = outbox.begin()
     for (member, count) in leftovers.dropped {
@@ -112,7 +113,7 @@ final class TransportCore {
     for option in SocketOption.all(silence: limits.silence) {
       bootstrap = bootstrap.channelOption(option.option, value: option.value)
     }
-    // Names take a thread and more time; most addresses are none.
+    // Connect to an IP literal directly, as most addresses are. Resolving a name takes another thread and more time.
     let literal = try? SocketAddress(ipAddress: address.host, port: address.port)
     let connected = literal.map(bootstrap.connect(to:)) ?? bootstrap.connect(host: address.host, port: address.port)
     connected.assumeIsolated().whenComplete { result in
@@ -123,9 +124,9 @@ final class TransportCore {
     }
   }
 
-  // MARK: The end
+  // MARK: Shutdown
 
-  /// Takes nothing more on. Completes once what was queued is with the kernel.
+  /// Stops accepting connections and transfers. The future completes once the kernel has the queued messages.
   func stop() -> EventLoopFuture<Void> {
     if isStopped { return loop.makeSucceededVoidFuture() }
     let leftovers = outbox.begin()
@@ -134,7 +135,7 @@ final class TransportCore {
     return EventLoopFuture.andAllComplete(peers.values.flatMap { $0.links.compactMap { $0.flush() } }, on: loop)
   }
 
-  /// Ends all connections. What is left are transfers, which end by that.
+  /// Closes all connections and cancels the snapshot transfers. Returns their tasks, for the caller to await.
   func close() -> [Task<Void, Never>] {
     isStopped = true
     for peer in peers.values { remove(peer) }

@@ -1,9 +1,12 @@
 import Raft
 
-/// How a snapshot goes over a connection: offer, answer with the first missing chunk, chunks, an acknowledgement for
-/// each, end.
+/// The protocol of a snapshot connection:
+/// 1. The sender sends an `offer`.
+/// 2. The receiver's `answer` refuses it, or names the first missing chunk, so that an interrupted transfer resumes.
+/// 3. The sender sends the chunks in order, with at most `window` of them not yet acknowledged as `stored`.
+/// 4. The receiver hands the complete snapshot to its member, and sends `end`.
 enum SnapshotTransfer {
-  /// - Throws: why it did not arrive.
+  /// - Throws: the reason why the transfer failed.
   static func send(
     _ message: Message, _ offer: SnapshotOffer, from user: any RaftTransportUser, window: Int,
     over wire: consuming SnapshotWire
@@ -26,7 +29,7 @@ enum SnapshotTransfer {
     guard case .end = try await wire.next() else { throw TransferFailure.disorder }
   }
 
-  /// - Throws: why it did not arrive; `TransferFailure.disorder` is the sender's fault.
+  /// - Throws: the reason why the transfer failed; `TransferFailure.disorder` if the sender broke the protocol.
   static func receive(
     from member: MemberID, as receiver: MemberID, for user: any RaftTransportUser, over wire: consuming SnapshotWire
   ) async throws {

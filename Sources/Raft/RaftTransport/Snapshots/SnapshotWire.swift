@@ -1,6 +1,6 @@
 import NIOCore
 
-/// One end of a connection for a snapshot.
+/// One end of a snapshot connection, with an async interface.
 struct SnapshotWire {
   let channel: any Channel
   private var frames: AsyncStream<Frame>.Iterator
@@ -10,25 +10,25 @@ struct SnapshotWire {
     self.frames = frames.makeAsyncIterator()
   }
 
-  /// Returns when it is with the kernel.
+  /// Sends a frame, and returns once the kernel has it.
   func send(_ frame: Frame) async throws {
     var buffer = ByteBuffer()
     try frame.write(to: &buffer)
     try await channel.writeAndFlush(buffer).get()
   }
 
-  /// - Throws: `TransferFailure.connection` when there is none any more.
+  /// - Throws: `TransferFailure.connection` if the connection has ended.
   mutating func next() async throws -> Frame {
     guard let frame = await frames.next(isolation: nil) else { throw TransferFailure.connection }
     return frame
   }
 }
 
-/// Why a snapshot did not arrive.
+/// The reason why a snapshot transfer failed.
 enum TransferFailure: Error {
   case connection
-  /// The receiver does not want it.
+  /// The receiver refused the offer.
   case refused
-  /// Something else came than what the protocol has.
+  /// The other side sent a frame that the protocol does not allow at that point.
   case disorder
 }

@@ -3,7 +3,7 @@ import NIOCore
 import Raft
 
 extension TransportCore {
-  /// Starts what a `.snapshot` message asks for. One at a time to each member.
+  /// Starts the transfer that a `.snapshot` message asks for. It fails at once if one to that member is running.
   func sendSnapshot(_ message: Message) {
     guard let user else { return }
     guard !isStopped, let peer = peers[message.to], !peer.isSendingSnapshot else {
@@ -66,7 +66,7 @@ extension TransportCore {
         connection = nil
         peer.sending = nil
         continuation.finish()
-        // After it succeeded, this does nothing.
+        // Failing the promise does nothing if it has already succeeded.
         if case .ended(let end) = ending { peer.ended(end) } else { promise.fail(TransferFailure.connection) }
       })
     let made = self.connection(to: peer, .snapshot, limit: limits.handshake, callbacks)
@@ -76,7 +76,8 @@ extension TransportCore {
     return promise.futureResult
   }
 
-  /// Begins once an earlier transfer from the same member has ended, which the newer one shows to be broken.
+  /// Receives a snapshot. Any earlier transfer from the same member is cancelled and awaited first, because the new
+  /// connection shows that the sender has abandoned it.
   func receiveSnapshot(_ frames: AsyncStream<Frame>, from peer: Peer, _ channel: any Channel) {
     let (member, receiver) = (peer.id, configuration.member)
     let earlier = peer.receiving
@@ -92,7 +93,7 @@ extension TransportCore {
       } catch {
         incidents.report(.snapshotFailed, ["peer": "\(member)", "reason": "\(error)"])
       }
-      // The sender closes it as a rule; this side only after an error, or when nothing more may come.
+      // Usually the sender has closed the connection by now. This covers errors, and a sender that keeps it open.
       try? await channel.close().get()
     }
   }

@@ -4,8 +4,8 @@ import Raft
 import SwiftProtobuf
 
 extension Frame {
-  /// Of what follows the length. Payloads are copied once, out of the buffer.
-  /// - Throws: `.unknown` when only this frame must be left out; else nothing from this sender can be trusted.
+  /// Decodes a frame from the bytes after its length prefix. Payloads are copied once, out of the buffer.
+  /// - Throws: `.unknown` if only this frame must be skipped. After any other error, close the connection.
   package init(_ bytes: ByteBuffer) throws(FrameError) {
     var bytes = bytes
     guard let length = bytes.readInteger(as: UInt32.self), length <= FrameLimits.head,
@@ -41,7 +41,7 @@ extension Frame {
     case .stored(let stored): self = .stored(try Self.number(stored.number))
     case .end: self = .end
     case .status(let status):
-      // Bounded, so that no arithmetic on it overflows.
+      // Clamp the time, so that arithmetic on it cannot overflow.
       let time = Timestamp(nanosecondsSinceEpoch: min(max(0, status.time), .max / 8 * 7))
       self = .status(PeerStatus(time: time, leader: MemberID(rawValue: status.leader)))
     case nil: throw .unknown
@@ -60,7 +60,7 @@ extension Frame {
     return .offer(message, SnapshotOffer(metadata: metadata, size: Int(wire.size), chunkSize: Int(wire.chunkSize)))
   }
 
-  /// Of a chunk.
+  /// Validates a chunk number.
   private static func number(_ wire: UInt64) throws(FrameError) -> Int {
     guard wire <= UInt64(FrameLimits.snapshot) else { throw .beyondLimits }
     return Int(wire)
@@ -88,7 +88,7 @@ extension Raft.Message {
     guard kind == .append || kind == .propose, wire.entryKinds.count == count, wire.entrySizes.count == count else {
       throw .malformed
     }
-    // Before anything is allocated: sizes that do not add up are not worth it.
+    // Check that the sizes add up before allocating anything for them.
     guard wire.entrySizes.reduce(UInt64(0), { $0 + UInt64($1) }) == UInt64(payload.readableBytes) else {
       throw .malformed
     }

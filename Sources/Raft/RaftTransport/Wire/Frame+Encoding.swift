@@ -4,8 +4,8 @@ import Raft
 import SwiftProtobuf
 
 extension Frame {
-  /// Appends the frame. Payloads are copied once, into the buffer.
-  /// - Throws: when no receiver would take it; nothing is appended then.
+  /// Appends the encoded frame. Payloads are copied once, into the buffer.
+  /// - Throws: if the frame is malformed or exceeds `FrameLimits`; nothing is appended then.
   package func write(to buffer: inout ByteBuffer) throws(FrameError) {
     let head: [UInt8]
     do { head = try wire().serializedBytes() } catch { throw .malformed }
@@ -65,7 +65,7 @@ extension Frame {
 
 extension Warren_Raft_V1_Message {
   init(_ message: Raft.Message) throws(FrameError) {
-    // The numbers are the same: a test says so.
+    // Both enums have the same raw values, which a test checks.
     guard !message.kind.isLocal, let kind = Warren_Raft_V1_Kind(rawValue: Int(message.kind.rawValue)) else {
       throw .malformed
     }
@@ -96,8 +96,8 @@ extension Warren_Raft_V1_Message {
 }
 
 extension Raft.Message {
-  /// What the index of an entry follows from: an append's count on from the position before them, a proposal's have
-  /// none yet.
+  /// Returns the index of the entry at `offset`, which is not sent. An append's entries follow its `index`, and a
+  /// proposal's entries have no index yet.
   func entryIndex(_ offset: Int) -> LogIndex { kind == .append ? index &+ UInt64(offset) &+ 1 : 0 }
 }
 

@@ -1,28 +1,29 @@
 package import ClusterModel
 package import Raft
 
-/// What one member sends another over a connection. `api/proto/raft_transport.proto` says how it looks there.
+/// One unit of the protocol between members. `api/proto/raft_transport.proto` defines its wire format.
 package enum Frame: Hashable, Sendable {
   case hello(Hello)
-  /// The answer to `hello`: nil when the connection may be used.
+  /// The answer to `hello`: nil accepts the connection.
   case welcome(Refusal?)
   case message(Message)
-  /// The `.snapshot` message, and what follows if it is wanted.
+  /// A `.snapshot` message, and the description of the snapshot whose chunks follow if the receiver accepts it.
   case offer(Message, SnapshotOffer)
-  /// The first chunk that is missing there; nil when the snapshot is not wanted.
+  /// The answer to `offer`: the first chunk that the receiver lacks, or nil to refuse the snapshot.
   case answer(firstChunk: Int?)
   case chunk(Int, [UInt8])
   case stored(Int)
-  /// The receiver has all of it and took it.
+  /// The receiver has stored all chunks and handed the snapshot to its member.
   case end
   case status(PeerStatus)
 }
 
-/// What a member tells every other one once a second. In Raft, followers never hear from each other.
+/// The status that each member sends to every other once a second. It exists because Raft's own messages never pass
+/// between followers.
 package struct PeerStatus: Hashable, Sendable {
-  /// By the sender's clock.
+  /// The time on the sender's clock.
   package var time: Timestamp
-  /// `.none` when the sender knows of no leader.
+  /// The sender's leader; `.none` if it knows of none.
   package var leader: MemberID
 }
 
@@ -32,28 +33,28 @@ package struct Hello: Hashable, Sendable {
   package var from: MemberID
   package var to: MemberID
   package var purpose: Purpose
-  /// Where others reach the sender; nil when it does not say.
+  /// The sender's advertised address, if it has one.
   package var address: HostPort?
-  /// The member that the sender's group began with; 0 for the first group.
+  /// The ID of the first member of the sender's group; 0 if the cluster was never recovered.
   package var founder: UInt64 = 0
-  /// False for versions that do not know `PeerStatus`.
+  /// Whether the sender understands `PeerStatus`; false for older versions.
   package var takesStatus = false
 
-  /// Changes when members of another version could not be talked to.
+  /// The protocol version. Change it only for incompatible changes: members refuse any other version.
   package static let currentVersion: UInt32 = 1
 }
 
-/// What a connection is for.
+/// The class of traffic that a connection carries.
 package enum Purpose: Int, Sendable, CaseIterable {
-  /// What is small and must not wait.
+  /// Small messages that must not wait behind data, such as heartbeats, votes and acknowledgements.
   case control = 1
-  /// Appends and forwarded proposals. All appends, also empty ones: the order of a leader's appends says where the
-  /// follower's log ends.
+  /// Appends and forwarded proposals. Empty appends go here too, because a follower rejects an append that has
+  /// overtaken the one before it.
   case bulk = 2
-  /// One snapshot.
+  /// The transfer of one snapshot.
   case snapshot = 3
 
-  /// How a message travels; nil for what never leaves a member.
+  /// Picks the connection for a message; nil for local messages, which are never sent.
   package init?(of message: Message) {
     switch message.kind {
     case .append, .propose: self = .bulk
@@ -64,17 +65,17 @@ package enum Purpose: Int, Sendable, CaseIterable {
   }
 }
 
-/// Why a member does not want a connection.
+/// The reason why a member refuses a connection.
 package enum Refusal: Int, Error, Sendable, CaseIterable {
   case version = 1
   case cluster = 2
   /// The connection was meant for another member.
   case receiver = 3
-  /// Whoever made it is no member.
+  /// The sender is not a known member.
   case sender = 4
-  /// The certificate speaks for somebody else.
+  /// The certificate does not identify the sender that the `Hello` names.
   case certificate = 5
   case purpose = 6
-  /// Whoever made it is of a group of managers that was given up.
+  /// The sender belongs to a group of managers that a recovery has replaced.
   case superseded = 7
 }

@@ -1,27 +1,27 @@
-/// Why bytes are no frame, or a frame cannot become bytes.
+/// The reason why a frame cannot be decoded or encoded.
 package enum FrameError: Error, Hashable {
   case tooLarge
   case malformed
   /// Well-formed, but of a kind that this version does not know.
   case unknown
-  /// A number that no log reaches, or too many of something.
+  /// A number or a count exceeds `FrameLimits`.
   case beyondLimits
 }
 
-/// What is taken for a frame at most.
+/// The limits on a frame and its fields.
 package enum FrameLimits {
-  /// In bytes. Four times the largest append that a leader makes.
+  /// The limit on a whole frame in bytes, several times the largest append that a leader sends.
   package static let frame = 16 << 20
-  /// Of the protobuf part, in bytes.
+  /// The limit on a frame's protobuf part, in bytes.
   package static let head = 2 << 20
-  /// Before it is known who is there.
+  /// The limit on a frame until the handshake is complete, in bytes.
   package static let hello = 1024
   package static let entries = 1 << 17
   package static let context = 4096
-  /// Of each list of members.
+  /// The limit on each member list in a snapshot's configuration.
   package static let members = 1024
   package static let chunk = 8 << 20
   package static let snapshot = 1 << 40
-  /// No real term or index comes near.
+  /// The bound on terms, indexes and member IDs. No real value comes near it.
   package static let number: UInt64 = 1 << 62
 }

@@ -1,8 +1,8 @@
 package import NIOCore
 
-/// Finds the frames in what comes over a connection. Holds at most one incomplete frame.
+/// Splits a connection's byte stream into frames. Buffers at most one incomplete frame.
 package struct FrameSplitter {
-  /// Of what is accepted, in bytes.
+  /// The size of the largest frame accepted, in bytes.
   package var limit: Int
   private var buffer = ByteBuffer()
 
@@ -12,8 +12,8 @@ package struct FrameSplitter {
     if buffer.readableBytes == 0 { buffer = bytes } else { buffer.writeImmutableBuffer(bytes) }
   }
 
-  /// The next frame without its length; nil while it is incomplete.
-  /// - Throws: `.tooLarge`. Nothing after that can be told apart.
+  /// Returns the next frame without its length prefix; nil while it is incomplete.
+  /// - Throws: `.tooLarge`. The rest of the stream cannot be split then.
   package mutating func next() throws(FrameError) -> ByteBuffer? {
     guard let length = buffer.getInteger(at: buffer.readerIndex, as: UInt32.self) else { return nil }
     guard length <= limit else { throw .tooLarge }
@@ -26,8 +26,8 @@ package struct FrameSplitter {
     return buffer.readSlice(length: Int(length))
   }
 
-  /// Nil when more bytes are needed.
-  /// - Throws: `.unknown` for a frame that was left out; anything else means that the connection must end.
+  /// Decodes the next frame; nil if more bytes are needed.
+  /// - Throws: `.unknown` for a frame that was skipped. After any other error, close the connection.
   mutating func nextFrame() throws(FrameError) -> Frame? {
     guard let bytes = try next() else { return nil }
     return try Frame(bytes)
