@@ -1,28 +1,29 @@
 import Raft
 
-/// Messages of a leader that say nothing but how far the log is committed.
+/// Holds back commit notices: the leader's empty appends, which only carry a new commit index.
 ///
-/// They would be half of all messages, one and its answer for each entry and member. Whoever writes one entry after the
-/// other has the next one on its way within milliseconds, and every message with entries says the same: so a notice
-/// waits for one, at most until the next tick. It leaves at once when somebody at the member waits: who proposed an
-/// entry there, or whoever the state machine knows of.
+/// Sent at once, they and their responses would be half of all messages. Under steady writes the next append follows
+/// within milliseconds and carries the same commit index, so a notice is held until that append replaces it, or until
+/// the next tick. It is sent at once if a caller on the follower waits for it: because the follower forwarded the
+/// proposal, or because the state machine marked the entry as urgent.
 struct CommitNotices {
   private var kept: [MemberID: Message] = [:]
-  /// Up to where the log has what callers of these members proposed.
+  /// For each member, the index of the last entry that it forwarded and does not yet know to be committed.
   private var awaited: [MemberID: LogIndex] = [:]
 
-  /// An entry up to this one was proposed by a caller of the member.
+  /// Records that a caller on `member` waits for the entries up to `index` to commit.
   mutating func expect(_ index: LogIndex, for member: MemberID) { awaited[member] = max(awaited[member] ?? 0, index) }
 
-  /// Takes messages one by one, in the order in which the node makes them, and passes on what is to be sent now.
+  /// Adds a message to `outbox`, or holds it back if it is a notice. Call it in the order in which Raft made the
+  /// messages.
   mutating func pass(_ message: Message, to outbox: inout [Message]) {
     let earlier = kept.removeValue(forKey: message.to)
     guard message.kind == .append else {
-      // It may rest on what was kept, as the answer to a read does.
+      // Send the held notice first, because this message may depend on it, as a ReadIndex response does.
       if let earlier { outbox.append(earlier) }
       return outbox.append(message)
     }
-    // Whatever becomes of it, it says at least what the earlier notice did.
+    // This append replaces the held notice, because its commit index is at least as high.
     let last = awaited[message.to]
     if let last, last <= message.commit { awaited[message.to] = nil }
     if message.entries.isEmpty, last == nil {
@@ -32,7 +33,7 @@ struct CommitNotices {
     }
   }
 
-  /// What has waited long enough.
+  /// Removes and returns all held notices.
   mutating func release() -> [Message] {
     defer { kept = [:] }
     return Array(kept.values)

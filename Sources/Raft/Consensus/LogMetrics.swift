@@ -2,7 +2,7 @@ import ClusterModel
 import Metrics
 import Raft
 
-/// How the log is doing. Entries by batches is how many writes share a sync.
+/// The metrics of the replicated log. Entries divided by batches gives the number of writes that share one sync.
 struct LogMetrics: Sendable {
   private let entries = Counter(label: "warren_log_entries_total")
   private let batches = Counter(label: "warren_log_batches_total")
@@ -25,8 +25,7 @@ struct LogMetrics: Sendable {
     if state.leader != .none { leaderChanges.increment() }
   }
 
-  /// It makes no sense to this member; what it says is not in the log, as it may come from anybody who has a
-  /// certificate.
+  /// Counts a message that Raft rejected. Its content is not logged, because any holder of a certificate can send one.
   func refused(_ message: Message) { refusedMessages.increment() }
 
   func wrote(entries count: Int, in duration: Duration) {
@@ -35,14 +34,15 @@ struct LogMetrics: Sendable {
     write.recordNanoseconds(duration.nanoseconds)
   }
 
-  /// From being proposed to being durable and applied.
+  /// Records a successful proposal, and the time from proposing it until it was durable and applied.
   func stored(in duration: Duration) {
     stored.increment()
     commit.recordNanoseconds(duration.nanoseconds)
   }
 
   func failed(with error: any Error) {
-    // What the log itself refuses is a `WarrenError`; the rest is the state machine's word that the state had moved on.
+    // The log's own errors are `WarrenError`s. Any other error is the state machine's rejection of a conflicting
+    // command.
     if error is WarrenError { refused.increment() } else { outrun.increment() }
   }
 

@@ -1,13 +1,14 @@
 import Raft
 
-/// What is around a command in the log: who proposed it, so that it can be recognised when it comes again.
+/// The header around a command in the log. It identifies the proposal, so that `SessionTable` can detect duplicates.
 ///
-/// Two bytes that no protobuf message begins with, then three numbers of 8 bytes, then the command. Commands written
-/// before logs were replicated have no envelope.
+/// The encoding is two bytes that no protobuf message starts with, three numbers of 8 bytes, then the command. Commands
+/// written before logs were replicated have no envelope.
 struct ProposalEnvelope: Sendable, Equatable {
   var session: UInt64
   var sequence: UInt64
-  /// The lowest number of this session that may still come, or come again.
+  /// The session's lowest sequence number that is still pending. Proposals below it are finished, and never applied
+  /// again.
   var floor: UInt64
   var command: [UInt8]
 
@@ -20,7 +21,7 @@ struct ProposalEnvelope: Sendable, Equatable {
 }
 
 extension ProposalEnvelope {
-  /// Nil when it is a bare command.
+  /// Decodes an envelope; nil for a command that has none.
   init?(_ data: [UInt8]) {
     guard data.starts(with: Self.mark) else { return nil }
     var numbers = NumberReader(data[Self.mark.count...])
@@ -30,7 +31,7 @@ extension ProposalEnvelope {
 }
 
 extension Entry {
-  /// Around the command, or in the change of members.
+  /// The entry's envelope, which is around its command or in its membership change's context.
   var envelope: ProposalEnvelope? {
     kind == .command
       ? ProposalEnvelope(data) : (try? ConfigurationChange(encoded: data)).flatMap { ProposalEnvelope($0.context) }

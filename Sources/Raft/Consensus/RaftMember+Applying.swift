@@ -6,11 +6,13 @@ import Raft
 import RaftStorage
 import RaftTransport
 
-// What happens on the apply thread, or where what is brief to apply was found to be committed.
+// Applying committed entries and taking snapshots. This runs on the apply thread, except that a small batch is applied
+// inline by the thread that saw it commit.
 extension RaftMember {
-  /// Applies what is committed, answers its proposers, and goes on if more came in meanwhile.
-  /// - Parameter ifBrief: else leaves it to the apply thread. Since it was found to be brief, another thread may have
-  ///   added a change of members, which waits for the write thread: that may be this one.
+  /// Applies the queued jobs, answers their proposers, and schedules another batch if more were queued meanwhile.
+  /// - Parameter ifBrief: set for an inline call, which defers to the apply thread unless the batch is still small.
+  ///   Another thread may have queued a membership change since the check. Applying that waits for the write thread,
+  ///   which could be the calling thread.
   func applyBatch(ifBrief: Bool = false) {
     let jobs: [ApplyJob]? = state.withLockedValue { state in
       if ifBrief, !state.isBriefToApply {
@@ -39,7 +41,7 @@ extension RaftMember {
     } catch {
       return fail(error)
     }
-    // Before another thread may apply: the picture is of exactly what is applied.
+    // Do this before another thread may apply, so that the snapshot covers exactly the applied entries.
     startSnapshotIfDue()
     let more = change { state in
       state.isApplying = !state.applies.isEmpty
@@ -50,7 +52,7 @@ extension RaftMember {
 
   private func apply(_ handedOut: [Entry], then messages: [Message]) throws {
     if handedOut.isEmpty { return }
-    // Older than a snapshot that was taken in meanwhile: the members are those of the snapshot by now.
+    // Skip entries that a snapshot received meanwhile covers. Raft already uses that snapshot's configuration.
     let covered = state.withLockedValue { max($0.applied, $0.node.log.firstIndex - 1) }
     let entries = handedOut.drop { $0.index <= covered }
     if let last = entries.last, entries.contains(where: { $0.kind != .command }) { try makeDurable(commit: last.index) }
@@ -69,15 +71,16 @@ extension RaftMember {
         metrics.applied(last.index)
       }
       for message in messages { try? state.node.step(message) }
-      // Without this member the others could need those that a change has removed, as long as they do not know of it.
+      // Announce a committed membership change at once. If this leader died first, the followers could still need the
+      // removed members for a quorum.
       if applied.isUrgent || !applied.changes.isEmpty { state.outbox += state.notices.release() }
     }
-    // Left alone, it has nobody to wait for.
+    // If the change left this member alone, it need not wait for an election timeout.
     if !applied.changes.isEmpty, !startTicking() { change { $0.node.campaign() } }
   }
 
-  /// Before a change of members takes effect it must be known, also after a crash, that it does: this member might
-  /// count by the old ones.
+  /// Stores the commit index before a membership change takes effect. Otherwise, after a crash, this member could count
+  /// quorums by the old configuration. Retries while the disk is full.
   private func makeDurable(commit: LogIndex) throws {
     while true {
       do {
@@ -91,7 +94,7 @@ extension RaftMember {
         }
       } catch let error as WarrenError where error.code == .resourceExhausted {
         logger.warning("raft.members.postponed", metadata: ["reason": "\(error)"])
-        // The thread has nothing else to do: what follows must not be applied before.
+        // Blocking the thread costs nothing: no later entry may be applied before this one.
         _ = DispatchSemaphore(value: 0).wait(timeout: .now() + Self.diskRetry)
       }
     }
@@ -99,12 +102,12 @@ extension RaftMember {
 
   private func take(_ change: SessionStateMachine.MemberChange, _ state: inout State) {
     do throws(RaftError) {
-      // A later snapshot may have come meanwhile, and the node has its members. Those as of `applied` count again if
-      // there is no room for it.
+      // If a later snapshot has arrived, Raft already uses its configuration. Still track the configuration as of
+      // `applied`, because `fallBack` returns to it if the disk has no room for that snapshot.
       let isCovered = change.index < state.node.log.firstIndex
       state.configuration =
         try isCovered ? state.configuration.followed(by: change.change) : state.node.apply(change.change)
-      // A new member takes no snapshot from before it was one.
+      // A new member rejects a snapshot whose configuration omits it, so take a new one.
       state.snapshots.force()
       let list = { (members: MemberSet) in members.map { "\($0)" }.joined(separator: ",") }
       logger.notice(
@@ -137,13 +140,13 @@ extension RaftMember {
     }
   }
 
-  // MARK: Snapshots of the own state
+  // MARK: Taking snapshots
 
-  /// Taken here, so that the picture is of exactly the applied entries. Encoding happens elsewhere; the parts are
-  /// stored between batches.
+  /// Starts a snapshot if one is due. The state is captured here, so that it matches the applied index exactly. The
+  /// snapshot thread encodes it, and its chunks are stored between batches of entries.
   private func startSnapshotIfDue() {
     let info: LogSnapshotInfo? = state.withLockedValue { state in
-      // Its transfer broke off, and the log has caught up by entries: nobody will offer it again.
+      // Forget an interrupted transfer that the log has overtaken by appends. No leader will offer that snapshot again.
       if let incoming = state.incoming, !incoming.isTaken, incoming.offer.metadata.index <= state.applied {
         state.incoming = nil
       }
@@ -167,7 +170,7 @@ extension RaftMember {
         let chunk = Array(data[info.range(ofChunk: number)])
         try onWriteThread { try $0.writeSnapshotChunk(number, chunk, of: info) }
       }
-      // Meanwhile a newer one may have come from the leader.
+      // A newer snapshot may have arrived from the leader meanwhile.
       let isNewest = try onWriteThread { storage in
         guard info.index > storage.snapshot.index else { return false }
         try storage.adoptSnapshot(info)
@@ -176,7 +179,8 @@ extension RaftMember {
       change { state in
         if isNewest { compact(behind: info, &state) }
         state.snapshots.finished(stored: data.count)
-        // The next one may be due already, and nothing more be written after which it would be taken.
+        // Queue an empty job to check whether the next snapshot is already due, since no further write may trigger
+        // that.
         state.applies.append(.entries([], then: []))
       }
       removeStaleChunks()
@@ -184,7 +188,7 @@ extension RaftMember {
       logger.info("log.compacted", metadata: ["index": "\(info.index)", "bytes": "\(data.count)"])
     } catch let error as WarrenError where error.code == .resourceExhausted || error.code == .cancelled {
       logger.warning("log.compaction.postponed", metadata: ["reason": "\(error)"])
-      // What of it was written would take the room from the log.
+      // Free the chunks already written, because the log needs the space.
       removeStaleChunks()
       state.withLockedValue { $0.snapshots.finished(stored: nil) }
     } catch {
@@ -192,7 +196,7 @@ extension RaftMember {
     }
   }
 
-  /// What members that are a little behind still need stays in memory.
+  /// Compacts the in-memory log after a snapshot, but keeps a tail of entries for followers that are slightly behind.
   private func compact(behind info: LogSnapshotInfo, _ state: inout State) {
     let trailing =
       state.isAlone
@@ -203,7 +207,7 @@ extension RaftMember {
     }
   }
 
-  /// All that belong neither to the newest snapshot nor to one on its way.
+  /// Removes all chunks that belong neither to the newest snapshot nor to one that is being sent or received.
   func removeStaleChunks() {
     do {
       var found = true
@@ -216,7 +220,7 @@ extension RaftMember {
         }
       }
     } catch let error as WarrenError where error.code == .resourceExhausted || error.code == .cancelled {
-      // They go with the next snapshot's.
+      // The remaining chunks are removed after the next snapshot.
     } catch {
       fail(error)
     }

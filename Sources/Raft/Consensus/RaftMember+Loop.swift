@@ -6,10 +6,11 @@ import Raft
 import RaftStorage
 import RaftTransport
 
-// The node is changed in one place at a time; what it asks for is handed to the threads and the transport in the order
-// it asked.
+// The Ready loop. The `RawNode` is changed only under the state's lock, and its output is handed to the threads and the
+// transport in the order in which it was produced.
 extension RaftMember {
-  /// Changes the state and sees to what follows from it.
+  /// Runs `body` under the state's lock, then processes Raft's output: sends messages, schedules writes and applies,
+  /// and resumes waiting callers.
   func change<Result>(_ body: (inout State) throws -> Result) rethrows -> Result {
     let (result, answers, writes, appliesHere) = try state.withLockedValue { state in
       let result = try body(&state)
@@ -21,14 +22,14 @@ extension RaftMember {
       defer { (state.answers, state.isWriteDue) = ([], false) }
       return (result, state.answers, state.isWriteDue, appliesHere)
     }
-    // Out here: the first that the thread does is to ask for the state.
+    // Wake the write thread only after unlocking, because it takes the lock first thing.
     if writes { writeThread.async { self.writeBatch() } }
     for answer in answers { answer() }
     if appliesHere { applyBatch(ifBrief: true) }
     return result
   }
 
-  /// Takes out what the node wants done and hands it on.
+  /// Drains the node's `Ready`s, and queues or sends what they ask for.
   private func carryOut(_ state: inout State) {
     while state.end == nil, state.node.hasReady {
       let ready = state.node.ready()
@@ -41,7 +42,7 @@ extension RaftMember {
       state.applyAt = ready.entries.isEmpty ? state.now : state.now + 1
     }
     if !state.outbox.isEmpty {
-      // In here, so that messages leave in the order in which the node made them.
+      // Send under the lock, so that messages leave in the order in which the node produced them.
       if state.end == nil { state.transport?.send(state.outbox) }
       state.outbox = []
     }
@@ -55,14 +56,15 @@ extension RaftMember {
     logger.debug(
       "raft.role",
       metadata: ["role": "\(soft.role)", "leader": "\(soft.leader)", "term": "\(state.node.hardState.term)"])
-    // It may have led alone, and does not any more.
+    // A single-voter leader does not tick, and this member may just have stopped being one.
     if !state.isTicking { state.answers.append { self.startTicking() } }
     if soft.leader == .none { return }
     state.campaign = nil
     askAgain(&state)
   }
 
-  /// To others at once, but for what speaks for a term that is not on the disk yet.
+  /// Steps the messages for this member, and queues the others for sending. A message whose term is not durable yet is
+  /// held until it is (`Message.isBoundToTerm`).
   func deliver(_ messages: [Message], _ state: inout State) {
     for message in messages {
       if message.to == state.node.id {
@@ -76,7 +78,7 @@ extension RaftMember {
   }
 
   private func enqueue(_ ready: Ready, _ state: inout State) {
-    // The commit index alone is not worth a write: it is learned again, and goes along with the next one.
+    // A new commit index alone is not worth a write. It can be learned again, and is stored with the next hard state.
     let hardState = ready.mustSync || ready.snapshot != nil ? state.node.hardState : nil
     if hardState == nil, ready.entries.isEmpty, state.writes.isEmpty, !state.isWriting {
       return deliver(ready.messagesAfterAppend, &state)
@@ -105,7 +107,8 @@ extension RaftMember {
   private func releaseReads(_ state: inout State) {
     let applied = state.applied
     if state.isDiskFull, state.isAlone {
-      // It cannot begin a term to lead in, and need not: nobody else has acknowledged anything.
+      // With a full disk, a single member cannot start a term to confirm reads in. It need not: no other member can
+      // have acknowledged a write.
       let committed = state.node.log.committed
       state.confirmedReads += state.reads.values.map { (committed, $0) }
       state.reads = [:]
@@ -116,7 +119,8 @@ extension RaftMember {
     state.answers += ready.map { ready in { ready.read.continuation.resume(returning: applied) } }
   }
 
-  /// It leads once an entry of its own term is applied: what earlier leaders committed is known only then.
+  /// Resumes the callers that wait for a handover, and publishes leadership changes. A member counts as the leader only
+  /// once it has applied an entry of its own term, because only then does it have all that earlier leaders committed.
   private func updateLeadership(_ state: inout State) {
     if !state.leavers.isEmpty {
       let now = state.node.isLeader && state.hasOtherVoters ? state.now : .max

@@ -3,28 +3,28 @@ import NIOConcurrencyHelpers
 package import Raft
 import RaftTransport
 
-/// The group as one member sees it.
+/// The status of the Raft group, as one member sees it.
 package struct RaftOverview: Sendable {
   package var own: MemberID
-  /// `.none` when it knows of no leader.
+  /// The current leader; `.none` if this member knows of none.
   package var leader: MemberID
   package var isLeader: Bool
   package var term: Term
   package var configuration: ConfigurationState
   package var isChangingMembers: Bool
   package var commit: LogIndex
-  /// How far the others' logs are known to agree with the leader's; empty elsewhere.
+  /// Each member's match index. It is empty unless this member is the leader.
   package var matches: [MemberID: LogIndex]
-  /// How long ago each was last heard of, since this process began.
+  /// The time since each member was last heard from. Members not heard from since this process started are absent.
   package var silence: [MemberID: Duration]
-  /// Whose process has ended, and who was not heard of since.
+  /// The members whose process was seen to die, and that have not been heard from since.
   package var lost: Set<MemberID> = []
-  /// What the others' clocks show now, judging by their last status.
+  /// The estimated time on each other member's clock, from its latest `PeerStatus`.
   package var clocks: [MemberID: Timestamp] = [:]
-  /// The leaders that others have recently said they follow.
+  /// The leader that each other member named in a recent `PeerStatus`.
   package var reportedLeaders: [MemberID: MemberID] = [:]
 
-  /// A cluster of one.
+  /// The overview of a cluster with a single manager.
   package static var alone: RaftOverview {
     RaftOverview(
       own: 1, leader: 1, isLeader: true, term: 1, configuration: ConfigurationState(voters: [1]),
@@ -32,14 +32,14 @@ package struct RaftOverview: Sendable {
       silence: [:])
   }
 
-  /// A member that was not heard of for longer counts as away.
+  /// The silence after which a member counts as inactive.
   package static let patience = Duration.seconds(3)
 
   package func isActive(_ member: MemberID) -> Bool {
     member == own || !lost.contains(member) && silence[member].map { $0 <= Self.patience } ?? false
   }
 
-  /// Entries that the leader has and the member is not known to have.
+  /// Returns the number of committed entries that the member is not known to have.
   package func lag(of member: MemberID) -> UInt64 { member == own ? 0 : commit - min(commit, matches[member] ?? 0) }
 }
 
@@ -59,14 +59,15 @@ extension RaftMember {
       let moment = now()
       overview.clocks = state.statuses.mapValues { $0.status.time + (moment - $0.at) }
       overview.reportedLeaders = state.reportedLeaders(at: moment)
-      // A follower gets Raft's messages from the leader only.
+      // A follower gets Raft messages only from the leader, so it judges the others by their status reports.
       if !node.isLeader { overview.silence.merge(state.statuses.mapValues { moment - $0.at }, uniquingKeysWith: min) }
       return overview
     }
   }
 
-  /// The same once each of the other voters has answered a heartbeat of after this call, or had the time to: who has
-  /// not is lost. For what must not cost the quorum; a machine without power is silent no longer than usual at first.
+  /// Returns the overview after checking which voters are alive now. It waits until each has answered a heartbeat sent
+  /// after this call, or for `rollCallTicks`, and marks the others as lost. Use it before an action that could cost the
+  /// quorum: `overview` still shows a machine that has just lost power as active.
   package func rollCall() async -> RaftOverview {
     let absent: Set<MemberID> = await withCheckedContinuation { continuation in
       change { state in
@@ -81,16 +82,16 @@ extension RaftMember {
     return overview
   }
 
-  /// Waits until there is no leader, and no other one comes: without a majority no term begins that `leadershipChanges`
-  /// would tell of.
-  /// - Parameter interval: between two looks into the own memory.
-  /// - Returns: never. It throws what a read throws then, which names who is missing.
+  /// Waits until this member has no leader and a read fails for that reason. `leadershipChanges` does not report this,
+  /// because no new term begins without a majority.
+  /// - Parameter interval: the time between two checks of the local state.
+  /// - Returns: never. It throws the read's error, which names the unreachable managers.
   package func leaderless(lookingEach interval: Duration = .milliseconds(500)) async throws -> any Error {
-    // With a full disk it hears of no leader, though the others may have one.
+    // A member with a full disk ignores messages, so it knows of no leader even if the others have one.
     var isLeaderless: Bool { state.withLockedValue { !$0.isDiskFull && $0.node.softState.leader == .none } }
     while true {
-      // Looked at instead of waited for: a leader that is lost within a term is no news to anybody else, and this only
-      // bounds how long a call hangs.
+      // Polling is enough: nothing else needs an event for a leader lost within a term, and this only bounds how long a
+      // call hangs.
       try await Task.sleep(for: interval)
       if !isLeaderless { continue }
       do { _ = try await readBarrier() } catch {
@@ -99,26 +100,28 @@ extension RaftMember {
     }
   }
 
-  /// Nobody else takes part.
+  /// Whether this member is the only one in the configuration.
   package var isAlone: Bool { state.withLockedValue { $0.isAlone } }
 
-  /// How the members are called, for people.
+  /// Sets the members' names, for error messages.
   package func setNames(_ names: [MemberID: String]) { state.withLockedValue { $0.names = names } }
 
-  /// Lets another member lead, if there is one that can, and returns when it does or cannot in time.
+  /// Transfers leadership to the best other voter, if there is one. Returns once this member has stepped down, or after
+  /// `handOverTicks`.
   package func handLeadershipOver() async {
     change { handOver(&$0) }
     await leave()
   }
 
-  /// Lets a certain member lead, if it can.
+  /// Starts a leadership transfer to `member`, without waiting for the result.
   package func handLeadershipOver(to member: MemberID) { change { $0.node.transferLeadership(to: member) } }
 }
 
 extension RaftMember.State {
   mutating func concludeRollCalls(_ timing: RaftTiming) {
     rollCalls.removeAll { call in
-      // What came earlier may have been on its way when its sender went.
+      // Count only messages from at least a heartbeat interval after the start. An earlier one may have been in flight
+      // when its sender died.
       let absent = node.configuration.voters.members.filter { id in
         id != node.id && (heard[id].map { $0.tick < call.begunAt + UInt64(timing.heartbeatTicks) } ?? true)
       }
@@ -130,7 +133,7 @@ extension RaftMember.State {
     }
   }
 
-  /// Voters that were not heard of lately, for people.
+  /// Returns the voters that have not been heard from recently, for error messages.
   func missing(at moment: ContinuousClock.Instant) -> [MemberID] {
     node.configuration.voters.members.filter { id in
       id != node.id

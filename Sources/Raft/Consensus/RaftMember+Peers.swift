@@ -6,12 +6,12 @@ package import Raft
 import RaftStorage
 package import RaftTransport
 
-// What comes from other members.
+// The transport's callbacks: messages, status reports and snapshot transfers.
 extension RaftMember: RaftTransportUser {
   package func receive(_ messages: [Message]) {
     let damage: WarrenError? = change { state in
       if state.end != nil || state.isDiskFull { return nil }
-      // What is forwarded keeps the member that it came from.
+      // A forwarded request names its original sender, so it does not show which member is alive.
       if let own = messages.last(where: { $0.kind != .propose && $0.kind != .readIndex }) {
         state.heard[own.from] = (state.now, now())
         state.lost.remove(own.from)
@@ -38,8 +38,8 @@ extension RaftMember: RaftTransportUser {
       return nil
     }
     guard let damage else { return }
-    // Nothing on this machine shows it: the next start would vote, and could help to elect a leader without what was
-    // acknowledged.
+    // The local files look intact, so mark them as unusable. Otherwise this member would vote after a restart, and
+    // could help to elect a leader that lacks acknowledged entries.
     do { try storage.location.disown() } catch { logger.error("log.not-disowned", metadata: ["reason": "\(error)"]) }
     fail(damage)
   }
@@ -57,7 +57,7 @@ extension RaftMember: RaftTransportUser {
 
   package func unreachable(_ member: MemberID) { change { $0.node.reportUnreachable(member) } }
 
-  // MARK: A snapshot on its way out
+  // MARK: Sending a snapshot
 
   package func snapshotToSend(to member: MemberID) async throws -> SnapshotOffer {
     let info = state.withLockedValue { state in
@@ -83,8 +83,8 @@ extension RaftMember: RaftTransportUser {
         state.refusals[member] = nil
         return state.node.reportSnapshot(member, succeeded: true)
       }
-      // The core would offer it again at the next heartbeat, however much of it was sent in vain: it hears of this when
-      // the pause is over.
+      // Back off: once told of the failure, the core would resend the snapshot at the next heartbeat, however large it
+      // is. `tick` reports the failure when the pause is over.
       let pause =
         state.refusals[member].map { min(2 * $0.pause, timing.snapshotRetryTicks.upperBound) }
         ?? timing.snapshotRetryTicks.lowerBound
@@ -93,7 +93,7 @@ extension RaftMember: RaftTransportUser {
     snapshotThread.async { self.removeStaleChunks() }
   }
 
-  // MARK: A snapshot on its way in
+  // MARK: Receiving a snapshot
 
   package func acceptSnapshot(_ offer: SnapshotOffer) async throws -> Int {
     let incoming: IncomingSnapshot? = try state.withLockedValue { state in
@@ -103,9 +103,10 @@ extension RaftMember: RaftTransportUser {
           .invalidArgument,
           "Snapshots come in chunks of \(LogSnapshotInfo.chunkSize) bytes here, not of \(offer.chunkSize).")
       }
-      // The leader does not know how far this member is. Nothing is missing, and it is told so in the end.
+      // This member is further than the leader thinks. Ask for no chunks; its response to the snapshot message then
+      // corrects the leader.
       if offer.metadata.index <= state.node.log.committed { return nil }
-      // One at a time: both would write chunks.
+      // Refuse while a snapshot is being taken or installed, because both would write chunks.
       if state.snapshots.running || state.isDiskFull || state.incoming?.isTaken == true {
         throw WarrenError(.unavailable, "This member cannot take a snapshot now. Try again.")
       }
@@ -116,7 +117,7 @@ extension RaftMember: RaftTransportUser {
     }
     guard let incoming else { return offer.chunks }
     if let stored = incoming.stored { return stored }
-    // Some of it may have come before this process was started.
+    // Some chunks may be on disk from before a restart.
     let stored = try await onDisk { try $0.receiveSnapshot(offer.info) }
     return try state.withLockedValue { state in
       guard state.incoming?.offer == offer else { throw Self.notAwaited }
@@ -141,7 +142,7 @@ extension RaftMember: RaftTransportUser {
     }
   }
 
-  /// On the write thread, between batches of entries.
+  /// Runs `body` on the write thread, between batches of entries.
   private func onDisk<Result: Sendable>(_ body: @escaping @Sendable (any MemberStorage) throws -> Result) async throws
     -> Result
   {
@@ -160,7 +161,7 @@ extension RaftMember: RaftTransportUser {
       try? state.node.step(message)
       return
     }
-    // The log had caught up meanwhile, or somebody else leads.
+    // Forget the snapshot if Raft did not take it, because the log caught up meanwhile or the leader changed.
     state.withLockedValue { if $0.incoming?.isTaken == false { $0.incoming = nil } }
     snapshotThread.async { self.removeStaleChunks() }
   }

@@ -4,7 +4,8 @@ package import Raft
 import RaftStorage
 import RaftTransport
 
-// Proposals and reads: they wait for a leader, and are sent again when one is lost on the way.
+// Proposals and linearizable reads. Both wait for a leader, are retried in case a message was lost, and expire after
+// `RaftTiming.requestTime`.
 extension RaftMember {
   package func propose(_ command: [UInt8], in term: UInt64?) async throws -> LogIndex {
     if command.count > maximumCommandSize {
@@ -15,8 +16,9 @@ extension RaftMember {
     return try await propose(bytes: command.count, in: term) { .command($0.envelope(of: command, sequence: $1)) }
   }
 
-  /// Changes who takes part, once all members know. One change at a time, by the leader only.
-  /// - Throws: `.failedPrecondition` when another change is on its way or this one cannot be made, else as `propose`.
+  /// Proposes a membership change, and returns its index once it is applied here. Only the leader accepts changes, and
+  /// only one at a time.
+  /// - Throws: `.failedPrecondition` if another change is pending or this one is invalid; otherwise as `propose`.
   package func change(members change: ConfigurationChange) async throws -> LogIndex {
     try await propose(bytes: change.context.count) { state, sequence throws(WarrenError) in
       guard state.leadership.isLeader else {
@@ -48,7 +50,7 @@ extension RaftMember {
             state.proposals[sequence] = Proposal(
               content: content, term: term, continuation: continuation, bytes: bytes, triedAt: state.now,
               expiresAt: now() + timing.requestTime)
-            // Alone, it does not wait for a turn of another thread: nothing else could come along.
+            // The only pending proposal has nothing to be batched with, so skip the hop to the propose thread.
             if state.proposals.count == 1 {
               state.unplaced.append(sequence)
               placeWaiting(&state)
@@ -87,13 +89,14 @@ extension RaftMember {
 
   static let isLeaving = WarrenError(.unavailable, "This manager is shutting down. Try again, or ask another manager.")
 
-  /// Soon, together with what else comes until then: one message carries them all.
+  /// Queues a proposal for the propose thread, which batches all that arrive until it runs into one message.
   private func place(_ sequence: UInt64, _ state: inout State) {
     state.unplaced.append(sequence)
     if state.unplaced.count == 1 { proposeThread.async { self.change { self.placeWaiting(&$0) } } }
   }
 
-  /// Hands what waits to the leader, whoever that is. Without one it goes on waiting.
+  /// Passes the queued proposals to Raft, which appends them or forwards them to the leader. Without a leader they stay
+  /// pending, and are retried later.
   private func placeWaiting(_ state: inout State) {
     var batch: [(sequence: UInt64, data: [UInt8])] = []
     var size = 0
@@ -112,7 +115,7 @@ extension RaftMember {
         }
         batch.append((sequence, data))
         size += data.count
-      // Elsewhere than at the leader nobody could tell whether it is one too many.
+      // Membership changes are not forwarded, because only the leader knows whether another one is pending.
       case .change(let change):
         guard state.node.isLeader, !state.node.isChangingMembers else { continue }
         state.proposals[sequence]?.isPlaced = (try? state.node.propose(change)) != nil
@@ -142,14 +145,14 @@ extension RaftMember {
     }
   }
 
-  /// There is a leader, perhaps another than the one that was asked: nobody knows what it has of what was.
+  /// Resends all pending proposals and reads once a leader is known, because a new leader may have none of them.
   func askAgain(_ state: inout State) {
     state.unplaced = state.proposals.keys.sorted()
     placeWaiting(&state)
     for number in state.reads.keys.sorted() { ask(number, &state) }
   }
 
-  /// What was not answered for long is sent again.
+  /// Resends the requests that have had no answer for `requestRetryTicks`, except proposals in this leader's own log.
   func sendAgain(_ state: inout State) {
     let retry = UInt64(timing.requestRetryTicks)
     for (sequence, proposal) in state.proposals.sorted(by: { $0.key < $1.key })
@@ -161,7 +164,7 @@ extension RaftMember {
     }
   }
 
-  /// What was not answered for too long is given up.
+  /// Fails the requests whose deadline has passed.
   func expireRequests(_ state: inout State) {
     let moment = now()
     if let due = state.reviewAt, moment < due { return }
@@ -216,8 +219,8 @@ extension RaftMember {
           + "Ask one of those two, and check the network between this manager and the leader. If this was a change, it may still happen."
       )
     }
-    // Without a majority it may still think that it leads, or is led, when it has missed the ticks in which it would
-    // have noticed.
+    // Check the majority too: a member that has missed ticks may not have noticed yet that its leader, or its own
+    // leadership, is gone.
     if state.node.softState.leader == .none || voters.result(vote: { !missing.contains($0) }) != .won {
       let names = missing.map { state.names[$0] ?? "member \($0)" }.joined(separator: ", ")
       return WarrenError(
@@ -239,8 +242,8 @@ extension RaftMember {
 }
 
 extension RaftMember.State {
-  /// Names a read in this run: what is still on its way to an earlier run, which numbered its reads alike, answers none
-  /// of this one's.
+  /// Returns the context of a ReadIndex request. It includes the session, so that a late response to a read from before
+  /// a restart cannot answer a new read with the same number.
   static func readContext(_ number: UInt64, session: UInt64) -> [UInt8] {
     session.littleEndianBytes + number.littleEndianBytes
   }

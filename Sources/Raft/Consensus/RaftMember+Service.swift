@@ -7,9 +7,9 @@ import RaftStorage
 import ServiceLifecycle
 
 extension RaftMember: Service {
-  /// Waits for shutdown, hands leadership over, then closes the log. Must outlive everything that proposes; the
-  /// transport must outlive it.
-  /// - Throws: why the log failed; the process must end then.
+  /// Waits for shutdown, transfers leadership, then closes the log. This service must outlive everything that proposes,
+  /// and the transport must outlive it.
+  /// - Throws: the error with which the log failed; the process must exit then.
   package func run() async throws {
     try await withTaskCancellationOrGracefulShutdownHandler {
       try await withCheckedThrowingContinuation { continuation in
@@ -28,7 +28,7 @@ extension RaftMember: Service {
     try await close()
   }
 
-  /// Takes part no more from this moment on; `run()` throws the reason.
+  /// Stops the member at once and for good. `run()` throws `reason`.
   package func withdraw(because reason: WarrenError) {
     logger.critical("log.withdrawn", metadata: ["reason": "\(reason)"])
     end(with: reason, failed: true)
@@ -43,7 +43,7 @@ extension RaftMember: Service {
     }
   }
 
-  /// Returns when somebody else leads, or nobody can in time.
+  /// Waits until this member is no longer the leader, for at most `handOverTicks`.
   func leave() async {
     await withCheckedContinuation { continuation in
       change { state in
@@ -55,7 +55,7 @@ extension RaftMember: Service {
     }
   }
 
-  /// Refuses what is not settled yet and closes the database; what is being written is written. Idempotent.
+  /// Fails all pending requests and closes the database, after any write in progress has finished. Idempotent.
   package func close() async throws {
     end(with: Self.isLeaving, failed: false)
     try await writeThread.perform { try self.storage.close() }

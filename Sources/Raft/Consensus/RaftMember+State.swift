@@ -4,7 +4,7 @@ import RaftStorage
 import RaftTransport
 
 extension RaftMember {
-  /// What the log holds and this manager's callers wait for.
+  /// A proposal of this manager whose caller is waiting for the outcome.
   struct Proposal {
     enum Content {
       case command([UInt8])
@@ -12,11 +12,11 @@ extension RaftMember {
     }
 
     var content: Content
-    /// The leadership in which alone it may be placed; nil for any.
+    /// The term in which this member must be the leader to append the proposal; nil if any leader may append it.
     var term: UInt64?
     var continuation: CheckedContinuation<LogIndex, any Error>
     var bytes: Int
-    /// In a leader's log, or on the way to it, as far as is known.
+    /// Whether Raft has accepted the proposal, by appending it or by forwarding it to the leader.
     var isPlaced = false
     var triedAt: UInt64
     var expiresAt: ContinuousClock.Instant
@@ -28,15 +28,15 @@ extension RaftMember {
     var expiresAt: ContinuousClock.Instant
   }
 
-  /// A question who is there, and when it was asked, in ticks.
+  /// A pending `rollCall()`, and the tick at which it began.
   struct RollCall {
     var continuation: CheckedContinuation<Set<MemberID>, Never>
     var begunAt: UInt64
   }
 
-  /// What is to be written together, and said once it is on the disk.
+  /// The data of one `Ready` to store, and the messages to deliver once it is durable.
   struct WriteJob {
-    /// Replaces the log before the rest is written.
+    /// A received snapshot that replaces the log.
     var snapshot: LogSnapshotInfo?
     var write: LogWrite
     var messages: [Message]
@@ -44,16 +44,16 @@ extension RaftMember {
 
   enum ApplyJob {
     case entries([Entry], then: [Message])
-    /// The snapshot on the disk takes the place of the state.
+    /// Replaces the state machine's state with the stored snapshot.
     case restore(LogSnapshotInfo)
   }
 
   /// A snapshot that another member is sending.
   struct IncomingSnapshot {
     var offer: SnapshotOffer
-    /// So many of its chunks, from the first on, are on the disk; nil before the disk was asked.
+    /// The number of chunks stored so far; nil until the storage has been asked.
     var stored: Int?
-    /// It was handed to the log and takes its place.
+    /// Whether Raft has accepted the snapshot, which is then being installed.
     var isTaken = false
   }
 
@@ -62,82 +62,84 @@ extension RaftMember {
     let session: UInt64
     var nextSequence: UInt64 = 1
     var proposals: [UInt64: Proposal] = [:]
-    /// No proposal before it is waiting.
+    /// A lower bound on the sequence numbers of pending proposals; see `ProposalEnvelope.floor`.
     var floor: UInt64 = 1
     var waitingBytes = 0
-    /// Proposals that are to be handed to the leader.
+    /// The sequence numbers of the proposals that are queued to be passed to Raft.
     var unplaced: [UInt64] = []
-    /// Reads that wait until a leadership is confirmed, by the number in their context; then until an index is applied.
+    /// The reads that wait for a ReadIndex response, by the number in their context. They then move to
+    /// `confirmedReads`, and wait for that index to be applied.
     var reads: [UInt64: Read] = [:]
     var confirmedReads: [(index: LogIndex, read: Read)] = []
-    /// When it is looked again whether requests have expired.
+    /// The earliest time at which to check for expired requests again.
     var reviewAt: ContinuousClock.Instant?
 
     var writes: [WriteJob] = []
     var isWriting = false
-    /// To be begun just after the state is let go.
+    /// Whether `change` must wake the write thread after it has released the lock.
     var isWriteDue = false
-    /// When the write that is going on began.
+    /// The tick at which the current write began, for detecting a stalled disk.
     var writingSince: UInt64 = 0
     var applies: [ApplyJob] = []
     var isApplying = false
-    /// The tick until which what is committed can wait for more.
+    /// The tick until which a follower may delay applying; see `mayApplyLater`.
     var applyAt: UInt64 = 0
     var applied: LogIndex
-    /// As of `applied`.
+    /// The membership as of `applied`.
     var configuration: ConfigurationState
 
-    /// To the other members.
     var transport: (any RaftTransport)?
-    /// To be handed to the transport before the state is let go.
+    /// Messages to hand to the transport before the lock is released.
     var outbox: [Message] = []
     var notices = CommitNotices()
-    /// Speak for a term that is not on the disk yet.
+    /// Messages that wait for their term to become durable.
     var held: [Message] = []
 
     var leadership = Leadership(term: 0, isLeader: false)
     var snapshots: SnapshotSchedule
-    /// Which snapshots are being sent to whom; their chunks stay.
+    /// The index of the snapshot being sent to each member. Its chunks must not be removed meanwhile.
     var outgoing: [MemberID: LogIndex] = [:]
     var incoming: IncomingSnapshot?
-    /// Who did not take the last snapshot, and is offered none until then.
+    /// The backoff, in ticks, of each member whose last snapshot transfer failed.
     var refusals: [MemberID: (pause: Int, until: UInt64)] = [:]
 
     var isTicking = false
     /// Ticks since the start.
     var now: UInt64 = 0
-    /// When others were last heard of: in ticks, since nobody is taken for gone for time that this machine did not
-    /// have, and by the clock, for people who wait.
+    /// The last time that each member was heard from. Ticks decide whether a member is gone, because they stop while
+    /// this machine is stalled. The clock's time serves error messages.
     var heard: [MemberID: (tick: UInt64, time: ContinuousClock.Instant)] = [:]
-    /// The last that each has sent, and when it came.
+    /// Each member's latest status, and its time of arrival.
     var statuses: [MemberID: (status: PeerStatus, at: ContinuousClock.Instant)] = [:]
-    /// Whose process was gone and has not spoken since.
+    /// The members whose process was seen to die, and that have not been heard from since.
     var lost: Set<MemberID> = []
     var rollCalls: [RollCall] = []
     var names: [MemberID: String] = [:]
-    /// The process of the leader of this term is gone: an election begins at this tick.
+    /// The early election that is scheduled for tick `at`, because the leader of term `after` has died.
     var campaign: (after: Term, at: UInt64)?
 
-    /// The disk had no room: nothing is written, and no message is taken, until it has.
+    /// Whether the last write failed for lack of space. The member ignores messages until a write succeeds.
     var isDiskFull = false
-    /// Nothing new is taken, and leadership is handed over.
+    /// Whether the member is shutting down: it refuses new proposals and transfers leadership.
     var isLeaving = false
-    /// Who waits until somebody else leads: the service of this member, and whatever else ends with the process.
+    /// The callers that wait for this member to stop leading, each with its deadline in ticks.
     var leavers: [(continuation: CheckedContinuation<Void, Never>, until: UInt64)] = []
-    /// Why nothing can be proposed any more.
+    /// The reason why the member has stopped, which all later requests throw; nil while it runs.
     var end: WarrenError?
     var failed = false
-    /// `run()`, waiting for the end.
+    /// The continuation of `run()`, which waits for shutdown or a failure.
     var runner: CheckedContinuation<Void, any Error>?
     var leadershipReaders: [UInt64: AsyncStream<Leadership>.Continuation] = [:]
     var lastReader: UInt64 = 0
 
-    /// To be called once the state is free again.
+    /// Callbacks that `change` runs after it has released the lock, mostly to resume callers.
     var answers: [@Sendable () -> Void] = []
 
-    /// It takes less time to apply what waits than to wake a thread for it, and a single caller waits at most, so that
-    /// nothing would go on meanwhile. Only commands: a change of members waits for the disk. At a leader the caller
-    /// must be its own: the message that tells another member of the commit would wait for the thread that applies.
+    /// Whether to apply the queued jobs inline, because that is faster than waking the apply thread.
+    ///
+    /// The jobs must be small and hold only commands, since a membership change waits for the disk. At most one caller
+    /// may be waiting, so that no other work is delayed. On a leader that caller must be local: otherwise the commit
+    /// notice to the caller's member would wait for the thread that applies.
     var isBriefToApply: Bool {
       (node.isLeader ? proposals.count == 1 : proposals.count <= 1)
         && applies.allSatisfy { job in
@@ -146,40 +148,40 @@ extension RaftMember {
         }
     }
 
-    /// A follower that learned of a commit together with new entries has these to write first, for which a caller
-    /// waits, and more will come: it applies all of that together at the next tick, which is less work. Not when
-    /// somebody waits here. Ticks stand still while the disk is full.
+    /// Whether a follower may delay applying until the next tick. When a commit arrives together with new entries, the
+    /// proposer is waiting for those to be written and more will follow, so it is cheaper to apply them all at once.
+    /// There is no delay if a local caller is waiting, or if the disk is full, because ticks stop then.
     var mayApplyLater: Bool {
       now < applyAt && node.softState.role == .follower && !isDiskFull && proposals.isEmpty && reads.isEmpty
         && confirmedReads.isEmpty
         && isBriefToApply
     }
 
-    /// Takes out what can be written in one transaction: all that waits, but a snapshot by itself. Its `Ready` has no
-    /// entries.
+    /// Removes and returns the jobs for one transaction: all up to the next snapshot, or a snapshot by itself. A
+    /// snapshot's `Ready` has no entries.
     mutating func takeWrites() -> [WriteJob] {
       let count = writes.firstIndex { $0.snapshot != nil }.map { max($0, 1) } ?? writes.count
       defer { writes.removeFirst(count) }
       return Array(writes.prefix(count))
     }
 
-    /// This run's proposals that are on the disk and not applied yet.
+    /// The sequence numbers of this session's proposals that are durable but not applied yet.
     var storedProposals: Set<UInt64> {
       let last = node.log.stable.lastIndex
       guard applied < last, let entries = node.log.slice((applied + 1)..<(last + 1)) else { return [] }
       return Set(entries.compactMap(\.envelope).filter { $0.session == session }.map(\.sequence))
     }
 
-    /// Whether what was decided in that leadership, if any, may still be placed.
+    /// Whether a proposal that is bound to `term` may still be appended: this member must be the leader in that term.
     func isCurrent(_ term: UInt64?) -> Bool { term == nil || node.isLeader && term == node.hardState.term }
 
-    /// Nobody else takes part.
+    /// Whether this member is the only one in the configuration.
     var isAlone: Bool { node.configuration.state == ConfigurationState(voters: [node.id]) }
 
-    /// Who leads alone waits for nobody.
+    /// Whether the member needs ticks. A leader with no other members does not.
     var needsClock: Bool { !isAlone || !node.isLeader }
 
-    /// Whether some other voter could lead.
+    /// Whether there is another voter that could take over leadership.
     var hasOtherVoters: Bool { node.configuration.voters.members.contains { $0 != node.id } }
   }
 }

@@ -6,10 +6,10 @@ import NIOConcurrencyHelpers
 package import Raft
 import RaftStorage
 
-// What happens because time passes, or because a connection says that waiting is in vain.
+// Ticks and timeouts, leadership handover, and the early election after a leader's process has died.
 extension RaftMember {
-  /// Moves the clock while it is needed. With a random phase, so that members do not tick together. False when the
-  /// member is alone.
+  /// Starts the tick thread if the member needs ticks. Its phase is random, so that members do not tick in step.
+  /// Returns false if the member is alone.
   @discardableResult
   func startTicking() -> Bool {
     let (starts, isAlone) = state.withLockedValue { state in
@@ -21,14 +21,15 @@ extension RaftMember {
     return !isAlone
   }
 
-  /// The thread sleeps in between: a timer of Dispatch wakes three threads for each tick.
+  /// Ticks from a thread that sleeps in between, because a Dispatch timer would wake three threads for each tick.
   private func keepTicking(each tick: Duration) {
     tickThread.async { [weak self] in
       var time = ContinuousClock.now + tick * Double.random(in: 0..<1)
       repeat {
         while case let rest = time - .now, rest > .zero { usleep(useconds_t(rest.nanoseconds / 1000 + 1)) }
         self?.tick()
-        // Ticks that a busy machine missed are not made up for: time that nobody had is no reason for an election.
+        // Skip the ticks that a busy machine missed. A burst of them could start an election although the leader is
+        // fine.
         time = max(time + tick, .now)
       } while self?.goesOnTicking() == true
     }
@@ -45,25 +46,25 @@ extension RaftMember {
     change { state in
       if state.end != nil { return }
       if state.isAlone {
-        // It is elected once its vote is written, however long that takes, unless a word from a former member comes
-        // between.
+        // A single member wins once its vote is durable, so do not time out during that write. Ticks are needed only if
+        // a message from a former member interrupted the election.
         if !state.node.isLeader, !state.isWriting, !state.isDiskFull { state.node.tick() }
         return
       }
       expireRequests(&state)
-      // With a full disk it can neither vote nor lead: as if it were away.
+      // With a full disk the member can neither vote nor lead, so it behaves as if it were down.
       if state.isDiskFull { return }
       state.now += 1
       state.outbox += state.notices.release()
       state.node.tick()
-      // Unless another leadership has begun to send it one meanwhile.
+      // Report failed snapshots whose backoff is over, unless a later term has started another transfer meanwhile.
       for (member, refusal) in state.refusals where refusal.until == state.now && state.outgoing[member] == nil {
         state.node.reportSnapshot(member, succeeded: false)
       }
       campaignIfDue(&state)
       if state.now.isMultiple(of: 5) { sendAgain(&state) }
-      // Whoever joins may need the snapshot that found no room, and a quiet cluster writes nothing after which it would
-      // be taken again.
+      // Retry a snapshot that failed on a full disk. A joining member may need it, and an idle cluster has no writes
+      // that would trigger it.
       if state.snapshots.isPostponed, state.now.isMultiple(of: UInt64(timing.snapshotRetryTicks.upperBound)) {
         state.snapshots.force()
         state.applies.append(.entries([], then: []))
@@ -86,7 +87,7 @@ extension RaftMember {
     handOver(&state)
   }
 
-  /// To the voter that has the most of the log, of those that were heard of lately.
+  /// Starts a leadership transfer to the voter with the highest match index, preferring recently active ones.
   func handOver(_ state: inout State) {
     let node = state.node
     guard node.isLeader, node.transferee == .none else { return }
@@ -97,8 +98,9 @@ extension RaftMember {
     if let heir { state.node.transferLeadership(to: heir.member) }
   }
 
-  /// The leader's process is gone: there is no use in waiting until it has been silent for an election timeout. Safe,
-  /// because safety never rests on time, and an election still needs a majority that has lost the leader, too.
+  /// Handles the death of a member's process. If it was the leader, campaigns after a short random delay instead of an
+  /// election timeout. That is safe, because Raft's safety does not depend on timing, and the election still needs a
+  /// majority that has lost the leader too.
   package func lost(_ member: MemberID) {
     change { state in
       state.node.reportUnreachable(member)
@@ -113,8 +115,8 @@ extension RaftMember {
   private func campaignIfDue(_ state: inout State) {
     guard let campaign = state.campaign, state.now >= campaign.at else { return }
     state.campaign = nil
-    // Who got its vote meanwhile is about to lead. A higher term would unseat that one, whose log is the longer one by
-    // then: nobody would lead for an election timeout.
+    // Do not campaign after voting for another candidate, which is probably about to win. A higher term would depose
+    // it, and this member could not win against its longer log, so there would be no leader for an election timeout.
     let hasVoted = state.node.hardState.term > campaign.after && state.node.hardState.vote != .none
     if state.node.softState.leader == .none, !hasVoted { state.node.campaign() }
   }

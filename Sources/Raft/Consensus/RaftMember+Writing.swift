@@ -5,15 +5,16 @@ import NIOConcurrencyHelpers
 import Raft
 import RaftStorage
 
-// What happens on the write thread.
+// The write thread, and the handling of a full or failed disk.
 extension RaftMember {
-  /// Writes what is queued in one transaction, says what that promised, and goes on if more came in meanwhile.
+  /// Writes the queued jobs in one transaction, delivers the messages that waited for them, and schedules another batch
+  /// if more were queued meanwhile.
   func writeBatch() {
     let (jobs, ended) = state.withLockedValue { state in
       state.writingSince = state.now
       return (state.takeWrites(), state.end != nil)
     }
-    // The database may be closed by now, and nobody waits for it any more.
+    // After the member has stopped, the database may be closed and no caller waits for the write.
     if ended { return }
     let start = ContinuousClock.now
     do {
@@ -34,11 +35,11 @@ extension RaftMember {
       return state.isWriting
     }
     do { try storage.checkpointIfNeeded() } catch { return fail(error) }
-    // By way of the queue, so that parts of a snapshot get their turn.
+    // Requeue instead of looping, so that snapshot chunks can be written in between.
     if more { writeThread.async { self.writeBatch() } }
   }
 
-  /// All of it or, when there is no room, nothing.
+  /// Writes all the jobs or, if the disk is full, none.
   private func write(_ jobs: [WriteJob]) throws {
     guard let job = jobs.first, let snapshot = job.snapshot else { return try storage.write(jobs.map(\.write)) }
     try storage.installSnapshot(snapshot, hardState: job.write.hardState ?? storage.hardState)
@@ -56,12 +57,14 @@ extension RaftMember {
     deliver(job.messages, &state)
   }
 
-  /// No room on the disk, and nothing was written: goes back to what is on it, as after a restart, and stays away until
-  /// there is room. Alone, nobody else has the entries that were to be written, so those proposals are off; else
-  /// another leader gets them. What came of the proposals that are on the disk shows when they are applied.
+  /// Handles a write that failed on a full disk. It rebuilds the `RawNode` from the durable state, as a restart would,
+  /// and the member takes no part until there is space.
+  ///
+  /// A single member fails the proposals that were not stored, because no other member has them. One of several resends
+  /// them to the next leader. Stored proposals get their outcome when they are applied.
   private func fallBack(_ error: WarrenError) {
     change { state in
-      // Once for each time that the disk is full, not for each look whether it still is.
+      // Log once when the disk fills up, not at every retry.
       if !state.isDiskFull {
         logger.error(
           "log.write.refused", metadata: ["reason": "\(error)", "action": "step aside until the disk has room"])
@@ -69,7 +72,7 @@ extension RaftMember {
       state.held = []
       state.isDiskFull = true
       state.incoming = nil
-      // Whoever has the log takes over at once.
+      // A follower that has the whole log can take over at once.
       if state.hasOtherVoters { handOver(&state) }
     }
     change { state in
@@ -77,11 +80,12 @@ extension RaftMember {
       state.isWriting = false
       let old = state.node.log
       let snapshot = storage.snapshot
-      // One that has just come counts, though the state is not yet that of the snapshot: by the members from before,
-      // this one could elect itself.
+      // Use the configuration of a snapshot that is installed but not yet restored. Under the older configuration, this
+      // member might be able to elect itself.
       let configuration = snapshot.index > state.applied ? snapshot.configuration : state.configuration
-      // What was handed out to be applied is committed and on the disk. While a snapshot is on its way there, what is
-      // in it is left out: that has to be handed out again.
+      // Entries handed out for applying are committed and durable, so they count as applied. The exception is when a
+      // received snapshot was waiting to be stored: `apply` skipped the entries that it covers, so those must be handed
+      // out again.
       let applied = old.firstIndex > old.stable.firstIndex ? max(state.applied, snapshot.index) : old.applying
       let node = try? Self.node(
         storage, stable: old.stable, applied: applied, configuration: configuration,
@@ -100,12 +104,13 @@ extension RaftMember {
     writeThread.asyncAfter(deadline: .now() + Self.diskRetry) { [weak self] in self?.lookForRoom() }
   }
 
-  /// Alone, the beginning of a new term is what shows that there is room.
+  /// Checks with a write whether the disk has space again. A single member does so by campaigning, which stores a new
+  /// term.
   private func lookForRoom() {
     if isAlone {
       return change { state in
         guard state.isDiskFull else { return }
-        // Alone, no tick sees to that.
+        // `tick` does not expire the requests of a single member.
         expireRequests(&state)
         state.node.campaign()
       }
@@ -127,8 +132,8 @@ extension RaftMember {
 
   static let diskRetry = DispatchTimeInterval.milliseconds(250)
 
-  /// The end of this log, and of the process once `run()` throws: after a failed write or sync nothing is known about
-  /// what is on the disk.
+  /// Stops the member after a fatal error, and makes `run()` throw so that the process exits. After a failed write or
+  /// sync, the disk's content is unknown.
   func fail(_ cause: any Error) {
     let error =
       cause as? WarrenError ?? WarrenError(.internalError, "The log failed. Start warren again.", cause: cause)
@@ -136,7 +141,7 @@ extension RaftMember {
     end(with: error, failed: true)
   }
 
-  /// Refuses what waits and what comes; wakes `run()`.
+  /// Stops the member: fails all pending and future requests with `error`, and wakes `run()`.
   func end(with error: WarrenError, failed: Bool) {
     let ended = state.withLockedValue { state in
       defer {

@@ -6,38 +6,43 @@ import Raft
 package import RaftStorage
 package import RaftTransport
 
-/// This manager's member of the cluster's Raft group: takes proposals, writes the log, speaks with the other members,
-/// applies what is committed.
+/// This manager's member of the cluster's Raft group. It drives a `RawNode` with a disk, a transport and a clock.
 ///
-/// `RawNode` decides; here its decisions are carried out. The log is written on one thread and applied on another, so
-/// that proposals that come in while a batch is being synced go into the next one together, and neither a slow disk nor
-/// much to apply delays a heartbeat. A few commands are applied where they are found to be committed: to wake a thread
-/// for them would take longer.
+/// Every input (a tick, a message, a proposal) changes the node under one lock, in `change`, which then hands on the
+/// node's output. Nothing blocks under that lock, so neither a slow disk nor a large apply delays a heartbeat.
+/// - The write thread stores entries. Those that arrive during one sync share the next transaction.
+/// - The apply thread passes committed entries to the state machine and answers their proposers. Small batches are
+///   applied inline, because waking the thread would take longer.
+/// - The snapshot thread encodes snapshots, after which the log is compacted.
+///
+/// Any member accepts proposals and reads, forwards them to the leader, and retries them until they expire.
+/// `SessionTable` ensures that a retried proposal is applied only once. A full disk suspends the member until there is
+/// space; any other storage error stops it, and `run()` throws.
 package final class RaftMember: ReplicatedLog, Sendable {
   package struct Limits: Sendable {
-    /// Beyond either, proposals are refused instead of queued.
+    /// The limits on the number and total size of pending proposals. Beyond either, new ones are refused.
     package var waitingProposals = 8192
     package var waitingBytes = 64 << 20
-    /// Of the entries applied at a time.
+    /// The limit on the entries being applied at a time, in bytes.
     package var applyBytes = 4 << 20
-    /// Of the entries in one message to another member.
+    /// The limit on the entries in one message, in bytes.
     package var messageBytes = 512 << 10
-    /// Of messages to another member that are not acknowledged yet.
+    /// The limits on unacknowledged appends to one follower.
     package var inflightMessages = 256
     package var inflightBytes = 16 << 20
-    /// A snapshot is taken and the log compacted after this many entries, or as many bytes as the newest snapshot has,
-    /// within these. What was not compacted is in memory.
+    /// A snapshot is taken after `entriesPerSnapshot` entries, or after as many bytes of entries as the newest snapshot
+    /// has, clamped to `bytesPerSnapshot`. These bound memory too, because uncompacted entries stay in it.
     package var entriesPerSnapshot = 10_000
     package var bytesPerSnapshot = (2 << 20)...(16 << 20)
-    /// Of the entries before a snapshot that stay in memory for members that are a little behind: as many bytes as the
-    /// snapshot has, within these, since to send it is cheaper than more of them. More while a snapshot is being sent,
-    /// so that it is not out of date when it arrives.
+    /// The bytes of entries before a snapshot that stay in memory for followers that are slightly behind: the
+    /// snapshot's size, clamped to this range, because beyond that it is cheaper to send the snapshot. More stay while
+    /// a snapshot is being sent, so that its receiver can continue from the log.
     package var trailingBytes = (1 << 20)...(4 << 20)
     package var trailingBytesWhileSending = 24 << 20
 
     package init() {}
 
-    /// What stays before a snapshot of so many bytes while none is being sent.
+    /// Returns the bytes of entries to keep before a snapshot of `size` bytes, while none is being sent.
     func trailing(snapshot size: Int) -> Int { min(max(size, trailingBytes.lowerBound), trailingBytes.upperBound) }
   }
 
@@ -49,23 +54,23 @@ package final class RaftMember: ReplicatedLog, Sendable {
   let now: @Sendable () -> ContinuousClock.Instant
   let metrics = LogMetrics()
   let state: NIOLockedValueBox<State>
-  /// Where proposals meet that go on together.
+  /// Batches concurrent proposals.
   let proposeThread = DispatchQueue(label: "warren.raft.proposals", qos: .userInitiated)
-  /// Where the database is written.
+  /// Runs all database writes.
   let writeThread = DispatchQueue(label: "warren.log")
-  /// Where what is committed is applied, unless it is brief.
+  /// Applies committed entries, except for small batches (`State.isBriefToApply`).
   let applyThread = DispatchQueue(label: "warren.apply")
   let snapshotThread = DispatchQueue(label: "warren.snapshot", qos: .utility)
   let tickThread = DispatchQueue(label: "warren.raft.ticks", qos: .userInteractive)
 
-  /// Brings the state machine to where the snapshot is and takes part. A member that is alone leads when this returns,
-  /// with everything in its log applied; among others, `leadershipChanges` tells.
+  /// Restores the state machine from the snapshot and starts the member. A single member is the leader on return, and
+  /// has applied its whole log. Otherwise, watch `leadershipChanges`.
   /// - Parameters:
-  ///   - transport: to the other members; must outlive this. Without one the member can only be alone.
-  ///   - now: the time by which requests expire.
-  /// - Throws: `.dataLoss` when the log is damaged or newer than this version of warren; `.failedPrecondition` when it
-  ///   has other members and there is no transport; `.resourceExhausted` when the disk has no room for the beginning of
-  ///   a term.
+  ///   - transport: the connection to the other members, which must outlive this one. Only a single member can do
+  ///     without.
+  ///   - now: the clock by which requests expire.
+  /// - Throws: `.dataLoss` if the log is damaged or newer than this version of warren; `.failedPrecondition` if it has
+  ///   other members and there is no transport; `.resourceExhausted` if the disk has no room to start a term.
   package static func start(
     storage: any MemberStorage, stateMachine: any ReplicatedStateMachine, transport: (any RaftTransport)? = nil,
     timing: RaftTiming = .lan,
@@ -78,8 +83,8 @@ package final class RaftMember: ReplicatedLog, Sendable {
     if let transport { member.attach(transport) }
     if !member.startTicking() {
       member.change { $0.node.campaign() }
-      // Everything in the log is committed by the first entry of the new term, and a read is answered after that.
-      // Unless there is a change in it that this member was not alone after.
+      // The first entry of the new term commits the whole log, and the barrier waits until it is applied. The barrier
+      // may fail if the log turns out to add other members, which is not an error.
       do { _ = try await member.readBarrier() } catch  where !member.isAlone {}
     }
     logger.info(
@@ -121,8 +126,8 @@ package final class RaftMember: ReplicatedLog, Sendable {
         snapshots: schedule))
   }
 
-  /// As what is on the disk has it.
-  /// - Parameter known: the entry up to which `configuration` has all changes of members.
+  /// Builds a `RawNode` from the durable state.
+  /// - Parameter known: the index up to which `configuration` includes all membership changes.
   static func node(
     _ storage: any MemberStorage, stable: StableLog, applied: LogIndex? = nil, configuration: ConfigurationState,
     upTo known: LogIndex,
@@ -132,7 +137,7 @@ package final class RaftMember: ReplicatedLog, Sendable {
       id: MemberID(rawValue: storage.identity.memberID), electionTicks: timing.electionTicks,
       heartbeatTicks: timing.heartbeatTicks)
     options.candidateRetryTicks = timing.candidateRetryTicks
-    // Once there is a snapshot, whoever lacks the beginning gets that, though the entries from then may still be in
+    // Once there is a snapshot, send it to every member with an empty log, even if the first entries are still in
     // memory.
     options.founders = storage.snapshot.index == 0 ? storage.snapshot.configuration.voters : []
     options.maxApplyingSize = limits.applyBytes
@@ -143,8 +148,8 @@ package final class RaftMember: ReplicatedLog, Sendable {
     var hardState = storage.hardState
     if !hardState.isEmpty {
       hardState.commit = max(hardState.commit, applied)
-      // Nobody else has to have what a lone member has on its disk. From a change of members on it may not have been
-      // alone.
+      // A single member's durable entries are committed, since it is its own quorum. That holds only up to the next
+      // membership change, after which it may not have been alone.
       if configuration == ConfigurationState(voters: [options.id]) {
         let change = stable.slice(stable.firstIndex..<(stable.lastIndex + 1)).first {
           $0.index > known && $0.kind != .command
@@ -160,7 +165,7 @@ package final class RaftMember: ReplicatedLog, Sendable {
     }
   }
 
-  /// From now on the member speaks with others; for one that began alone. The transport must outlive this.
+  /// Gives a transport to a member that started without one. The transport must outlive the member.
   package func attach(_ transport: any RaftTransport) {
     state.withLockedValue { $0.transport = transport }
     transport.attach(self)

@@ -1,34 +1,34 @@
-/// How fast members notice that another one is gone, in ticks of Raft's clock.
+/// The timeouts of a Raft member, most of them in ticks.
 package struct RaftTiming: Sendable, Hashable {
-  /// Nil: nobody but `RaftMember.tick()` moves the clock, as in tests.
+  /// The length of a tick. If nil, as in tests, only calls of `RaftMember.tick()` advance the clock.
   package var tick: Duration?
   package var heartbeatTicks: Int
-  /// A follower that hears nothing for so long, up to twice as long, begins an election.
+  /// The minimum election timeout. The actual timeout is random, between this and twice this.
   package var electionTicks: Int
-  /// After a closed connection to the leader. Drawn from 0 up to this, so that two members rarely ask at once.
+  /// The longest random delay before campaigning once the leader's process has died. It makes split votes rare.
   package var hintJitterTicks: Int
   package var candidateRetryTicks: ClosedRange<Int>
-  /// A leader whose disk has not finished a write for so long hands leadership over.
+  /// The time that one write may take before a leader treats its disk as stalled and transfers leadership.
   package var stalledDiskTicks: Int
-  /// Proposals and reads fail when their outcome is not known after so long: a second less than the five that people
-  /// are to wait for it. By the clock, not in ticks, of which a busy machine misses some.
+  /// The timeout of proposals and reads: a second less than the five that a user should wait at most. It is measured by
+  /// the clock, because a busy machine misses ticks.
   package var requestTime: Duration
-  /// They are sent again after so long: what carried them may be lost.
+  /// The time after which an unanswered proposal or read is sent again, in case its message was lost.
   package var requestRetryTicks: Int
-  /// Who did not take a snapshot is offered one again after so long: soon, since it may have been busy, then after
-  /// twice as long each time. One that found no room on the own disk is taken again after the longest.
+  /// The backoff after a failed snapshot transfer. It starts at the lower bound, since the receiver may just have been
+  /// busy, and doubles. A local snapshot that failed on a full disk is retried at intervals of the upper bound.
   package var snapshotRetryTicks: ClosedRange<Int>
-  /// A leader that is shutting down waits at most so long for another to take over.
+  /// The longest time that a leader waits for another member to take over, such as at shutdown.
   package var handOverTicks: Int
-  /// Who does not answer for so long when it is asked who is there is away.
+  /// The time that voters have to answer a `rollCall()` before they count as lost.
   package var rollCallTicks: Int
 
-  /// Managers in one place: heartbeats each 50 ms, elections after 300 to 600 ms.
+  /// The timing for managers at one site: heartbeats every 50 ms, elections after 300 to 600 ms.
   package static let lan = RaftTiming(scale: 1)
-  /// Managers far apart: five times that.
+  /// The timing for managers that are far apart: heartbeats and elections take five times as long.
   package static let wan = RaftTiming(scale: 5)
 
-  /// - Parameter scale: lengthens the tick itself, because each one wakes the process.
+  /// - Parameter scale: multiplies the length of a tick and not the counts, because each tick wakes the process.
   private init(scale: Int) {
     tick = .milliseconds(10 * scale)
     heartbeatTicks = 5

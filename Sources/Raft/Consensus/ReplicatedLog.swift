@@ -1,32 +1,31 @@
 package import Raft
 
-/// The seam between the cluster's state and how commands become durable and ordered. One local log or a Raft member can
-/// be behind it.
+/// The interface through which the cluster store makes commands durable and ordered. `RaftMember` implements it.
 package protocol ReplicatedLog: Sendable {
-  /// Adds a command to the log. Returns its index once it is durable and applied here.
+  /// Adds a command to the log. Returns its index once it is durable and applied on this member.
   ///
-  /// Cancelling the caller does not take a command back.
-  /// - Parameter term: the leadership that decided on it, where another leader may know better: it is added by that one
-  ///   only.
-  /// - Throws: what the state machine rejected the command with; or a `WarrenError`: `.invalidArgument` (larger than
-  ///   `maximumCommandSize`), `.resourceExhausted` (queue or disk full: nothing was written, try again later),
-  ///   `.unavailable` (not the leader, or shutting down), `.internalError` / `.dataLoss` (the log can no longer be
-  ///   written; this process is about to end).
+  /// Cancelling the caller does not withdraw the command.
+  /// - Parameter term: if set, the command is appended only while this member is the leader in that term, and is never
+  ///   forwarded. Use it for a leader's decisions that its successor might make differently.
+  /// - Throws: the error with which the state machine rejected the command; or a `WarrenError`: `.invalidArgument`
+  ///   (larger than `maximumCommandSize`), `.resourceExhausted` (queue or disk full: nothing was written, try again
+  ///   later), `.unavailable` (not the leader, or shutting down), `.internalError` / `.dataLoss` (the log can no longer
+  ///   be written; this process is about to exit).
   func propose(_ command: [UInt8], in term: UInt64?) async throws -> LogIndex
 
-  /// Returns once everything that was acknowledged anywhere before the call is applied here: a read after it is
+  /// Returns once every write that any member acknowledged before the call is applied on this one. A read after it is
   /// linearizable.
   func readBarrier() async throws -> LogIndex
 
   var leadership: Leadership { get }
-  /// The present leadership, then each change of it. Ends when the log ends.
+  /// Streams the current leadership, then its changes. The stream ends when the log stops.
   func leadershipChanges() -> AsyncStream<Leadership>
 }
 
-/// The largest command a log takes, in bytes.
+/// The size of the largest command that a log accepts, in bytes.
 package let maximumCommandSize = 1_572_864
 
-/// Whether this process leads. The term fences side effects: it grows with each new leader.
+/// Whether this process is the leader. The term grows with each new leader, so it serves as a fencing token.
 package struct Leadership: Sendable, Equatable {
   package var term: UInt64
   package var isLeader: Bool

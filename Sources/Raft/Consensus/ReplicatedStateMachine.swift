@@ -1,15 +1,15 @@
 package import Raft
 
-/// What a log's commands act on. The log calls it from one place at a time, in the order of the entries.
+/// The state machine that a log applies its commands to. The log makes one call at a time, in the order of the entries.
 package protocol ReplicatedStateMachine: Sendable {
-  /// Applies committed commands and says for each whether it was taken. Must be deterministic.
-  /// - Throws: when a command cannot be understood; the log then stops, as going on would make members differ.
+  /// Applies committed commands, and returns for each whether it was accepted. Must be deterministic.
+  /// - Throws: if a command cannot be decoded. The log then stops, because skipping it would make the members diverge.
   func apply(_ entries: [CommittedEntry]) throws -> [ApplyOutcome]
 
-  /// Takes a picture of the state as it is now, quickly; what is returned encodes it and is called elsewhere.
+  /// Captures the current state, which must be quick. The returned closure encodes it, on another thread.
   func snapshot() -> @Sendable () throws -> [UInt8]
 
-  /// Replaces the state by a snapshot's, which has every entry up to `index` in it.
+  /// Replaces the state with a snapshot that covers all entries up to `index`.
   func restore(_ snapshot: [UInt8], index: LogIndex) throws
 }
 
@@ -19,8 +19,9 @@ package struct CommittedEntry: Sendable {
 }
 
 package enum ApplyOutcome: Sendable {
-  /// - Parameter isUrgent: somebody may wait for it at another member, which is told at once that it is committed.
+  /// - Parameter isUrgent: whether something on another member may be waiting for the command, so that the leader
+  ///   announces its commit at once (see `CommitNotices`).
   case accepted(isUrgent: Bool)
-  /// The command changed nothing; the proposer gets the error.
+  /// The command changed nothing, and its proposer gets the error.
   case rejected(any Error)
 }

@@ -2,9 +2,10 @@ import ClusterModel
 import NIOConcurrencyHelpers
 package import Raft
 
-/// The replicated state: the table of sessions around the state machine that the commands are for.
+/// Wraps the application's state machine with a `SessionTable`, which filters out duplicate proposals. Both are part of
+/// the replicated state and its snapshots.
 package final class SessionStateMachine: Sendable {
-  /// What became of a proposal.
+  /// The outcome of one applied proposal.
   struct Result: Sendable {
     var session: UInt64
     var sequence: UInt64
@@ -12,11 +13,11 @@ package final class SessionStateMachine: Sendable {
     var outcome: ApplyOutcome
   }
 
-  /// A change of members that is to take effect.
+  /// A committed membership change, for the caller to apply to Raft.
   struct MemberChange: Sendable {
     var index: LogIndex
     var change: ConfigurationChange
-    /// Nil for what a leader adds by itself.
+    /// The proposal that made the change; nil for the entry with which a leader leaves a joint configuration.
     var proposal: (session: UInt64, sequence: UInt64)?
   }
 
@@ -31,9 +32,9 @@ package final class SessionStateMachine: Sendable {
 
   package init(_ inner: any ReplicatedStateMachine) { self.inner = inner }
 
-  /// Applies the commands among the entries that were not applied before. Returns what became of those with a session,
-  /// and what is to be changed about the members.
-  /// - Throws: when a command cannot be understood.
+  /// Applies the entries' commands, skipping duplicates. Returns the outcomes of the commands that have an envelope,
+  /// and the membership changes.
+  /// - Throws: if a command cannot be decoded.
   package func apply(_ entries: some Collection<Entry>) throws -> Applied {
     var applied = Applied()
     var commands: [CommittedEntry] = []
@@ -63,14 +64,14 @@ package final class SessionStateMachine: Sendable {
     return applied
   }
 
-  /// Whether the proposal was applied already.
+  /// Whether the proposal was applied already, or its session has stopped waiting for it.
   func isSettled(session: UInt64, sequence: UInt64) -> Bool {
     table.withLockedValue { $0.isSettled(session: session, sequence: sequence) }
   }
 
   private static let mark: [UInt8] = [0, 1]
 
-  /// A picture of the present state; what is returned encodes it.
+  /// Captures the sessions and the inner state. The returned closure encodes them.
   package func snapshot() -> @Sendable () throws -> [UInt8] {
     let encode = inner.snapshot()
     let sessions = table.withLockedValue { $0 }
@@ -80,9 +81,9 @@ package final class SessionStateMachine: Sendable {
     }
   }
 
-  /// - Throws: `.dataLoss` when the snapshot cannot be understood.
+  /// - Throws: `.dataLoss` if the snapshot cannot be decoded.
   package func restore(_ snapshot: [UInt8], index: LogIndex) throws {
-    // One from before logs were replicated is the inner state alone.
+    // A snapshot from before logs were replicated holds only the inner state.
     guard snapshot.starts(with: Self.mark) else {
       table.withLockedValue { $0 = SessionTable() }
       return try inner.restore(snapshot, index: index)

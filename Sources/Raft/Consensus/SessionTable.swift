@@ -1,25 +1,26 @@
 import Raft
 
-/// Which proposals were applied already, so that one that is repeated because its outcome was unknown happens once
-/// (Raft thesis, 6.3).
+/// Deduplicates proposals, so that one that is retried after an unknown outcome is applied only once (Raft thesis,
+/// 6.3).
 ///
-/// A session is one run of one manager; it numbers its proposals and says with each which of them it still waits for.
-/// Part of the replicated state: the same on every member after the same entries.
+/// A session is one process lifetime of one manager. It numbers its proposals, and sends with each the lowest number
+/// that it still waits for: its floor. A proposal is applied only if its number is at least the floor and has not been
+/// seen. The table is part of the replicated state, so every member decides alike.
 struct SessionTable: Sendable, Equatable {
   struct Session: Sendable, Equatable {
-    /// Everything before it is settled.
+    /// All proposals with a lower sequence number are finished: applied, or given up by their proposer.
     var floor: UInt64 = 1
-    /// Applied, at or after `floor`.
+    /// The applied sequence numbers from `floor` on.
     var applied: Set<UInt64> = []
     var lastUsed: LogIndex = 0
   }
 
-  /// Sessions of managers that are gone are forgotten by the longest unused first.
+  /// The number of sessions kept. Beyond it, the least recently used one is evicted, whose process has probably ended.
   static let limit = 256
 
   private(set) var sessions: [UInt64: Session] = [:]
 
-  /// Whether the proposal is to be applied: it was not before.
+  /// Records a proposal, and returns whether to apply it: false for a duplicate, or one below the floor.
   mutating func admit(_ envelope: ProposalEnvelope, at index: LogIndex) -> Bool {
     let isNew = sessions[envelope.session, default: Session()].admit(envelope, at: index)
     if sessions.count > Self.limit, let oldest = sessions.min(by: { $0.value.lastUsed < $1.value.lastUsed }) {
@@ -45,15 +46,15 @@ extension SessionTable.Session {
 }
 
 extension SessionTable {
-  /// Whether it would not be applied any more.
+  /// Whether the proposal is finished, so that `admit` would reject it.
   func isSettled(session id: UInt64, sequence: UInt64) -> Bool {
     guard let session = sessions[id] else { return false }
     return sequence < session.floor || session.applied.contains(sequence)
   }
 }
 
-/// In a snapshot: the number of sessions, and of each its number, floor, last use, and how many proposals follow with
-/// their numbers.
+/// The encoding in a snapshot: the number of sessions, then for each its ID, floor, last use, and the count and list of
+/// its applied sequence numbers.
 extension SessionTable {
   var bytes: [UInt8] {
     var numbers = [UInt64(sessions.count)]
@@ -63,7 +64,7 @@ extension SessionTable {
     return numbers.flatMap(\.littleEndianBytes)
   }
 
-  /// Nil when that is not what `bytes` makes.
+  /// Decodes `bytes`; nil if they are malformed.
   init?(bytes: some Collection<UInt8>) {
     var numbers = NumberReader(ArraySlice(bytes))
     guard let count = numbers.next() else { return nil }
@@ -81,7 +82,7 @@ extension SessionTable {
   }
 }
 
-/// Reads 8 bytes at a time, little endian.
+/// Reads little-endian 64-bit numbers from bytes.
 struct NumberReader {
   private(set) var rest: ArraySlice<UInt8>
 

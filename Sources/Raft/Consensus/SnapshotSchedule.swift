@@ -1,20 +1,21 @@
-/// Decides when the next snapshot is due: after so many entries, or as many bytes as the newest one has, one at a time.
-/// So no more is written for snapshots than for entries, while a small state has a short log.
+/// Decides when the next snapshot is due: after `entryLimit` entries, or after as many bytes of entries as the newest
+/// snapshot has. The byte rule keeps snapshots from costing more writes than the entries do, and keeps the log of a
+/// small state short. Only one snapshot runs at a time.
 struct SnapshotSchedule: Sendable {
   let entryLimit: Int
-  /// However small or large the newest one is.
+  /// The range to which the byte threshold is clamped, whatever the newest snapshot's size.
   let byteLimits: ClosedRange<Int>
-  /// Of the newest one, in bytes.
+  /// The size of the newest snapshot, in bytes.
   private var size: Int
   private(set) var entries = 0
   private(set) var bytes = 0
   private(set) var running = false
-  /// One is needed whatever has been written.
+  /// Whether a snapshot is due regardless of how much has been written.
   private var isForced = false
-  /// Entries to wait for after a snapshot that could not be stored.
+  /// The number of entries to wait for before retrying a snapshot that could not be stored.
   private var pause = 0
 
-  /// - Parameter size: of the snapshot that there is.
+  /// - Parameter size: the size of the existing snapshot, in bytes.
   init(entries: Int, bytes: ClosedRange<Int>, size: Int) {
     entryLimit = entries
     byteLimits = bytes
@@ -29,16 +30,16 @@ struct SnapshotSchedule: Sendable {
     pause = max(0, pause - count)
   }
 
-  /// One could not be stored, and too little was written since to try again.
+  /// Whether a snapshot could not be stored, and too few entries have been written since to retry it.
   var isPostponed: Bool { pause > 0 }
 
-  /// One is due now, or as soon as the running one is finished.
+  /// Makes a snapshot due now, or as soon as the running one has finished.
   mutating func force() {
     isForced = true
     pause = 0
   }
 
-  /// True when one is to be taken now; `finished` must follow.
+  /// Returns true if a snapshot is to be taken now. The caller must then call `finished`.
   mutating func begin() -> Bool {
     guard !running, pause == 0, isForced || entries >= entryLimit || bytes >= byteLimit else { return false }
     running = true
@@ -47,7 +48,7 @@ struct SnapshotSchedule: Sendable {
     return true
   }
 
-  /// - Parameter stored: its bytes; nil when it could not be stored.
+  /// - Parameter stored: the snapshot's size in bytes; nil if it could not be stored.
   mutating func finished(stored: Int?) {
     running = false
     if let stored {
@@ -60,6 +61,6 @@ struct SnapshotSchedule: Sendable {
     }
   }
 
-  /// What had been written when the running snapshot was taken.
+  /// The values of `entries` and `bytes` when the running snapshot was captured.
   private var startedAt = (entries: 0, bytes: 0)
 }
