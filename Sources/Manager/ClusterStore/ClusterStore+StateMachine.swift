@@ -9,13 +9,13 @@ extension ClusterStore: ReplicatedStateMachine {
       let command =
         try state.withLockedValue { $0.proposed[entry.command] }
         ?? StoreCommand(serialized: entry.command, index: entry.index)
-      // In place: of a view that no reader has, nothing is copied. And under one lock with its event, so that a watch
-      // starting meanwhile has the event either in its view or in its stream.
+      // Apply in place, which copies nothing unless a reader holds the view. Publish under the same lock, so that a
+      // watch that starts meanwhile has the change either in its view or in its stream.
       return state.withLockedValue { state in
         do throws(StoreRejection) {
           let changes = try state.view.apply(command, index: entry.index)
           publish(StoreEvent(index: entry.index, at: command.proposedAt, changes: changes), &state)
-          // Workers may have their session with another manager.
+          // Followers must learn of task changes at once, because they serve worker sessions too.
           return .accepted(isUrgent: changes.contains { $0.kind == .task })
         } catch {
           return .rejected(error)
@@ -56,7 +56,7 @@ extension ClusterStore: ReplicatedStateMachine {
       defer { state.watches = [] }
       return state.watches
     }
-    // The way from the old state to this one is not known.
+    // The changes between the old state and the snapshot are unknown, so the watches cannot continue.
     let error = WarrenError(.unavailable, "The state was replaced by a snapshot. List again and watch from there.")
     for watch in watches { watch.watch?.finish(throwing: error) }
   }

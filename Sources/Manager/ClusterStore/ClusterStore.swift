@@ -2,29 +2,38 @@ package import ClusterModel
 package import Consensus
 import NIOConcurrencyHelpers
 
-/// The cluster's state: read from a view, changed by transactions, followed by watches.
+/// The cluster's replicated state: an in-memory object store with optimistic transactions and watches.
 ///
-/// Make it, give it to a log as its state machine, then `attach(to:)` that log.
+/// - Reads use a `StoreView`, an immutable value that is cheap to copy. The view of any manager may be stale; a read is
+///   linearizable only after `ReplicatedLog.readBarrier`.
+/// - `update` runs a closure on a view, and proposes its changes as one `StoreCommand`, with the version that it saw of
+///   each object that it put, removed or checked. Every manager checks those versions when it applies the command.
+///   After a conflict the closure runs again. No lock is held meanwhile, and plain reads are not checked.
+/// - `watch` returns a view and the stream of all later changes, like a list and watch in Kubernetes.
+///
+/// An object's version is the index of the log entry that last changed it.
+///
+/// To set up a store, give it to a log as its state machine, then call `attach(to:)` with that log.
 package final class ClusterStore: Sendable {
   struct State {
     var view = StoreView()
     var watches: [WeakWatch] = []
     var log: (any ReplicatedLog)?
-    /// Nil while the log is being replayed: what it tells of the past is not counted again.
+    /// The object counts for the metrics. It is nil while the log is replayed at startup, so that past events are not
+    /// counted again.
     var census: StoreCensus?
-    /// What was read from the commands that are on their way through the log, so that it need not be read again when
-    /// they come back.
+    /// This manager's pending commands, keyed by their encoding, so that `apply` need not decode them a second time.
     var proposed: [[UInt8]: StoreCommand] = [:]
   }
 
   package enum Update: Sendable {
-    /// Also while the log is replayed.
+    /// A command was applied. This is also reported while the log is replayed at startup.
     case applied(StoreEvent)
-    /// The leader has sent a snapshot in place of entries.
+    /// A snapshot from the leader replaced the state, so some events were never seen.
     case skippedAhead
   }
 
-  /// A reader that drops its watch ends it.
+  /// A weak reference, so that a watch ends when its reader releases it.
   struct WeakWatch {
     weak var watch: StoreWatch?
   }
@@ -37,9 +46,10 @@ package final class ClusterStore: Sendable {
   let observer: @Sendable (Update) -> Void
 
   /// - Parameters:
-  ///   - now: read once for each transaction; becomes the objects' times.
-  ///   - watchLimit: how many changes a watch may leave unread.
-  ///   - observer: unlike a watch, it outlasts snapshots. It runs under the store's lock.
+  ///   - now: the clock, read once for each transaction to timestamp its objects.
+  ///   - watchLimit: the number of unread changes beyond which a watch fails.
+  ///   - observer: called for every update, under the store's lock. Unlike a watch, it continues after a snapshot is
+  ///     restored.
   package init(
     watchLimit: Int = 65536, metrics: StoreMetrics = StoreMetrics(), now: @escaping @Sendable () -> Timestamp,
     observer: @escaping @Sendable (Update) -> Void = { _ in }
@@ -50,7 +60,7 @@ package final class ClusterStore: Sendable {
     self.watchLimit = watchLimit
   }
 
-  /// A store that is attached to no log, and starts from `view`.
+  /// Creates a store that starts from `view` and is attached to no log.
   package convenience init(view: StoreView) {
     self.init(now: { .epoch })
     state.withLockedValue { $0.view = view }
@@ -67,18 +77,17 @@ package final class ClusterStore: Sendable {
 
   package var view: StoreView { state.withLockedValue { $0.view } }
 
-  /// Decides on changes and stores them: all, durably, or none. When what the decision was based on has moved
-  /// meanwhile, `body` runs again on the newer view, so it must have no other effects. The view has the changes when
-  /// this returns. No changes: nothing is written.
+  /// Runs `body` as a transaction and stores its changes durably, all or none. After a conflict with another
+  /// transaction, `body` runs again on a newer view, so it must have no side effects. On return, `view` includes the
+  /// changes. A transaction without changes writes nothing.
   /// - Parameter term: see `ReplicatedLog.propose`.
-  /// - Throws: what `body` throws; `WarrenError` `.conflict` after losing too often; what `ReplicatedLog.propose`
-  ///   throws.
+  /// - Throws: the errors of `body` and of `ReplicatedLog.propose`; `WarrenError` `.conflict` after too many conflicts.
   package func update<Result>(
     in term: UInt64? = nil, isolation: isolated (any Actor)? = #isolation,
     _ body: (inout StoreTransaction) throws -> Result
   ) async throws -> Result {
     if let result = try await attempt(in: term, body) { return result }
-    // Those that lost take turns, so that they do not lose to one another again and again.
+    // Retries run one at a time, so that they do not keep conflicting with one another.
     let turn = await retries.enter()
     defer { turn.leave() }
     for _ in 0..<Self.retryLimit {
@@ -90,10 +99,10 @@ package final class ClusterStore: Sendable {
     )
   }
 
-  /// Who has a turn can still lose to those that try for the first time, once to each.
+  /// A queued retry can still conflict with first attempts, but only once with each, so this bound is generous.
   private static let retryLimit = 256
 
-  /// Nil when the state moved under the transaction.
+  /// Runs the transaction and proposes its changes. Returns nil after a conflict.
   private func attempt<Result>(
     in term: UInt64?, isolation: isolated (any Actor)? = #isolation, _ body: (inout StoreTransaction) throws -> Result
   ) async throws -> Result? {
@@ -118,8 +127,8 @@ package final class ClusterStore: Sendable {
     }
   }
 
-  /// On the view as it is now, which is let go again: what is applied while somebody keeps a view has to copy what it
-  /// changes.
+  /// Runs `body` on the current view. It releases the view before returning, because a view that is held forces `apply`
+  /// to copy whatever it changes.
   private func decide<Result>(
     _ body: (inout StoreTransaction) throws -> Result
   ) -> (outcome: Swift.Result<Result, any Error>, command: StoreCommand, index: UInt64) {
@@ -134,10 +143,12 @@ package final class ClusterStore: Sendable {
     return (outcome, transaction.command(at: now()), transaction.base.index)
   }
 
-  /// A change finds out in the log whether it was decided on what is true. A refusal, or that there is nothing to
-  /// change, does not: others may have acknowledged what this manager has not heard of yet, also one that still takes
-  /// itself for the leader. What a leader does of its own accord in its term it looks at again: that there is nothing
-  /// to do is left to its own word.
+  /// Whether the outcome may stem from a stale view, and must be confirmed after a read barrier.
+  ///
+  /// A transaction with changes needs no barrier, because its versions are checked when it is applied. One that throws
+  /// or changes nothing never reaches the log, and this manager may lack acknowledged writes, even if it believes that
+  /// it is the leader. The exception is a leader's background work (`term` is set) that finds nothing to do: it runs
+  /// again when the state changes, so a stale result is harmless.
   private func mayBeBehind(_ outcome: Swift.Result<some Any, any Error>, _ command: StoreCommand, in term: UInt64?)
     -> Bool
   {
@@ -147,15 +158,15 @@ package final class ClusterStore: Sendable {
     }
   }
 
-  /// A view and every change after it, with none missing between and none told twice.
+  /// Returns the current view and a stream of all later changes, with no gap and no duplicates.
   ///
-  /// A reader has to `consume` the view before it waits for changes: it would keep all objects as they were, also those
-  /// that are deleted, for as long as it waits.
-  /// - Parameter filter: an event is delivered, whole, if one of its changes matches.
+  /// A reader must `consume` the view before it waits for changes. Otherwise the view keeps the old versions of all
+  /// objects in memory, including deleted ones, for as long as the reader waits.
+  /// - Parameter filter: an event is delivered, whole, if any of its changes matches.
   package func watch(_ filter: StoreFilter = .matching { _ in true }) -> (view: StoreView, changes: StoreWatch) {
     let watch = StoreWatch(limit: watchLimit, filter: filter)
     let view = state.withLockedValue { state in
-      // An idle store publishes nothing, so dropped watches would pile up.
+      // Prune released watches here too: `publish` does that, but never runs in an idle store.
       state.watches.removeAll { $0.watch == nil }
       state.watches.append(WeakWatch(watch: watch))
       return state.view

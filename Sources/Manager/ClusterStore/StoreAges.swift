@@ -1,6 +1,6 @@
 import HashTreeCollections
 
-/// The order in which objects were first stored, so that the oldest can be dropped.
+/// The order in which objects were first stored, so that the oldest can be evicted.
 struct StoreAges<ID: Hashable & Sendable>: Sendable {
   private var byNumber: TreeDictionary<UInt64, ID> = [:]
   private var first: UInt64 = 0
@@ -9,11 +9,11 @@ struct StoreAges<ID: Hashable & Sendable>: Sendable {
   var oldest: ID? { byNumber[first] }
   var count: Int { byNumber.count }
 
-  /// Oldest first.
+  /// The IDs, oldest first.
   var ordered: some Sequence<ID> { (first..<next).lazy.compactMap { byNumber[$0] } }
 
-  /// Takes an object in when it is new, drops it when it is gone, leaves its place when it only changed. To drop one
-  /// takes the longer the more are older.
+  /// Appends a new object (`old` is nil) or removes a deleted one (`new` is nil). An updated object keeps its place.
+  /// Removal is linear in the number of older objects.
   mutating func move(_ old: ID?, to new: ID?) {
     if old == nil, let new {
       byNumber[next] = new
@@ -26,6 +26,6 @@ struct StoreAges<ID: Hashable & Sendable>: Sendable {
 }
 
 extension StoreAges: Equatable {
-  /// Equal when the order is: numbers start anew after a restart.
+  /// Compares only the order, because the numbering restarts when a snapshot is loaded.
   static func == (left: Self, right: Self) -> Bool { left.ordered.elementsEqual(right.ordered) }
 }

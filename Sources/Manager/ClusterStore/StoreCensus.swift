@@ -1,10 +1,11 @@
 import ClusterModel
 
-/// How many objects there are, kept current change by change: counting anew costs too much in a large cluster.
+/// Object counts for the metrics. They are updated with each change, because recounting costs too much in a large
+/// cluster.
 struct StoreCensus: Sendable, Equatable {
   private(set) var services = 0
   private(set) var tasks: [TaskState: Int] = [:]
-  /// Running tasks whose checks say that they are not ready.
+  /// The number of running tasks whose checks say that they are not ready.
   private(set) var unready = 0
   private(set) var nodes: [ClusterNode.State: Int] = [:]
 
@@ -32,7 +33,7 @@ struct StoreCensus: Sendable, Equatable {
     task.map { $0.status.state == .running && !$0.status.isUp ? 1 : 0 } ?? 0
   }
 
-  /// A state that no object has any more has no entry.
+  /// Moves one object between two counts. A count of zero is removed, so that the result equals a fresh count.
   private static func move<State>(_ counts: inout [State: Int], from old: State?, to new: State?) {
     if old == new { return }
     if let new { counts[new, default: 0] += 1 }

@@ -3,7 +3,7 @@ package import Raft
 
 /// One object added (`old` nil), changed, or removed (`new` nil).
 ///
-/// Apart from the array that it is in, where each would take as much room as two of the largest objects.
+/// The enum is indirect because otherwise every element of an array would be as large as two of the largest objects.
 package indirect enum StoreChange: Sendable, Equatable {
   case cluster(old: Cluster?, new: Cluster?)
   case node(old: ClusterNode?, new: ClusterNode?)
@@ -55,17 +55,17 @@ package indirect enum StoreChange: Sendable, Equatable {
     }
   }
 
-  /// Whether it may change the level that all managers have.
+  /// Whether the change may alter the feature level that all managers support.
   package var changesFeatureLevel: Bool {
     guard case .node(let old, let new) = self else { return false }
     return old?.holdsLog != new?.holdsLog || old?.description.featureLevel != new?.description.featureLevel
   }
 }
 
-/// What one log entry changed.
+/// The changes that one log entry made.
 package struct StoreEvent: Sendable, Equatable {
   package var index: LogIndex
-  /// When the change was decided on.
+  /// The time at which the transaction ran, by its proposer's clock.
   package var at: Timestamp
   package var changes: [StoreChange]
 }

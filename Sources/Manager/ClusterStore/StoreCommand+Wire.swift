@@ -4,7 +4,7 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Commands as they are in the log: `warren.v1.StoreCommand`.
+/// The encoding of commands in the log: `warren.v1.StoreCommand`.
 extension StoreCommand {
   /// The format this version writes and the newest it reads.
   static let format: UInt32 = 1
@@ -31,8 +31,8 @@ extension StoreCommand {
     return try message.serializedBytes()
   }
 
-  /// As `serialized`, with what is read from that; only if it can be read: from the log it would end every manager, at
-  /// each start.
+  /// Encodes the command and decodes it again, and returns both results. This keeps an undecodable command out of the
+  /// log, where it would stop every manager, at every start.
   func proven() throws -> (bytes: [UInt8], read: StoreCommand) {
     let bytes = try serialized()
     do { return (bytes, try StoreCommand(serialized: bytes, index: 0)) } catch {
@@ -42,7 +42,7 @@ extension StoreCommand {
     }
   }
 
-  /// - Throws: `.dataLoss` when the command cannot be understood. To skip it would make this manager differ from the
+  /// - Throws: `.dataLoss` if the command cannot be decoded. Skipping it would make this manager diverge from the
   ///   others.
   init(serialized bytes: [UInt8], index: LogIndex) throws {
     let message: Warren_V1_StoreCommand

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// One decoded command: what a transaction decided on.
+/// The content of one log entry: a transaction's changes, each with the version that its object is expected to have.
 package struct StoreCommand: Sendable {
   package enum Change: Sendable {
     case put(any StoreObject, expected: UInt64)
@@ -13,7 +13,7 @@ package struct StoreCommand: Sendable {
 }
 
 extension StoreTransaction {
-  /// What is to be proposed. Empty when nothing changed: checks alone are not worth an entry.
+  /// Returns the command to propose. It is empty if nothing changed, because checks alone are not worth a log entry.
   func command(at now: Timestamp) -> StoreCommand {
     var command = StoreCommand(proposedAt: now)
     var changed = false
@@ -35,7 +35,7 @@ extension StoreObject {
     switch view[keyPath: table][ID(id)] {
     case let new? where new != old: return .put(new, expected: expected)
     case nil where old != nil: return .remove(key, expected: expected)
-    // What was put as it is, too: the rest is only right if it still is so.
+    // An object that was put unchanged is checked too, because the other changes may depend on it.
     case .some: return .check(key, expected: expected)
     case nil: return nil
     }

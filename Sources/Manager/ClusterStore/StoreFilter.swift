@@ -1,6 +1,6 @@
-/// The changes that wake a watcher: those of some kinds, as in `[.node, .task]`, or those that pass a test.
+/// Selects the changes that wake a watcher: by kind, as in `[.node, .task]`, or by a predicate.
 ///
-/// Name what is wanted, never what is ignored, so that a new kind concerns no existing watcher.
+/// List the kinds that are wanted, never those that are ignored, so that a new kind wakes no existing watcher.
 package struct StoreFilter: Sendable {
   let matches: @Sendable (StoreChange) -> Bool
 

@@ -1,6 +1,6 @@
 import HashTreeCollections
 
-/// Which objects belong to an owner: the tasks of a service, of a node.
+/// A secondary index from an owner to its objects, such as from a service or a node to its tasks.
 struct StoreIndex<Owner: Hashable & Sendable, Member: Hashable & Sendable>: Sendable, Equatable {
   private var members: TreeDictionary<Owner, TreeSet<Member>> = [:]
 

@@ -2,7 +2,7 @@ import ClusterModel
 package import Metrics
 import Orchestration
 
-/// What the metrics page tells of the cluster's state and of what happens to its tasks.
+/// The gauges of the cluster's objects, and the counters of task events.
 package struct StoreMetrics: Sendable {
   private let services: Gauge
   private let tasks: [TaskState: Gauge]
@@ -34,7 +34,7 @@ package struct StoreMetrics: Sendable {
       })
   }
 
-  /// Sets every gauge, or those that differ from what was shown `before`.
+  /// Sets the gauges that differ from `before`, or all of them if it is nil.
   func show(_ census: StoreCensus, since before: StoreCensus? = nil) {
     if census.services != before?.services { services.record(census.services) }
     if census.tasks != before?.tasks { for (state, gauge) in tasks { gauge.record(census.tasks[state] ?? 0) } }

@@ -4,7 +4,7 @@ import WarrenAPI
 import WarrenProto
 
 extension StoreObject {
-  /// The object as a command carries it: without what the store decides at apply.
+  /// The object as a command carries it: without its `meta`, which the store sets when it applies the command.
   var wireChange: Warren_V1_StoreChange.OneOf_Change {
     var bare = self
     bare.meta = Meta()
@@ -13,8 +13,8 @@ extension StoreObject {
 }
 
 extension Warren_V1_StoreChange.OneOf_Change {
-  /// The object to be put.
-  /// - Throws: `.dataLoss` when it has values that only a newer version knows.
+  /// Decodes the object that the change puts.
+  /// - Throws: `.dataLoss` if it has values that only a newer version knows.
   func object(_ index: LogIndex) throws -> any StoreObject {
     do {
       return switch self {

@@ -2,7 +2,7 @@ package import ClusterModel
 import WarrenAPI
 import WarrenProto
 
-/// What the store keeps: one table per kind. The raw values are those of `warren.v1.ObjectKind`.
+/// The kinds of stored objects, each with its own table. The raw values are those of `warren.v1.ObjectKind`.
 package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
   case cluster = 1, node, service, task, token, secret, volume, request, secretValue
   case network = 12, stack, stackDeploy, operation
@@ -41,7 +41,7 @@ package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
   }
 }
 
-/// The cases that stand for one type of object: among the kinds, in a watch's events, and in the log.
+/// Maps one object type to its cases in three enums: `StoreObjectKind`, `StoreChange`, and the log's wire format.
 package struct StoreCases<Object>: Sendable {
   let kind: StoreObjectKind
   let change: @Sendable (_ old: Object?, _ new: Object?) -> StoreChange
@@ -54,24 +54,25 @@ package protocol StoreObject: Hashable, Sendable, Identifiable where ID == Ident
   static var table: WritableKeyPath<StoreView, StoreTable<Self>> { get }
 
   var meta: Meta { get set }
-  /// No two objects of the kind may have one of these in common. The first is its name, if the kind has names.
+  /// The keys that must be unique among the objects of this kind. The first is the name, if the kind has names.
   var uniqueKeys: [String] { get }
 
-  /// The level that every manager needs before the object is stored.
+  /// The feature level that every manager must support before the object can be stored.
   var requiredFeatureLevel: FeatureLevel { get }
-  /// Keeps the kind's further indexes true after one object was added (`old` nil), changed or removed (`new` nil).
+  /// Updates the kind's secondary indexes after an object was added (`old` nil), changed or removed (`new` nil).
   static func reindex(_ view: inout StoreView, old: Self?, new: Self?)
 
-  // What the store does with an object whose kind it learns from a command. All kinds share the code, but as
-  // requirements it is compiled for each of them: code for any kind would look up at run time how to copy an object.
+  // The operations on an object whose type is known only at run time. All kinds share one implementation, but as
+  // protocol requirements they are specialized for each kind. Unspecialized code would look up at run time how to copy
+  // an object.
 
-  /// Zero when there is none.
+  /// Returns the stored object's version; 0 if it does not exist.
   static func version(of id: String, in view: StoreView) -> UInt64
-  /// Another object that has this one of its unique keys.
+  /// Returns the other object that holds the unique key `key`, if there is one.
   func owner(of key: String, in view: StoreView) -> StoreObjectKey?
   static func drop(_ id: String, from view: inout StoreView) -> StoreChange?
   func store(in view: inout StoreView, at now: Timestamp) -> StoreChange
-  /// What a transaction did to it; nil if it is in neither view.
+  /// Returns the change that turns the object in `base` into the one in `view`; nil if it is in neither.
   static func change(of id: String, from base: StoreView, to view: StoreView) -> StoreCommand.Change?
 }
 
@@ -83,7 +84,7 @@ extension StoreObject {
   package var key: StoreObjectKey { StoreObjectKey(kind: Self.objectKind, id: id.rawValue) }
 }
 
-/// Names one object of any kind.
+/// The kind and ID that identify a stored object.
 package struct StoreObjectKey: Hashable, Sendable, CustomStringConvertible {
   package var kind: StoreObjectKind
   package var id: String
@@ -94,7 +95,7 @@ package struct StoreObjectKey: Hashable, Sendable, CustomStringConvertible {
 extension Cluster: StoreObject {
   package static let storeCases = StoreCases(kind: .cluster, change: StoreChange.cluster) { .cluster($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.clusterTable }
-  /// A store has one cluster object: all compete for this name.
+  /// A constant key, which ensures that the store holds at most one cluster object.
   package var uniqueKeys: [String] { ["cluster"] }
 }
 
@@ -251,7 +252,8 @@ extension ClusterOperation: StoreObject {
     default: .operations
     }
   }
-  /// Of two calls that start the same operation at once, one starts over and finds the other's.
+  /// Keys that make concurrent starts of the same operation conflict, so that one call retries and finds the other's
+  /// operation.
   package var uniqueKeys: [String] {
     switch work {
     case _ where isFinished: []
@@ -275,7 +277,8 @@ extension AuditRecord: StoreObject {
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.auditRecords }
   package var requiredFeatureLevel: FeatureLevel { .verification }
 
-  /// No update makes a refusal of a record, so it stays in its list.
+  /// Denied calls have an age list of their own. No update changes whether a record is denied, so it never has to move
+  /// between the lists.
   package static func reindex(_ view: inout StoreView, old: Self?, new: Self?) {
     if (old ?? new)?.result == .denied {
       view.refusalAges.move(old?.id, to: new?.id)

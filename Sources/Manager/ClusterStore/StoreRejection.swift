@@ -1,6 +1,7 @@
 import ClusterModel
 
-/// Why a command was not applied: the state it was decided on had moved. The same on every manager.
+/// An optimistic-concurrency conflict: a command was not applied because the state changed after its transaction ran.
+/// Every manager rejects it alike.
 package enum StoreRejection: Error, Sendable, Equatable, CustomStringConvertible {
   case version(StoreObjectKey, expected: UInt64, actual: UInt64)
   case nameTaken(StoreObjectKey, by: String)

@@ -1,10 +1,11 @@
 package import HashTreeCollections
 
-/// The objects of one kind by id, and by their unique keys.
+/// The objects of one kind, indexed by ID and by their unique keys.
 ///
-/// Copies share structure: a copy costs nothing, a change after it costs the path to the changed leaf.
+/// The table is a persistent hash tree: a copy is free, and a later change copies only the path to the changed leaf.
 package struct StoreTable<Object: StoreObject>: Sendable {
-  /// A change copies up to 32 neighbours on each level of the tree: a reference to each, and not all its fields.
+  /// Boxes an object. A change copies up to 32 siblings on each level of the tree, and this makes each a reference and
+  /// not a whole object.
   package final class Row: Sendable, Equatable {
     let object: Object
 
@@ -20,10 +21,10 @@ package struct StoreTable<Object: StoreObject>: Sendable {
 
   package func named(_ name: String) -> Object? { names[name.lowercased()].flatMap { self[$0] } }
 
-  /// The id of the object that has this unique key, unless that is `object`.
+  /// Returns the ID of the object that holds a unique key, unless that is `object` itself.
   func owner(of key: String, other object: Object) -> Object.ID? { names[key].flatMap { $0 == object.id ? nil : $0 } }
 
-  /// Of an object that is replaced or removed, unless another has taken the key over already.
+  /// Frees the keys of a replaced or removed object, except those that another object has already taken over.
   private mutating func release(_ keys: [String], of id: Object.ID) {
     for key in keys where names[key] == id { names[key] = nil }
   }
@@ -54,6 +55,6 @@ extension StoreTable: Collection {
 }
 
 extension StoreTable: Equatable {
-  /// The name index follows from the objects.
+  /// Compares only the rows, because the name index is derived from them.
   package static func == (left: Self, right: Self) -> Bool { left.rows == right.rows }
 }

@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// Changes being decided on: reads see the base view and the transaction's own changes; nothing is stored before
-/// `ClusterStore.update` returns.
+/// The changes of one transaction. Reads see the base view plus those changes. Nothing is stored until
+/// `ClusterStore.update` commits them.
 package struct StoreTransaction {
   /// The base view with this transaction's changes.
   package private(set) var view: StoreView
@@ -9,7 +9,7 @@ package struct StoreTransaction {
   /// The objects put, removed or checked, each once, in the order of first touch.
   private(set) var touched: [StoreObjectKey] = []
   private var known: Set<StoreObjectKey> = []
-  /// As `AuditRecord.caller`; empty for the cluster's own work.
+  /// The API caller, in the form of `AuditRecord.caller`; empty for the cluster's own work.
   package internal(set) var caller = ""
 
   package init(base: StoreView) {
@@ -17,12 +17,12 @@ package struct StoreTransaction {
     view = base
   }
 
-  /// Adds an object (its `meta.version` is 0) or replaces it (its `meta.version` is the one in the view). Putting what
-  /// is already there changes nothing.
+  /// Adds an object (its `meta.version` is 0) or replaces it (its `meta.version` is the one in the view). Putting an
+  /// unchanged object writes nothing.
   ///
-  /// Version and times are set by the store.
-  /// - Throws: `WarrenError` `.conflict` when the caller's copy is older than the view's or the object is gone;
-  ///   `.alreadyExists` when its id or its name is taken; `.failedPrecondition` when a manager is too old to read it.
+  /// The store sets the version and the timestamps.
+  /// - Throws: `WarrenError` `.conflict` if the caller's copy is stale or the object is gone; `.alreadyExists` if its
+  ///   ID or its name is taken; `.failedPrecondition` if a manager is too old to read it.
   package mutating func put<Object: StoreObject>(_ object: Object) throws {
     let table = view[keyPath: Object.table]
     try checkVersion(of: object, current: table[object.id])
@@ -38,11 +38,13 @@ package struct StoreTransaction {
     view.set(object)
   }
 
-  /// Every write passes through here, also those that a leader makes by itself.
+  /// Raises the cluster's feature level, or throws if a manager does not support `level`. Every `put` calls this, so it
+  /// also covers the leader's own writes.
   package mutating func raiseFeatureLevel(to level: FeatureLevel) throws {
     guard level > .base, var cluster = view.cluster, cluster.featureLevel < level else { return }
     try level.require(ofManagersAmong: view.nodes)
-    // Starts over if a manager reports another level meanwhile. One that joins writes the cluster, as this does.
+    // Conflict if a manager reports another level meanwhile. A joining manager conflicts too, because it also writes
+    // the cluster object.
     for manager in base.nodes where manager.holdsLog { touch(manager.key) }
     cluster.featureLevel = level
     try put(cluster)
@@ -56,15 +58,15 @@ package struct StoreTransaction {
     view.remove(current)
   }
 
-  /// Makes the transaction fail (and run again) if the object changes before it commits, though it does not change the
-  /// object itself.
+  /// Adds an object to the transaction's read set without changing it. If the object changes before the commit, the
+  /// transaction conflicts and runs again.
   package mutating func check<Object: StoreObject>(_ object: Object) throws {
     guard let current = base[keyPath: Object.table][object.id] else { throw Self.gone(object) }
     try checkVersion(of: object, current: current)
     touch(object.key)
   }
 
-  /// Whether the object is part of this transaction already.
+  /// Whether this transaction has already put, removed or checked the object.
   package func hasChanged(_ object: some StoreObject) -> Bool { known.contains(object.key) }
 
   private mutating func touch(_ key: StoreObjectKey) {

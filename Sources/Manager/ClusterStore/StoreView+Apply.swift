@@ -2,20 +2,19 @@ package import ClusterModel
 import Raft
 
 extension StoreView {
-  /// How many request records are kept whatever their age.
+  /// The number of request records that are kept regardless of their age.
   package static let requestLimit = 4096
-  /// For how long a record is kept beyond that: twice as long as clients go on asking the managers.
+  /// The age up to which records beyond `requestLimit` are kept: twice as long as clients keep retrying a request.
   package static let requestAge: Duration = .seconds(10)
-  /// The most records that are kept for their age, so that calls cannot fill the memory: 1,600 a second for
+  /// The hard limit on request records, so that calls cannot fill the memory. It allows 1,600 a second for
   /// `requestAge`.
   package static let youngRequestLimit = 16_384
 
-  /// Applies one command. Depends on nothing but the view and the command, so every manager comes to the same state.
-  /// - Throws: when the state the command was decided on has moved; nothing is changed then, except that `index` moves
-  ///   on.
+  /// Applies one command. The result depends only on the view and the command, so every manager reaches the same state.
+  /// - Throws: if an expected version or a unique key conflicts. Only `index` changes then.
   mutating func apply(_ command: StoreCommand, index newIndex: LogIndex) throws(StoreRejection) -> [StoreChange] {
     index = newIndex
-    // All that can be refused comes first, so that no copy is needed to go back to.
+    // Run all checks first, so that a rejection needs no rollback and thus no copy of the view.
     for change in command.changes { try verifyVersion(change) }
     try verifyNames(command)
     var changes: [StoreChange] = []
@@ -34,13 +33,14 @@ extension StoreView {
     return changes
   }
 
-  /// It is dropped here and not in the transaction, because concurrent calls would all conflict over it.
+  /// The audit record to evict, if there are too many. Eviction happens at apply and not in the transaction, because
+  /// concurrent calls would all conflict over the oldest record.
   private var surplusAuditRecord: AuditRecord.ID? {
     if auditAges.count > AuditRecord.mostKept { return auditAges.oldest }
     return refusalAges.count > AuditRecord.mostRefusals ? refusalAges.oldest : nil
   }
 
-  /// The oldest request record, when there are too many.
+  /// Returns the oldest request record if it must be evicted.
   private func surplusRequest(at now: Timestamp) -> Identifier<RequestRecord>? {
     guard requestTable.count > Self.requestLimit, let oldest = requestAges.oldest, let record = request(oldest) else {
       return nil
@@ -59,8 +59,8 @@ extension StoreView {
     if actual != expected { throw .version(key, expected: expected, actual: actual) }
   }
 
-  /// Old names count as given up: one command may remove a service and create another of its name, or have two change
-  /// theirs.
+  /// Checks that unique keys stay unique. Keys that the command itself frees count as available, so one command may
+  /// remove a service and create another with its name, or swap two names.
   private func verifyNames(_ command: StoreCommand) throws(StoreRejection) {
     var taken: [StoreObjectKind: [String: String]] = [:]
     for case .put(let object, _) in command.changes {

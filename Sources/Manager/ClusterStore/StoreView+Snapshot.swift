@@ -4,7 +4,7 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Snapshots: `warren.v1.StoreSnapshot`. Equal views encode to equal bytes.
+/// The encoding of snapshots: `warren.v1.StoreSnapshot`. Equal views encode to equal bytes.
 extension StoreView {
   /// The format grows with the cluster's feature level, so that a version below that level refuses the snapshot, or a
   /// backup, instead of ignoring what it does not know. Each format only adds to the one before.
@@ -43,7 +43,7 @@ extension StoreView {
     return try message.serializedBytes(options: options)
   }
 
-  /// - Throws: `.dataLoss` when the snapshot cannot be understood.
+  /// - Throws: `.dataLoss` if the snapshot cannot be decoded.
   package init(snapshot bytes: [UInt8], index: LogIndex) throws {
     self.init()
     let message: Warren_V1_StoreSnapshot
@@ -55,7 +55,7 @@ extension StoreView {
     guard (1...Self.format(at: .current)).contains(message.format) else {
       throw Self.tooNew(index, "has format \(message.format)")
     }
-    // Not every entry is a command: the log may be further than the last of them.
+    // The view's index may be lower than the snapshot's, because no-ops and membership changes never reach the store.
     guard message.index <= index else {
       throw WarrenError(
         .dataLoss,

@@ -1,10 +1,10 @@
 package import ClusterModel
 package import Raft
 
-/// All of the cluster's state as it was after one log entry: a value that is cheap to copy and never changes under its
+/// The whole cluster state as of one log entry. A view is a value: it is cheap to copy, and never changes under its
 /// reader.
 package struct StoreView: Sendable, Equatable {
-  /// The last log entry that is in here.
+  /// The index of the last log entry applied to this view.
   package var index: LogIndex = 0
 
   package internal(set) var clusterTable = StoreTable<Cluster>()
@@ -18,7 +18,7 @@ package struct StoreView: Sendable, Equatable {
   package internal(set) var standbyGroups = StoreTable<StandbyGroup>()
   package internal(set) var backupDestinations = StoreTable<BackupDestination>()
   package internal(set) var backupRecords = StoreTable<BackupRecord>()
-  /// Without `default`.
+  /// The stored networks, which do not include the `default` network.
   package internal(set) var networks = StoreTable<ClusterNetwork>()
   package internal(set) var alertReceivers = StoreTable<AlertReceiver>()
   package internal(set) var certificates = StoreTable<IngressCertificate>()
@@ -42,15 +42,15 @@ package struct StoreView: Sendable, Equatable {
   package init() {}
 }
 
-/// Reading. Collections of objects are in no particular order.
+/// Queries. Collections of objects are in no particular order.
 extension StoreView {
-  /// Nil before `warren cluster init` has stored it.
+  /// The cluster object; nil until `warren cluster init` has stored it.
   package var cluster: Cluster? { clusterTable.first }
 
   package func node(_ id: NodeID) -> ClusterNode? { nodes[id] }
 
   package func service(_ id: ServiceID) -> ClusterService? { services[id] }
-  /// Without regard to case.
+  /// Looks up a service by name, ignoring case.
   package func service(named name: String) -> ClusterService? { services.named(name) }
   package func service(withVirtualIP address: IPv4Address) -> ClusterService? {
     services.named(ClusterService.key(of: address))
@@ -63,7 +63,7 @@ extension StoreView {
   package func tasksAndRuns(ofService id: ServiceID) -> [ClusterTask] {
     tasksByService[id].compactMap { tasks[$0] }
   }
-  /// Those of its slots.
+  /// Returns the tasks that fill the service's slots, without its runs.
   package func tasks(ofService id: ServiceID) -> [ClusterTask] { tasksAndRuns(ofService: id).filter { $0.run == nil } }
   package func runs(ofService id: ServiceID) -> [ClusterTask] { tasksAndRuns(ofService: id).filter { $0.run != nil } }
   /// Every task placed on the node, whatever its state.
@@ -78,7 +78,7 @@ extension StoreView {
   package func volume(_ id: Identifier<ClusterVolume>) -> ClusterVolume? { volumes[id] }
   package func volume(named name: String) -> ClusterVolume? { volumes.named(name) }
 
-  /// Without regard to case.
+  /// Looks up a network by name, ignoring case.
   package func network(named name: String) -> ClusterNetwork? { networks.named(name) }
 
   package func alertReceiver(_ id: AlertReceiver.ID) -> AlertReceiver? { alertReceivers[id] }
@@ -88,7 +88,8 @@ extension StoreView {
 
   package func operation(_ id: OperationID) -> ClusterOperation? { operations[id] }
 
-  /// The outcome of an earlier request with this id, if it is young or among the newest: see `requestLimit`.
+  /// Returns the recorded outcome of an earlier request, so that a retry is idempotent. Old records are evicted; see
+  /// `requestLimit`.
   package func request(_ id: Identifier<RequestRecord>) -> RequestRecord? { requestTable[id] }
 }
 

@@ -1,11 +1,10 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// The changes after the view it was handed out with, in order, each once: all, or those that are of interest. For one
-/// reader.
+/// The stream of events after the view that `ClusterStore.watch` returned with it. Each event that matches the filter
+/// arrives once, in order. A watch has one reader.
 ///
-/// A reader that leaves more than `limit` changes unread loses its place: it gets an error and has to start over from a
-/// new view.
+/// A reader that leaves more than `limit` changes unread gets an error, and must start over with a new view and watch.
 package final class StoreWatch: AsyncSequence, Sendable {
   package typealias Element = StoreEvent
 
@@ -33,9 +32,10 @@ package final class StoreWatch: AsyncSequence, Sendable {
     self.filter = filter
   }
 
-  /// Everything that happened since the last call, at least one event; empty at the end (store closed, or the reader's
-  /// task cancelled).
-  /// - Throws: `WarrenError` `.resourceExhausted` when the reader has fallen behind.
+  /// Waits for at least one event, and returns all since the last call. Returns none once the watch is finished or the
+  /// reader's task is cancelled.
+  /// - Throws: `WarrenError` `.resourceExhausted` if the reader has fallen behind; `.unavailable` if a snapshot
+  ///   replaced the state.
   package func nextBatch() async throws -> [StoreEvent] {
     try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { continuation in
@@ -52,7 +52,7 @@ package final class StoreWatch: AsyncSequence, Sendable {
     }
   }
 
-  /// False when the watch has ended and need not be told of anything more.
+  /// Delivers an event if it matches the filter. Returns false if the watch has ended, and the store can drop it.
   func deliver(_ event: StoreEvent) -> Bool {
     let isWanted = event.changes.contains(where: filter.matches)
     let (reader, batch, open): (CheckedContinuation<[StoreEvent], any Error>?, [StoreEvent], Bool) =
@@ -77,7 +77,7 @@ package final class StoreWatch: AsyncSequence, Sendable {
     return open
   }
 
-  /// Ends the watch after what is already waiting to be read.
+  /// Ends the watch. The reader still gets the events that are already buffered.
   package func finish(throwing error: (any Error)? = nil) {
     let reader: CheckedContinuation<[StoreEvent], any Error>? = state.withLockedValue { state in
       if state.end == nil { state.end = error.map { .failure($0) } ?? .success(()) }
@@ -95,7 +95,7 @@ package final class StoreWatch: AsyncSequence, Sendable {
 
     package mutating func next() async throws -> StoreEvent? {
       if batch.isEmpty { batch = try await watch.nextBatch()[...] }
-      // What is left of a batch keeps all of it.
+      // Even an empty slice keeps the whole batch in memory, so release it.
       defer { if batch.isEmpty { batch = [] } }
       return batch.popFirst()
     }

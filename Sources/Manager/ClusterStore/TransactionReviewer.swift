@@ -1,13 +1,13 @@
 import ClusterModel
 
-/// Sees every transaction of one API call before it is proposed, whichever code makes it.
+/// A hook that sees every transaction of one API call before it is proposed, whichever code runs the transaction.
 package protocol TransactionReviewer: Sendable {
   /// See `StoreTransaction.caller`.
   var caller: String { get }
 
-  /// Called for each attempt that changes something. It may add to the transaction, or refuse it.
+  /// Called for each attempt that changes something. It may add to the transaction, or throw to refuse it.
   func review(_ transaction: inout StoreTransaction) throws
-  /// The transaction that was reviewed last has been stored.
+  /// Called when the transaction that was reviewed last has been stored.
   func committed()
 }
 
@@ -16,7 +16,7 @@ extension ClusterStore {
 }
 
 extension StoreTransaction {
-  /// What it does to each object that it changes.
+  /// The old and new value of each object that the transaction changes.
   package var changes: [StoreChange] {
     touched.compactMap { key in
       func change<Object: StoreObject>(_: Object.Type) -> StoreChange? {

@@ -1,6 +1,6 @@
 import NIOConcurrencyHelpers
 
-/// First come, first served: one holder at a time.
+/// An async mutex that serves its waiters in FIFO order.
 package struct TurnQueue: Sendable {
   private struct State {
     var taken = false
@@ -26,7 +26,7 @@ package struct TurnQueue: Sendable {
 
   package init() {}
 
-  /// Whoever enters must `leave` the turn.
+  /// Waits for the caller's turn. The caller must `leave` it afterwards.
   package func enter() async -> Turn {
     await withCheckedContinuation { continuation in
       let free = state.withLockedValue { state in
