@@ -1,4 +1,4 @@
-/// How often each kind of thing happened, so that a soak shows what it exercised.
+/// Counts events by kind, so that a soak test can report what it exercised.
 package struct Counts<Kind: Hashable & Sendable>: Sendable {
   private var counts: [Kind: Int] = [:]
 

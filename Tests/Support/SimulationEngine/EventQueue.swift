@@ -6,7 +6,8 @@ extension VirtualTime {
   package static func seconds(_ value: Int) -> VirtualTime { value * 1_000_000 }
 }
 
-/// What happens when: a binary heap on (time, order of scheduling), so that ties break the same way in every run.
+/// The scheduled events: a binary heap ordered by time and then by order of scheduling, so that ties break the same way
+/// in every run.
 package struct EventQueue<Event> {
   private struct Key {
     var time: VirtualTime
@@ -19,7 +20,7 @@ package struct EventQueue<Event> {
   }
 
   private var heap: [Key] = []
-  /// Events stay where they are while the heap moves the small keys.
+  /// The events themselves. The heap holds only small keys into this array, which are cheaper to move.
   private var slots: [Event?] = []
   private var free: [Int] = []
   private var scheduled = 0
@@ -42,7 +43,7 @@ package struct EventQueue<Event> {
     siftUp(heap.count - 1)
   }
 
-  /// The earliest event, or nil when nothing is left to happen.
+  /// Removes and returns the earliest event; nil if there is none.
   package mutating func next() -> (time: VirtualTime, event: Event)? {
     guard let first = heap.first, let last = heap.popLast() else { return nil }
     if !heap.isEmpty {

@@ -1,11 +1,11 @@
-/// One run of a simulator, decided by one seed.
+/// One run of a simulator, fully determined by its seed.
 package protocol SimulatedRun: SendableMetatype {
   associatedtype Happening: CaseIterable & RawRepresentable<String> & Hashable & Sendable
   associatedtype Broken: SimulatedViolation
-  /// What `figure` counts.
+  /// The name of the quantity that `figure` counts, for the report.
   static var figureName: String { get }
 
-  /// - Parameter traceLines: how many of the last things that happened are kept in words; they cost time.
+  /// - Parameter traceLines: the number of trace lines to keep. Tracing slows the run down.
   init(seed: UInt64, traceLines: Int)
   /// Runs to the end, or throws the first violation.
   func run() throws(Broken)
@@ -14,7 +14,7 @@ package protocol SimulatedRun: SendableMetatype {
   var events: Int { get }
   var figure: Int { get }
   var counts: Counts<Happening> { get }
-  /// Whether a part of the run was too much for the judge.
+  /// Whether a checker gave up on part of the run, because its search grew too large.
   var isUndecided: Bool { get }
 }
 

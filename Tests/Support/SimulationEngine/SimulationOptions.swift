@@ -1,6 +1,5 @@
-/// What a simulator's program was asked for.
+/// The command-line options of a simulator.
 struct SimulationOptions: Sendable {
-  /// Of the program of that name.
   static func usage(of program: String) -> String {
     "usage: \(program) [--seed N] [--runs N] [--jobs N] [--trace] [--lines N] [--until-violation]"
   }
@@ -8,14 +7,14 @@ struct SimulationOptions: Sendable {
   private(set) var seed: UInt64 = 1
   private(set) var runs: UInt64 = 1
   private(set) var jobs = 2
-  /// Prints the end of what happened in the first run, whether it went well or not.
+  /// Whether to print the end of the first run's trace even if no run failed.
   private(set) var trace = false
-  /// Says only which seed broke which property.
+  /// Whether to report only the seed and the violated property, without a trace.
   private(set) var untilViolation = false
-  /// Of the trace.
+  /// The number of trace lines to print.
   private(set) var lines = 400
 
-  /// Nil for what cannot be understood.
+  /// Parses the arguments; nil if they are invalid.
   init?(_ arguments: some Sequence<String>) {
     var rest = Array(arguments)[...]
     while let option = rest.popFirst() {

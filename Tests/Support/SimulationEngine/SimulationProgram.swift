@@ -1,7 +1,12 @@
-/// Runs a simulator: `NAME [--seed N] [--runs N] [--jobs N] [--trace]`.
+/// The command line that all simulators share: `NAME [--seed N] [--runs N] [--jobs N] [--trace]`.
+///
+/// A simulator implements `SimulatedRun`. It takes all randomness from a `SimulationRandom` and all time from an
+/// `EventQueue`, so a seed reproduces a run exactly. This program runs consecutive seeds in parallel with tracing off,
+/// and adds up the results in a `SimulationTally`. If a seed violates a property, the program runs it again with a
+/// `Trace`, and prints the trace and the command that replays it.
 package struct SimulationProgram<Run: SimulatedRun> {
   private let name: String
-  /// What replays a seed, which follows it.
+  /// The command that replays a run, to which the seed is appended.
   private let replay: String
 
   package init(_ name: String, replay: String) {
@@ -9,8 +14,8 @@ package struct SimulationProgram<Run: SimulatedRun> {
     self.replay = replay
   }
 
-  /// - Returns: the exit code: 1 when a run broke a property, after the seed and the trace of the first such run were
-  ///   printed.
+  /// - Returns: the exit code: 2 for invalid arguments, and 1 if a run violated a property. The lowest failing seed and
+  ///   its trace are printed then.
   package func run(_ arguments: some Sequence<String>) async -> Int32 {
     guard let options = SimulationOptions(arguments) else {
       print(SimulationOptions.usage(of: name))
@@ -28,7 +33,7 @@ package struct SimulationProgram<Run: SimulatedRun> {
     return 0
   }
 
-  /// Every job takes each so-manieth seed: which run is whose does not depend on how fast they are.
+  /// Deals the seeds to the jobs round-robin, so that the assignment does not depend on their speed.
   private static func soak(_ options: SimulationOptions) async -> SimulationTally<Run> {
     await withTaskGroup(of: SimulationTally<Run>.self) { group in
       for job in 0..<UInt64(options.jobs) {

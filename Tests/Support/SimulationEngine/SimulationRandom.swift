@@ -1,6 +1,6 @@
-/// The one source of chance in a simulation: SplitMix64, https://prng.di.unimi.it/splitmix64.c
+/// The only source of randomness in a simulation: SplitMix64, https://prng.di.unimi.it/splitmix64.c
 ///
-/// Everything that happens is drawn from here in one order, so that a seed repeats a run exactly.
+/// Every decision is drawn from it in a fixed order, so that a seed repeats a run exactly.
 package struct SimulationRandom: RandomNumberGenerator, Sendable {
   private var state: UInt64
 
@@ -11,23 +11,23 @@ package struct SimulationRandom: RandomNumberGenerator, Sendable {
     return mix64(state)
   }
 
-  /// True in `percent` of a hundred cases, on average.
+  /// Returns true with a probability of `percent` in 100.
   package mutating func chance(_ percent: Int) -> Bool { int(in: 0..<100) < percent }
 
-  /// A number of the range. The bias of a remainder is far below what a simulation can notice.
+  /// Returns a random number in the range. The modulo bias is far too small to affect a simulation.
   package mutating func int(in range: Range<Int>) -> Int {
     range.lowerBound + Int(next() % UInt64(range.count))
   }
 
-  /// A number of the closed range.
+  /// Returns a random number in the closed range.
   package mutating func int(in range: ClosedRange<Int>) -> Int { int(in: range.lowerBound..<range.upperBound + 1) }
 
-  /// One of `values`, or nil if there is none.
+  /// Returns a random element of `values`; nil if it is empty.
   package mutating func pick<Value>(_ values: [Value]) -> Value? {
     values.isEmpty ? nil : values[int(in: 0..<values.count)]
   }
 
-  /// A generator of its own for a part of the simulation.
+  /// Returns an independent generator for one part of the simulation.
   package mutating func fork() -> SimulationRandom { SimulationRandom(seed: next()) }
 }
 
@@ -39,7 +39,7 @@ package func mix64(_ value: UInt64) -> UInt64 {
   return z ^ (z >> 31)
 }
 
-/// The digest of a sequence, one value after the other.
+/// Folds the next value of a sequence into its digest.
 package func mix64(_ digest: UInt64, _ value: UInt64) -> UInt64 {
   mix64((digest ^ value) &+ 0x9e37_79b9_7f4a_7c15 &+ (digest << 6))
 }

@@ -1,4 +1,4 @@
-/// What a number of runs came to.
+/// The combined results of several runs.
 struct SimulationTally<Run: SimulatedRun>: Sendable {
   struct Failure: Sendable {
     var seed: UInt64
@@ -8,7 +8,7 @@ struct SimulationTally<Run: SimulatedRun>: Sendable {
   private var runs = 0
   private var events = 0
   private var figure = 0
-  /// Seeds of runs that were judged in part.
+  /// The seeds of the runs that a checker gave up on in part.
   private var undecided: [UInt64] = []
   private var counts = Counts<Run.Happening>()
   private(set) var failures: [Failure] = []

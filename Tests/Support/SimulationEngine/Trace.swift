@@ -1,5 +1,5 @@
-/// The last things that happened, in words, for whoever has to understand a failure. Off in a soak: a seed is replayed
-/// to read it.
+/// The latest events of a run as text, for debugging a failure. Tracing is off in a soak test, and a failing seed is
+/// replayed with it on.
 package struct Trace {
   package let isOn: Bool
   private var lines: [String] = []

@@ -1,7 +1,7 @@
 import Raft
 
 extension Cluster {
-  /// `add-nodes N`: nodes with the next free numbers, empty or behind a snapshot that knows the members.
+  /// `add-nodes N`: adds nodes with the next free IDs, either empty or starting from a snapshot with the given members.
   mutating func addNodes(_ directive: Directive) throws(ScriptError) {
     guard let word = directive.positional.first else { throw ScriptError("add-nodes needs a number of nodes") }
     let count = try ScriptNotation.count(word)
@@ -30,7 +30,7 @@ extension Cluster {
     }
   }
 
-  /// Nil when the nodes are to begin with nothing.
+  /// Returns the snapshot that the new nodes start from; nil if they start empty.
   private static func snapshot(_ directive: Directive) throws(ScriptError) -> Snapshot? {
     let voters = MemberSet(try ScriptNotation.members(directive.values("voters")))
     let learners = MemberSet(try ScriptNotation.members(directive.values("learners")))
@@ -46,7 +46,7 @@ extension Cluster {
       metadata: SnapshotMetadata(index: index, term: 1, configuration: configuration), data: Array(content.utf8))
   }
 
-  /// As in the scenarios of etcd-io/raft: no limits and no safeguards unless asked for.
+  /// Parses the options. As in the scenarios of etcd-io/raft, limits and safeguards are off unless requested.
   private static func options(_ directive: Directive) throws(ScriptError) -> RaftOptions {
     var options = RaftOptions(id: .none, electionTicks: 3, heartbeatTicks: 1)
     options.checkQuorum = false

@@ -45,7 +45,7 @@ extension Cluster {
     return value
   }
 
-  // MARK: What is asked of a node
+  // MARK: Requests to a node
 
   private mutating func request(_ directive: Directive) throws(ScriptError) {
     switch directive.command {
@@ -139,7 +139,7 @@ extension Cluster {
     trace.append("  \(message.text)")
   }
 
-  // MARK: Show
+  // MARK: Inspection
 
   private mutating func show(_ directive: Directive) throws(ScriptError) {
     switch directive.command {

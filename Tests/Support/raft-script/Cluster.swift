@@ -4,9 +4,9 @@ import Raft
 /// says so.
 struct Cluster: Sendable {
   private(set) var members: [ScriptMember] = []
-  /// Sent and not delivered yet, in the order they were sent.
+  /// The messages in flight, in the order in which they were sent.
   private(set) var messages: [Message] = []
-  /// What the present directive led to, in words.
+  /// The lines that describe what the current directive did.
   var trace: [String] = []
 
   mutating func add(_ member: ScriptMember) { members.append(member) }
@@ -16,7 +16,7 @@ struct Cluster: Sendable {
     return position
   }
 
-  /// Changes one node; what the node refuses becomes the directive's error.
+  /// Changes one node, and turns its `RaftError` into the directive's error.
   mutating func change(_ id: MemberID, _ body: (inout ScriptMember) throws(RaftError) -> Void) throws(ScriptError) {
     let position = try position(id)
     do throws(RaftError) {
@@ -52,7 +52,7 @@ struct Cluster: Sendable {
     }
   }
 
-  /// Finishes the oldest write, and sends what waited for it.
+  /// Finishes the oldest write, and sends the messages that waited for it.
   mutating func processAppendThread(_ id: MemberID) throws(ScriptError) {
     let position = try position(id)
     guard !members[position].appendWork.isEmpty else { return trace.append("\(id) append thread: nothing to do") }
@@ -75,7 +75,7 @@ struct Cluster: Sendable {
 
   // MARK: Messages
 
-  /// Delivers or drops what is under way to a node. Returns how many messages there were.
+  /// Delivers or drops the messages in flight to a node. Returns their number.
   @discardableResult
   mutating func deliver(to id: MemberID, kind: Message.Kind? = nil, dropping: Bool = false) throws(ScriptError) -> Int {
     var taken: [Message] = []
@@ -103,7 +103,7 @@ struct Cluster: Sendable {
     return taken.count
   }
 
-  /// Lets these nodes work, and the messages to them arrive, until nothing is left to do.
+  /// Processes these nodes' work and delivers their messages until nothing is left to do.
   mutating func stabilize(_ ids: [MemberID]) throws(ScriptError) {
     var isBusy = true
     while isBusy {

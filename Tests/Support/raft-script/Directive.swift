@@ -1,5 +1,4 @@
-/// One command of a script: a name, arguments `key` or `key=value` or `key=(value,value)`, and changes of the
-/// membership.
+/// One command of a script: a name, arguments (`key`, `key=value` or `key=(value,value)`), and membership changes.
 package struct Directive: Sendable, Equatable {
   package struct Argument: Sendable, Equatable {
     package var key: String
@@ -13,7 +12,7 @@ package struct Directive: Sendable, Equatable {
 
   package var command: String
   package var arguments: [Argument]
-  /// Changes of the membership, such as `v1 l2 r3 u4`.
+  /// The membership changes, such as `v1 l2 r3 u4`.
   package var input: String
 
   package init(command: String, arguments: [Argument] = [], input: String = "") {
@@ -22,7 +21,7 @@ package struct Directive: Sendable, Equatable {
     self.input = input
   }
 
-  /// The arguments that are no `key=value`, in order.
+  /// The arguments without a value, in order.
   package var positional: [String] {
     arguments.filter(\.values.isEmpty).map(\.key)
   }
@@ -45,8 +44,8 @@ extension Directive {
     }
   }
 
-  /// Reads one line of the readable form. For commands that change the membership the changes stand among the
-  /// arguments: `propose-conf-change 1 v4 r1 transition=explicit`.
+  /// Parses one line of a script. Membership changes are written among the arguments: `propose-conf-change 1 v4 r1
+  /// transition=explicit`.
   package init(line: String) throws(ScriptError) {
     var words = try Self.words(line)[...]
     guard let command = words.popFirst() else { throw ScriptError("an empty line is no directive") }
@@ -65,7 +64,7 @@ extension Directive {
     input = changes.joined(separator: " ")
   }
 
-  /// Splits at spaces outside parentheses and quotes. Quotes stay: they are bytes of the proposal.
+  /// Splits at spaces outside parentheses and quotes. The quotes are kept, as part of the proposal's data.
   private static func words(_ line: String) throws(ScriptError) -> [String] {
     var words: [String] = []
     var word = ""

@@ -1,4 +1,5 @@
-/// The conformance door: a directive a line in, the state of all nodes a line out.
+/// The JSON-lines interface for conformance tests (`raft-script --json`): it answers each directive with the state of
+/// all nodes.
 package struct JSONDoor: Sendable {
   package private(set) var session = Session()
 

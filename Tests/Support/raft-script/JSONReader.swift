@@ -1,6 +1,6 @@
-/// Reads one JSON value (RFC 8259) from bytes. Own code because the door needs nothing else of Foundation.
+/// Parses one JSON value (RFC 8259) from bytes. It exists so that `raft-script` need not depend on Foundation.
 package struct JSONReader {
-  /// What is wrong, and at which byte.
+  /// A syntax error and its byte offset.
   package struct SyntaxError: Error, CustomStringConvertible {
     package var message: String
     package var offset: Int

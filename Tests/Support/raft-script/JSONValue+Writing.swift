@@ -1,5 +1,5 @@
 extension JSONValue: CustomStringConvertible {
-  /// The value on one line, members in the order of their names: equal values have equal text.
+  /// The value on one line, with object keys sorted, so that equal values have equal text.
   package var description: String {
     var text = ""
     write(to: &text)
@@ -31,7 +31,7 @@ extension JSONValue: CustomStringConvertible {
     }
   }
 
-  /// Numbers in the order of their value (node 10 comes after node 9), before names in the order of their letters.
+  /// Orders numeric keys by value (node 10 after node 9), and before all other keys, which are alphabetical.
   private static func precedes(_ left: String, _ right: String) -> Bool {
     switch (UInt64(left), UInt64(right)) {
     case (let left?, let right?): left < right

@@ -1,4 +1,4 @@
-/// A JSON value, small enough for one directive a line. Numbers keep their text, so that a 64-bit index loses nothing.
+/// A minimal JSON value. Numbers keep their text, so that a 64-bit index loses no precision.
 package enum JSONValue: Sendable, Equatable {
   case null
   case bool(Bool)

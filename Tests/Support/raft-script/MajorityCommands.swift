@@ -1,9 +1,10 @@
 import Raft
 
-/// `committed` and `vote`: the arithmetic of majorities, without a cluster.
+/// `committed` and `vote`: quorum calculations, without a cluster.
 struct MajorityCommands {
   private let quorum: JointQuorum
-  /// What is given for each voter, in the order of their first appearance; absent where nothing was heard.
+  /// The index or vote given for each voter; absent for `_`. Values are listed in the order in which voters first
+  /// appear.
   private var given: [MemberID: String] = [:]
 
   init(_ directive: Directive) throws(ScriptError) {

@@ -1,13 +1,13 @@
 import Raft
 
-/// `simple`, `enter-joint` and `leave-joint`: the arithmetic of membership, without a cluster.
+/// `simple`, `enter-joint` and `leave-joint`: configuration changes, without a cluster.
 ///
-/// Each command adds an entry to an imagined log, so that it shows at which index a new member starts.
+/// Each command advances the last index of an imaginary log, so that the output shows where a new member starts.
 struct MembershipCommands {
   private var tracker = ProgressTracker(inflights: Inflights(messageLimit: 10))
   private var lastIndex: LogIndex = 0
 
-  /// The new configuration and progress, or `{"error": …}`, after which all is as it was.
+  /// Returns the new configuration and progress, or `{"error": …}` if the change is invalid and nothing changed.
   mutating func perform(_ directive: Directive) -> JSONValue {
     defer { lastIndex += 1 }
     var changer = ConfigurationChanger(tracker: tracker, lastIndex: lastIndex)
@@ -50,7 +50,7 @@ extension ConfigurationState {
 }
 
 extension Progress {
-  /// Where a member stands, without what changes by the message.
+  /// The member's replication state and indexes, without the flow-control fields.
   fileprivate var position: JSONValue {
     var json: [String: JSONValue] = [
       "state": .string(ScriptNotation.name(state)), "match": .number(match), "next": .number(next),
@@ -59,7 +59,7 @@ extension Progress {
     return .object(json)
   }
 
-  /// Everything a leader knows of a member.
+  /// The whole progress, including flow control.
   var json: JSONValue {
     var json = position.object ?? [:]
     json["inflight"] = .number(inflights.count)

@@ -1,7 +1,7 @@
 import Raft
 
 extension Message {
-  /// In the form of the recorded vectors: without what is zero.
+  /// The message in the form of the recorded vectors, which omit zero fields.
   var json: JSONValue {
     var json: [String: JSONValue] = [
       "type": .string(ScriptNotation.name(kind)), "from": .number(sender), "to": .number(to.rawValue),
@@ -19,7 +19,7 @@ extension Message {
     return .object(json)
   }
 
-  /// The append and apply threads have the numbers that they have in etcd-io/raft.
+  /// The sender's ID. The append and apply threads have the IDs that etcd-io/raft gives them.
   private var sender: UInt64 {
     switch kind {
     case .storageAppendResponse: .max
@@ -28,7 +28,7 @@ extension Message {
     }
   }
 
-  /// One line for people.
+  /// The message as one readable line.
   var text: String {
     let origin =
       switch kind {
@@ -49,7 +49,7 @@ extension Message {
     return words.joined(separator: " ")
   }
 
-  /// Neither the disk nor the state machine nor the node itself is a network: what they say cannot be lost.
+  /// Whether the message is local to its node. It crosses no network, so a script cannot drop it.
   var isReliable: Bool { kind.isLocal || from == to }
 }
 

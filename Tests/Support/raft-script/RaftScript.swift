@@ -4,7 +4,12 @@
   import Darwin
 #endif
 
-/// `raft-script`: see docs/testing/raft-script.md.
+/// `raft-script` steps a cluster of `RawNode`s through a script, one directive at a time.
+///
+/// A `Session` performs each `Directive` on a `Cluster`, in which no tick, write or delivery happens unless a directive
+/// asks for it. `Transcript` runs readable scripts and prints what happened below each command. `JSONDoor` takes the
+/// same directives as JSON lines and answers with every node's state, for comparison with etcd-io/raft. See
+/// docs/testing/raft-script.md.
 @main
 struct RaftScript {
   static func main() {
@@ -27,7 +32,7 @@ struct RaftScript {
            raft-script --json             answer directives, one JSON object a line
     """
 
-  /// Answers each line at once: the other end may wait for it.
+  /// Serves `--json`. Each answer is flushed at once, because the other end may wait for it.
   private static func serveDoor() {
     var door = JSONDoor()
     while let line = readLine() {
@@ -60,6 +65,6 @@ struct RaftScript {
     exit(1)
   }
 
-  /// The C global `stderr` is a variable, which strict concurrency does not let through.
+  /// Reopens standard error, because strict concurrency rejects the mutable C global `stderr`.
   private static var errorStream: UnsafeMutablePointer<FILE> { fdopen(STDERR_FILENO, "w") }
 }

@@ -1,8 +1,9 @@
 import Raft
 
 extension Ready {
-  /// What a node wants done, for people: one line, and one for each message it sends with that.
-  /// - Parameter writesAtOnce: what waits for the write is sent at the same time; else the append thread sends it.
+  /// Describes the `Ready`: one summary line, and one line for each message that is sent with it.
+  /// - Parameter writesAtOnce: whether writes are synchronous, so that `messagesAfterAppend` are sent now and not by
+  ///   the append thread.
   func text(of id: MemberID, writesAtOnce: Bool) -> [String] {
     var parts: [String] = []
     if let softState {
@@ -17,7 +18,7 @@ extension Ready {
     return ["\(id) ready: \(parts.isEmpty ? "sends" : parts.joined(separator: "; "))"] + sent + promised
   }
 
-  /// What is to be written.
+  /// A description of the data to store.
   var writtenText: String {
     var parts: [String] = []
     if let hardState {

@@ -1,4 +1,4 @@
-/// Why a directive could not be carried out, in words for the person who wrote it.
+/// The reason why a directive failed, worded for the script's author.
 package struct ScriptError: Error, Equatable, CustomStringConvertible {
   package var description: String
 

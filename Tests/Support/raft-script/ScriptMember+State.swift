@@ -1,11 +1,11 @@
 import Raft
 
 extension ScriptMember {
-  /// Everything there is to see of a node, in the form of the recorded vectors.
+  /// The node's whole visible state, in the form of the recorded vectors.
   var state: JSONValue {
     let log = node.log
     var json = node.configuration.state.json
-    // The status that the vectors were recorded from does not carry it. `summary` tells the truth.
+    // The status that the vectors were recorded from omits this flag. `summary` shows its real value.
     json["autoLeave"] = false
     json["role"] = .string(ScriptNotation.name(node.softState.role))
     json["term"] = .number(node.hardState.term)
@@ -29,13 +29,13 @@ extension ScriptMember {
     return .object(json)
   }
 
-  /// The whole log, on disk or not yet.
+  /// All entries, durable or not.
   var entries: [Entry] {
     let log = node.log
     return log.slice(log.firstIndex..<(log.lastIndex + 1)) ?? []
   }
 
-  /// The same in one line for people.
+  /// The node's state as one readable line.
   var summary: String {
     let (log, soft, hard) = (node.log, node.softState, node.hardState)
     var words = ["\(id) \(ScriptNotation.name(soft.role)) term \(hard.term)"]
@@ -51,7 +51,7 @@ extension ScriptMember {
 }
 
 extension ConfigurationState {
-  /// Such as `voters 1,2,3 and 1,2 learners 4`.
+  /// The configuration as text, such as `voters 1,2,3 and 1,2 learners 4`.
   fileprivate var text: String {
     func list(_ members: MemberSet) -> String { members.map(\.description).joined(separator: ",") }
     var words = ["voters \(voters.isEmpty ? "none" : list(voters))"]

@@ -4,12 +4,13 @@ import Raft
 struct ScriptMember: Sendable {
   var node: RawNode
   let options: RaftOptions
-  /// What the disk holds beside the log, which is in `node`.
+  /// The durable hard state. The durable entries are in `node`'s `StableLog`.
   var hardState = HardState()
-  /// What the append and apply threads have still to do, with asynchronous storage writes.
+  /// The queues of the append and apply threads, with asynchronous storage writes.
   var appendWork: [Ready] = []
   var applyWork: [Ready] = []
-  /// The state machine appends payloads. What came by snapshot it does not know, as in the scenarios of etcd-io/raft.
+  /// The state machine, which concatenates payloads. As in the scenarios of etcd-io/raft, a received snapshot does not
+  /// update it.
   var machine: Snapshot
   /// The newest snapshot received.
   private var installed: Snapshot?
@@ -22,13 +23,13 @@ struct ScriptMember: Sendable {
 
   var id: MemberID { node.id }
 
-  /// What is sent to members that need a snapshot: the state after the latest entry.
+  /// The snapshot to send to followers: the newer of the state machine's and the one received.
   private var offered: Snapshot? {
     if let installed, installed.metadata.index > machine.metadata.index { return installed }
     return machine.metadata.index == 0 ? nil : machine
   }
 
-  /// Writes what a `Ready` names.
+  /// Stores a `Ready`'s hard state, snapshot and entries.
   mutating func write(_ ready: Ready) {
     if let hardState = ready.hardState { self.hardState = hardState }
     if let snapshot = ready.snapshot { installed = snapshot }
@@ -43,7 +44,6 @@ struct ScriptMember: Sendable {
     }
   }
 
-  /// Applies committed entries.
   mutating func apply(_ entries: [Entry]) throws(ScriptError) {
     for entry in entries {
       var payload = entry.data
@@ -63,13 +63,13 @@ struct ScriptMember: Sendable {
     }
   }
 
-  /// Loses everything that the disk does not hold, and starts again.
+  /// Simulates a crash and a restart, which loses everything that is not durable.
   mutating func restart(random: SplitMix64) throws(ScriptError) {
     appendWork = []
     applyWork = []
     var recovered = hardState
     let applied = offered?.metadata ?? SnapshotMetadata()
-    // Whatever the state machine has was committed, though the disk may not know so yet.
+    // Applied entries are committed, even if the stored commit index lags behind.
     recovered.commit = max(recovered.commit, applied.index)
     do throws(RaftError) {
       node = try RawNode(

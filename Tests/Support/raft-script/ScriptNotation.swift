@@ -1,6 +1,6 @@
 import Raft
 
-/// How scripts write numbers of members, changes of the membership, kinds of messages and entries.
+/// Parses and prints the notation of scripts: member IDs, membership changes, message kinds, roles and states.
 enum ScriptNotation {
   static func member(_ text: String) throws(ScriptError) -> MemberID {
     guard let number = UInt64(text), number != 0 else { throw ScriptError("\(text) is no node") }
@@ -18,7 +18,7 @@ enum ScriptNotation {
     return index
   }
 
-  /// A small number that is not negative: of nodes, ticks, messages or bytes.
+  /// Parses a non-negative count of nodes, ticks, messages or bytes.
   static func count(_ text: String) throws(ScriptError) -> Int {
     guard let count = Int(text), count >= 0 else { throw ScriptError("\(text) is no number") }
     return count

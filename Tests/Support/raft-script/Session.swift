@@ -1,21 +1,21 @@
 import Raft
 
-/// One scenario: a cluster, and the arithmetic of majorities and memberships beside it.
+/// The state of one scenario: a cluster, and the separate configuration that `MembershipCommands` work on.
 package struct Session: Sendable {
   var cluster = Cluster()
   private var membership = MembershipCommands()
 
   package init() {}
 
-  /// What a directive led to, apart from the state of the nodes.
+  /// The outcome of a directive, apart from the state of the nodes.
   package struct Outcome: Sendable, Equatable {
-    /// The answer of a directive of arithmetic.
+    /// The result of a quorum or configuration calculation.
     package var result: JSONValue?
     /// Why the directive, or a part of it, was refused.
     package var error: String?
   }
 
-  /// Carries out one directive. What is wrong with it is told in the outcome; what had happened before stays.
+  /// Performs one directive. An error is returned in the outcome, and does not undo the steps before it.
   package mutating func perform(_ directive: Directive) -> Outcome {
     cluster.trace.removeAll()
     do throws(ScriptError) {
@@ -44,12 +44,12 @@ package struct Session: Sendable {
     .object(Dictionary(uniqueKeysWithValues: cluster.members.map { ($0.id.description, $0.state) }))
   }
 
-  /// The messages under way, in the order they were sent.
+  /// The messages in flight, in the order in which they were sent.
   package var inflight: JSONValue {
     .array(cluster.messages.map(\.json))
   }
 
-  /// The ids of the nodes with something to do.
+  /// The IDs of the nodes that have a `Ready`.
   package var readyNodes: JSONValue {
     .array(cluster.members.filter { $0.node.hasReady }.map { .number($0.id.rawValue) })
   }

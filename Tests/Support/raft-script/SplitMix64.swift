@@ -1,4 +1,4 @@
-/// A small seeded generator: a script happens the same way every time (https://prng.di.unimi.it/splitmix64.c).
+/// A small seeded generator, so that a script runs the same way every time (https://prng.di.unimi.it/splitmix64.c).
 struct SplitMix64: RandomNumberGenerator, Sendable {
   private var state: UInt64
 

@@ -1,7 +1,8 @@
-/// A readable script run to its end: its own lines, and below each command what happened, indented by two spaces.
+/// Runs a script and returns its transcript: the script's lines, with each command's output indented by two spaces
+/// below it.
 ///
-/// Running a transcript gives the same transcript again: indented lines are what happened last time and are left out.
-/// Between `log-level none` and another `log-level` only errors are shown.
+/// A transcript is itself a script that reproduces it, because indented lines are skipped as old output. Between
+/// `log-level none` and the next `log-level`, only errors are shown.
 package enum Transcript {
   package static func run(_ script: String) -> String {
     var session = Session()

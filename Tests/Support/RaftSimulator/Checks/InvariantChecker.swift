@@ -1,11 +1,12 @@
 import Raft
 import SimulationEngine
 
-/// Watches everything members do and remembers what Raft promises about it (Raft paper, figure 3; the durability rules
-/// of the design).
+/// Observes all members, and checks Raft's safety properties (Raft paper, figure 3) and the rules on what must be
+/// durable before a message is sent.
 ///
-/// Each check costs what the event changed: log matching, for instance, holds for whole logs by induction if each
-/// entry, known by term and index, has the same content and the same predecessor wherever it is written.
+/// The checks are incremental, and cost only as much as the event changed. Log matching, for example, holds for whole
+/// logs by induction if each entry, identified by term and index, has the same content and the same predecessor
+/// wherever it is written.
 struct InvariantChecker {
   struct Record: Equatable {
     var digest: UInt64
@@ -26,19 +27,19 @@ struct InvariantChecker {
 
   /// Every entry that was ever written, by position.
   var written: [LogPosition: Record] = [:]
-  /// The terms of the committed entries; the first is of `firstCommitted`.
+  /// The terms of the committed entries, from index `firstCommitted` on.
   private var committedTerms: [Term] = []
   private var firstCommitted: LogIndex = 1
-  /// What was committed by the end of each leader's term, in the order of terms.
+  /// The highest index that each term's leader committed, sorted by term.
   private var milestones: [(term: Term, index: LogIndex)] = []
   private var leaders: [Term: UInt64] = [:]
   private var votes: [Ballot: MemberID] = [:]
-  /// By the index applied: the entry, and the state after it.
+  /// For each applied index, a digest of the entry and of the state after it.
   private var states: [LogIndex: UInt64] = [:]
   private var observed: [Observed?] = []
-  /// The highest term in which each member said anything.
+  /// The highest term in which each member has sent a message that is bound to its term.
   private var spokenTerms: [UInt64: Term] = [:]
-  /// The member led in this term at its last write and since.
+  /// For each member, the term in which it has been the leader without interruption since its last write.
   private var ledSinceWrite: [UInt64: Term] = [:]
 
   private(set) var latestConfiguration = ConfigurationState()
@@ -59,9 +60,9 @@ struct InvariantChecker {
     return committedTerms[Int(index - firstCommitted)]
   }
 
-  // MARK: What a member is
+  // MARK: Roles, terms and commits
 
-  /// To be called after everything that may have changed the member.
+  /// Checks a member's state. Call it after everything that may have changed the member.
   mutating func observe(_ node: SimulatedNode, _ nodes: [SimulatedNode]) throws(Violation) {
     guard let raft = node.process else { return }
     while observed.count < Int(node.id) { observed.append(nil) }
@@ -119,7 +120,7 @@ struct InvariantChecker {
         committedTerms.append(entryTerm)
       }
       guard let top = log.term(index) else { return }
-      // Raft paper, 5.4.2 and figure 8: else what is on a majority's disks may still be overwritten.
+      // Raft paper, 5.4.2 and figure 8: an earlier term's entry can be overwritten even if a majority has it.
       if top != term { throw Violation(.ownTermCommits, "\(node.id), leader of term \(term), commits \(top)/\(index)") }
       let holds: (MemberID) -> Bool = { member in
         guard member.rawValue <= nodes.count else { return false }
@@ -145,9 +146,9 @@ struct InvariantChecker {
     }
   }
 
-  // MARK: What a member writes and applies
+  // MARK: Writes and applies
 
-  /// Before the write changes the disk.
+  /// Checks a write. Call it before the write changes the disk.
   mutating func wrote(_ write: DiskWrite, _ node: SimulatedNode) throws(Violation) {
     let contents = node.disk.written
     if let snapshot = write.snapshot {
@@ -185,9 +186,9 @@ struct InvariantChecker {
     if node.isLeader { ledSinceWrite[node.id] = node.term }
   }
 
-  /// Nothing on this disk that was committed by the term of what takes its place may be replaced or cut off at the end.
-  /// What was committed in a later term may: a member that has not heard of that term can take a late message of a
-  /// leader in between, and nobody counted on its copy.
+  /// Checks that a write neither overwrites nor truncates an entry that was committed by the term of the new entries.
+  /// An entry committed in a later term may go: a member that has not heard of that term can accept a delayed append
+  /// from a leader in between, and no quorum counted its copy.
   private func keepsCommitted(_ contents: DiskContents, from index: LogIndex, with new: [Entry], _ node: SimulatedNode)
     throws(Violation)
   {
@@ -228,7 +229,8 @@ struct InvariantChecker {
     }
   }
 
-  /// The configuration before, if this is the first member on which the change took effect.
+  /// Checks a membership change that a member applied. Returns the previous configuration if this is the first member
+  /// to apply it.
   mutating func tookEffect(_ configuration: ConfigurationState, at index: LogIndex, _ node: SimulatedNode)
     throws(Violation) -> ConfigurationState?
   {
@@ -244,9 +246,9 @@ struct InvariantChecker {
     return old
   }
 
-  // MARK: What a member says
+  // MARK: Messages
 
-  /// When a message leaves the machine.
+  /// Checks a message at the moment at which it leaves the machine.
   mutating func released(_ message: Message, by node: SimulatedNode) throws(Violation) {
     let durable = node.disk.synced.hardState
     if message.isBoundToTerm {
@@ -282,7 +284,7 @@ struct InvariantChecker {
     votes[ballot] = candidate
   }
 
-  /// When a member starts from its disk.
+  /// Checks that a starting member's disk holds every term that it has sent messages in.
   func started(_ node: SimulatedNode) throws(Violation) {
     if node.disk.synced.hardState.term < spokenTerms[node.id] ?? 0 {
       throw Violation(

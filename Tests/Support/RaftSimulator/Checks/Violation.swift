@@ -1,4 +1,4 @@
-/// A property that Raft promises and a run broke.
+/// A Raft property that a run violated.
 package struct Violation: Error, Equatable, CustomStringConvertible {
   package enum Property: String, Sendable {
     case electionSafety = "election safety: one leader a term"

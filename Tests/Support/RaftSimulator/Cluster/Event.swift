@@ -1,6 +1,6 @@
 import Raft
 
-/// What can happen next. Events that belong to one start of a node carry its epoch and are void after it.
+/// A scheduled event. One that belongs to a node's process carries the node's epoch, and is ignored after a crash.
 enum Event {
   case tick(node: UInt64, epoch: Int)
   case deliver(Message, connection: Int)

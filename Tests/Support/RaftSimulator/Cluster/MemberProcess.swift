@@ -1,9 +1,9 @@
 import Raft
 
-/// The running process of a member: what a crash takes away as a whole.
+/// The running process of a member: the Raft state that a crash loses.
 ///
-/// Looks at the core go through `inout`, as reading a property of a stored struct copies all of it: the simulator's
-/// speed is at stake.
+/// The helpers take the `RawNode` as `inout`, because reading a property of the stored struct would copy all of it and
+/// slow the simulator down.
 final class MemberProcess {
   var raft: RawNode
   private(set) var hardState: HardState
@@ -19,7 +19,7 @@ final class MemberProcess {
   var log: RaftLog { raft.log }
   var configuration: ConfigurationState { raft.configuration.state }
 
-  /// Brings the states up to date with the core; false when they were.
+  /// Refreshes the cached hard and soft state. Returns whether either had changed.
   func look() -> Bool { Self.look(&raft, &hardState, &softState) }
 
   private static func hasReady(_ raft: inout RawNode) -> Bool { raft.hasReady }

@@ -1,7 +1,7 @@
 package import SimulationEngine
 
-/// What a seed makes of a run: its size, speed, and which faults come how often. Each run has some classes of faults
-/// and not others, because some mistakes only show where other faults are absent.
+/// The parameters that a seed picks for a run: its size, its speeds, and which faults occur how often. Each run enables
+/// only some classes of faults, because some bugs show only when other faults are absent.
 package struct Plan: Sendable {
   package var initialVoters: Int
   package var tick: VirtualTime = .milliseconds(30)
@@ -10,24 +10,24 @@ package struct Plan: Sendable {
   package var maximumInflight: Int
   package var maximumMessageBytes: Int
   package var maximumApplyingBytes: Int
-  /// How long faults go on.
+  /// The duration of the fault phase.
   package var faultPhase: VirtualTime
   package var meanFaultPause: VirtualTime
   package var clients: Int
   package var keys: Int
-  /// How long a sync takes while nothing is wrong.
+  /// The duration of a sync on a healthy disk.
   package var sync: ClosedRange<VirtualTime>
-  /// How long it takes to apply a batch.
+  /// The duration of applying one batch.
   package var apply: ClosedRange<VirtualTime>
   package var link = Link()
   package var faults: [Fault] = []
   package var membershipPause: VirtualTime?
   package var compactionPause: VirtualTime?
-  /// Percent of the nodes that let storage and applying run beside the core.
+  /// The percentage of nodes that use `RaftOptions.asyncStorageWrites`.
   package var asynchronousPercent: Int
   package var skewsClocks: Bool
 
-  /// One a client, and one for the write after healing.
+  /// The number of sessions: one for each client, and one for the write after healing.
   package var sessions: Int { clients + 1 }
   package var electionTimeout: VirtualTime { electionTicks * tick }
 
@@ -53,13 +53,13 @@ package struct Plan: Sendable {
     if random.chance(60) { membershipPause = .milliseconds(random.int(in: 150...1500)) }
     if random.chance(75) { compactionPause = .milliseconds(random.int(in: 100...1200)) }
     faults = Self.injected.filter { _ in random.chance(55) }
-    // Who is lost has to be replaced.
+    // A member that loses its disk must be replaced, which needs membership changes.
     if membershipPause == nil, faults.contains(.wipe) || faults.contains(.bitFlip) {
       membershipPause = .milliseconds(800)
     }
   }
 
-  /// The faults that come by themselves, at random times.
+  /// The faults that `injectFault` can pick at random times.
   static let injected: [Fault] = [
     .slowLinks, .oneWayCut, .partition, .connectionClosed, .crash, .crashWhileWriting, .syncStall, .syncFailure,
     .bitFlip, .pause, .longOutage, .wipe,

@@ -1,11 +1,12 @@
-/// A client with one call at a time; a call that nobody answered is tried again under the same number, then given up.
+/// A client that makes one call at a time. It retries an unanswered call with the same sequence number a few times,
+/// then gives up.
 struct SimulatedClient {
   let number: Int
   var sequence: UInt64 = 0
-  /// The call under way, as a position in the history.
+  /// The index of the current call in the history.
   var operation: Int?
   var command: Command?
-  /// Rises with every attempt of every call: late answers and timeouts of others are ignored.
+  /// Counts the attempts of all calls, so that stale answers and timeouts can be ignored.
   var attempt = 0
   var attemptsLeft = 0
   var firstAttempt = 0

@@ -1,9 +1,9 @@
 import Raft
 import SimulationEngine
 
-/// A member's machine: its disk outlives the process, everything else is gone with it.
+/// A member's machine. Its disk survives a crash; its process and in-memory state do not.
 package final class SimulatedNode {
-  /// One write and what may be sent when it is synced.
+  /// One write, and the messages to send once it is synced.
   struct AppendJob {
     var write: DiskWrite
     var messages: [Message]
@@ -26,41 +26,41 @@ package final class SimulatedNode {
   }
 
   package let id: UInt64
-  /// How long this machine's clock takes for a tick.
+  /// The length of a tick on this machine's clock, which may be skewed.
   let tick: VirtualTime
   let isAsynchronous: Bool
   var random: SimulationRandom
   var disk = SimulatedDisk()
 
-  /// Nil while the process does not run.
+  /// The Raft process; nil while the node is down.
   var process: MemberProcess?
-  /// Rises with each start.
+  /// Incremented at each crash, which invalidates the events of the previous process.
   var epoch = 0
   var isPaused = false
-  /// What came while the process was paused.
+  /// The events that arrived while the process was paused.
   var waitingEvents: [Event] = []
-  /// Its disk is gone for good.
+  /// Whether the disk is gone for good.
   var isLost = false
-  /// Its disk is damaged, which it will find when it starts.
+  /// Whether the disk is corrupt, which the node finds out at its next start.
   var isDoomed = false
-  /// Its id was given to a change: it may be in some log.
+  /// Whether the node is a founder or was named in a proposed change, so that its ID may be in some log.
   var hasJoined = false
-  /// Never starts again.
+  /// Whether the node is switched off for good.
   var isRetired = false
-  /// No longer a member, by an applied change.
+  /// Whether an applied change has removed the node from the configuration.
   var isRemoved = false
   var stallUntil: VirtualTime = 0
   var failsNextSync = false
-  /// Power fails between the next write and its sync.
+  /// Whether power fails shortly after the next write, possibly before its sync.
   var crashesAtNextWrite = false
 
-  /// In the order of the disk's unsynced writes.
+  /// One job for each of the disk's unsynced writes, in the same order.
   var appends: [AppendJob] = []
   var applies: [ApplyJob] = []
   var isApplying = false
-  /// What a synchronous node is busy with.
+  /// The `Ready` that a synchronous node is processing.
   var outstanding: Ready?
-  /// Wait until their term is durable here.
+  /// Messages that wait for their term to become durable.
   var held: [Message] = []
 
   var registers = Registers(keys: 0, sessions: 0)
@@ -70,7 +70,7 @@ package final class SimulatedNode {
   var reads: [UInt64: Read] = [:]
   var readsToServe: [ReadState] = []
   var readContext = 0
-  /// By session.
+  /// The client writes that wait for an answer, by session.
   var writes: [UInt64: Write] = [:]
 
   init(id: UInt64, tick: VirtualTime, isAsynchronous: Bool, random: SimulationRandom) {
@@ -82,7 +82,7 @@ package final class SimulatedNode {
 
   var memberID: MemberID { MemberID(rawValue: id) }
   var isUp: Bool { process != nil }
-  /// Takes part, or will when its process runs again.
+  /// Whether the node has neither lost its disk nor been removed. It may be down.
   var isMember: Bool { !isLost && !isRemoved }
   var isLeader: Bool { process?.softState.role == .leader }
   var leader: UInt64 { process?.softState.leader.rawValue ?? 0 }
@@ -115,14 +115,14 @@ package final class SimulatedNode {
       (appliedIndex, appliedTerm, configuration) = (0, 0, ConfigurationState())
     }
     var options = RaftOptions(id: memberID, electionTicks: plan.electionTicks, heartbeatTicks: plan.heartbeatTicks)
-    // Some ask again early, some as the paper has it.
+    // Half of the nodes retry an election early; the others wait a full timeout, as in the paper.
     if id.isMultiple(of: 2) { options.candidateRetryTicks = 2...5 }
     options.maxInflightMessages = plan.maximumInflight
     options.maxMessageSize = plan.maximumMessageBytes
     options.maxApplyingSize = plan.maximumApplyingBytes
     options.asyncStorageWrites = isAsynchronous
     var hardState = disk.hardState
-    // A snapshot stands for what was committed.
+    // Everything that a snapshot covers is committed.
     if !hardState.isEmpty { hardState.commit = max(hardState.commit, appliedIndex) }
     process = MemberProcess(
       try RawNode(
@@ -140,7 +140,7 @@ package final class SimulatedNode {
     configuration = snapshot.metadata.configuration
   }
 
-  /// The state machine as it is, to be sent to others and to cut the log off behind.
+  /// A snapshot of the state machine, for compaction and for followers that are behind.
   var currentSnapshot: Snapshot {
     Snapshot(
       metadata: SnapshotMetadata(index: appliedIndex, term: appliedTerm, configuration: configuration),
@@ -149,7 +149,7 @@ package final class SimulatedNode {
 }
 
 extension Snapshot {
-  /// What the founding members of a simulated cluster start with.
+  /// Returns the snapshot that the founding members of a simulated cluster start from.
   static func bootstrap(voters: [UInt64], registers: Registers) -> Snapshot {
     let configuration = ConfigurationState(voters: MemberSet(voters.map { MemberID(rawValue: $0) }))
     return Snapshot(metadata: SnapshotMetadata(index: 1, term: 1, configuration: configuration), data: registers.bytes)

@@ -1,7 +1,6 @@
 import Raft
 
-/// The state machine's side: entries are applied some time after they were committed, clients are answered,
-/// configurations take effect.
+/// Applying committed entries after a delay: answering clients, and making membership changes take effect.
 extension Simulation {
   func beginApply(_ node: SimulatedNode) {
     guard !node.isApplying, !node.applies.isEmpty else { return }
@@ -20,8 +19,8 @@ extension Simulation {
   }
 
   func apply(_ node: SimulatedNode, _ entries: [Entry]) throws(Violation) {
-    // What a received snapshot stands for must not be applied any more, even while it is on its way to the disk: the
-    // core has taken its configuration over, and an older change would be made to the newer one.
+    // Skip the entries that a received snapshot covers, even if it is not durable yet. The core already uses the
+    // snapshot's configuration, and must not get an older change on top of it.
     let superseded = max(node.appliedIndex, (node.process?.log.firstIndex ?? 1) - 1)
     for entry in entries where entry.index > superseded {
       switch entry.kind {
@@ -30,7 +29,7 @@ extension Simulation {
       }
       try checker.applied(entry, node)
       (node.appliedIndex, node.appliedTerm) = (entry.index, entry.term)
-      // A new member refuses a snapshot from before it was one; so there has to be a newer one to send.
+      // A new member rejects a snapshot whose configuration omits it, so take a new one.
       if entry.kind != .command { try snapshot(node, cutThrough: node.disk.written.compactedIndex) }
     }
     serveReads(node)
@@ -78,7 +77,7 @@ extension Simulation {
     schedule(.answer(client: client, attempt: attempt, value: value), after: random.int(in: 100...2000))
   }
 
-  /// Snapshots at random points, and cuts the log off somewhere before.
+  /// Takes a snapshot on a random node, and compacts its log up to a random index at or before the snapshot.
   func compact() throws(Violation) {
     guard let pause = plan.compactionPause, healing == nil else { return }
     schedule(.compact, after: random.int(in: 0...2 * pause))

@@ -1,6 +1,6 @@
 import SimulationEngine
 
-/// Clients: one call after the other, each value unique, retries under the same (session, sequence).
+/// The clients. Each makes one call at a time, writes unique values, and retries with the same session and sequence.
 extension Simulation {
   func startCall(_ number: Int) {
     guard !clients[number].isStopped, clients[number].operation == nil else { return }
@@ -31,7 +31,7 @@ extension Simulation {
     schedule(.clientTimeout(client: number, attempt: attempt), after: .milliseconds(random.int(in: 150...1200)))
   }
 
-  /// Clients that wait may hear of a new leader and ask it at once, when it knows least.
+  /// Sends some pending calls to a newly elected leader at once, while its commit index may still be stale.
   func tellClients(of leader: SimulatedNode) {
     for client in clients where client.operation != nil && random.chance(50) {
       schedule(
@@ -39,7 +39,7 @@ extension Simulation {
     }
   }
 
-  /// Mostly the leader, sometimes anyone, so that forwarding and stale leaders are tried.
+  /// Picks a leader most of the time, and otherwise any member, to exercise forwarding and stale leaders.
   private func clientTarget() -> UInt64 {
     if random.chance(healing == nil ? 60 : 100), let leader = random.pick(nodes.filter { $0.isUp && $0.isLeader }) {
       return leader.id
@@ -59,8 +59,8 @@ extension Simulation {
   }
 
   func answered(_ number: Int, _ attempt: Int, _ value: UInt64?) {
-    // An answer to an earlier attempt of the same call is an answer, too. A refusal is none: the next attempt comes at
-    // the timeout.
+    // An answer to an earlier attempt of the same call counts too. A refusal does not: the client retries at its
+    // timeout.
     guard let operation = clients[number].operation, attempt >= clients[number].firstAttempt, let value else { return }
     moment += 1
     history[operation].returned = moment

@@ -1,12 +1,11 @@
 import Raft
 
-// What the owner of a member does: it carries out each `Ready`, on a disk and links that may fail. The real driver
-// follows the same rules.
+// The simulated Ready loop, on a disk and links that can fail. `RaftMember` follows the same rules.
 extension Simulation {
   func start(_ node: SimulatedNode) throws(Violation) {
     let log: StableLog
     do throws(SimulatedDisk.Failure) { log = try node.disk.stableLog() } catch {
-      // The checksum does not match: the member refuses to start, and comes back empty under a new id.
+      // The disk is corrupt: the member refuses to start, and is replaced by an empty one with a new ID.
       counts[.bitFlip] += 1
       trace.note(now, "\(node.id) finds its disk \(error)")
       return wipe(node)
@@ -33,7 +32,8 @@ extension Simulation {
     try drain(node)
   }
 
-  /// A closed connection: what was sent may be lost, and a dead leader need not be waited for.
+  /// Handles a closed connection: reports the peer as unreachable, and campaigns early if the peer was the leader and
+  /// seems to be dead.
   func connectionLost(_ node: SimulatedNode, peer: UInt64) throws(Violation) {
     node.process?.raft.reportUnreachable(MemberID(rawValue: peer))
     if node.leader == peer, !self.node(peer).isUp || random.chance(20) {
@@ -59,7 +59,7 @@ extension Simulation {
     try drain(node)
   }
 
-  /// Tells the client at once that nothing was done with its attempt.
+  /// Lets the client retry soon, because its proposal was dropped.
   private func refuse(_ attempt: Int?, client: Int) {
     if let attempt {
       schedule(.clientTimeout(client: client, attempt: attempt), after: .milliseconds(random.int(in: 10...80)))
@@ -100,7 +100,7 @@ extension Simulation {
     try checker.observe(node, nodes)
   }
 
-  /// Carries out what the member has to do until it has nothing more.
+  /// Processes the member's `Ready`s until it has none left.
   func drain(_ node: SimulatedNode) throws(Violation) {
     try checker.observe(node, nodes)
     while node.process?.hasReady == true, node.isAsynchronous || node.outstanding == nil,
@@ -109,7 +109,7 @@ extension Simulation {
       if let state = ready.softState {
         trace.note(now, "\(node.id) is \(state.role) in term \(node.term), leader \(state.leader)")
       }
-      // Nobody won, perhaps because several tried: the next try need not wait for a whole election timeout.
+      // Sometimes retry early, as after a split vote, instead of waiting for a full election timeout.
       if ready.softState?.role == .candidate || ready.softState?.role == .preCandidate, random.chance(50) {
         schedule(.campaign(node: node.id, epoch: node.epoch), after: random.int(in: 50_000...150_000))
       }
@@ -131,8 +131,8 @@ extension Simulation {
     }
   }
 
-  /// Sends now, or once the term it speaks for is durable here: after a crash this member might otherwise speak for
-  /// that term again, with another log.
+  /// Sends a message, or holds it until its term is durable. Otherwise, after a crash, this member could act in the
+  /// same term again with a different log.
   func send(_ node: SimulatedNode, _ message: Message) throws(Violation) {
     if message.to == node.memberID { return try step(node, message) }
     if message.isBoundToTerm, message.term > node.disk.synced.hardState.term {
@@ -160,12 +160,12 @@ extension Simulation {
     beginSync(node)
     if node.crashesAtNextWrite {
       node.crashesAtNextWrite = false
-      // Some of what depends on the write may get out before, some after the first sync.
+      // The delay is random, so that the crash falls sometimes before the sync and sometimes after it.
       schedule(.powerFailure(node: node.id, epoch: node.epoch), after: random.int(in: 0...plan.sync.upperBound))
     }
   }
 
-  /// Whatever queued while a sync ran goes into the next one.
+  /// Starts a sync unless one is running. Writes that are queued during a sync go into the next one.
   private func beginSync(_ node: SimulatedNode) {
     guard node.disk.syncing == nil, !node.disk.unsynced.isEmpty else { return }
     node.disk.beginSync()
@@ -176,7 +176,7 @@ extension Simulation {
   func syncEnded(_ node: SimulatedNode) throws(Violation) {
     guard node.disk.syncing != nil else { return }
     if node.failsNextSync {
-      // Never retried: the process ends, and what the disk has is seen at the next start.
+      // A failed sync is never retried: the process crashes, and the next start sees what the disk kept.
       counts[.syncFailure] += 1
       trace.note(now, "a sync of \(node.id) fails")
       return crashForAWhile(node)

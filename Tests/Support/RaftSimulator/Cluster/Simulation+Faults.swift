@@ -1,7 +1,7 @@
 import Raft
 import SimulationEngine
 
-/// The faults that come by themselves, each undone some time later.
+/// Fault injection. Most faults are undone after a random time.
 extension Simulation {
   func injectFault() throws(Violation) {
     guard healing == nil else { return }
@@ -27,7 +27,7 @@ extension Simulation {
     }
   }
 
-  /// A running node; the leader, which matters most, more often than others.
+  /// Picks a running node, with a bias towards the leader, whose faults matter most.
   private func someNode() -> SimulatedNode? {
     random.chance(30) ? random.pick(nodes.filter(\.isLeader)) : random.pick(nodes.filter(\.isUp))
   }
@@ -39,7 +39,7 @@ extension Simulation {
     node.stallUntil = now + duration
   }
 
-  /// Mostly the leader or one node; now and then everyone at once.
+  /// Crashes the leader or a random node, and occasionally all nodes at once.
   private func crashSome(_ fault: Fault, for duration: VirtualTime) {
     let running = nodes.filter(\.isUp)
     var victims = random.chance(40) ? running.filter(\.isLeader) : Array(random.pick(running).map { [$0] } ?? [])
@@ -61,7 +61,8 @@ extension Simulation {
     schedule(.restart(node: node.id), after: .milliseconds(random.int(in: 10...1000)))
   }
 
-  /// The process ends; the disk keeps what was synced and a part of the rest. Peers may notice by their connections.
+  /// Crashes the process. The disk keeps the synced writes and part of the rest, and peers may see their connections
+  /// close.
   func crash(_ node: SimulatedNode) {
     trace.note(now, "\(node.id) crashes")
     node.stop()
@@ -83,7 +84,7 @@ extension Simulation {
     try start(node)
   }
 
-  /// The disk is gone for good; the machine joins again under a new id when the membership changes next.
+  /// Destroys the node's disk for good. A later membership change removes the node, and may add one with a new ID.
   func wipe(_ node: SimulatedNode) {
     if node.isUp { crash(node) }
     counts[.wipe] += 1
@@ -106,7 +107,7 @@ extension Simulation {
     schedule(.resume(node: node.id), after: duration)
   }
 
-  /// A process that was stopped goes on where it was: all that came meanwhile is there at once.
+  /// Resumes a paused process, which gets all the events of the pause at once.
   func resume(_ id: UInt64) throws(Violation) {
     let node = node(id)
     guard node.isPaused else { return }
@@ -122,7 +123,7 @@ extension Simulation {
     var ids = nodes.filter(\.isMember).map(\.id).shuffled(using: &random)
     var split = random.int(in: 0...ids.count)
     if random.chance(50) {
-      // The leader with a few of the others: what they write comes to nothing.
+      // Put the leader on the smaller side, where its new entries cannot commit.
       ids.sort { node($0).isLeader && !node($1).isLeader }
       split = random.int(in: 0...ids.count / 2)
     }
@@ -168,7 +169,7 @@ extension Simulation {
     }
   }
 
-  /// Both ends live, only the connection between them is gone, mostly that of the leader.
+  /// Closes the connection between two live nodes, one of which is usually the leader.
   private func closeConnection() {
     guard let one = random.chance(70) ? random.pick(nodes.filter(\.isLeader)) : random.pick(nodes.filter(\.isUp)),
       let other = random.pick(nodes.filter { $0.isUp && $0.id != one.id })
@@ -179,7 +180,7 @@ extension Simulation {
     schedule(.connectionLost(node: other.id, peer: one.id, epoch: other.epoch), after: 300)
   }
 
-  /// A new node's links, as the plan has them.
+  /// Gives a new node's links the plan's settings.
   func setLinks(of id: UInt64) {
     for peer in nodes where peer.id != id {
       network[id, peer.id] = plan.link
@@ -187,6 +188,6 @@ extension Simulation {
     }
   }
 
-  /// Every link as the plan has it, without cuts.
+  /// Resets all links and ends all cuts: to the plan's settings, or to faultless ones once healing has begun.
   func setLinks() { network.reset(nodes: nodes.map(\.id), to: healing == nil ? plan.link : Link()) }
 }

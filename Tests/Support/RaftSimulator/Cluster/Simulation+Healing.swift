@@ -1,22 +1,22 @@
 import Raft
 import SimulationEngine
 
-/// How far a run has recovered after its faults ended, and by when the next step has to be done.
+/// The stage of a run's recovery after the faults have ended, and that stage's deadline.
 enum Healing {
-  /// One leader that all running members follow.
+  /// Waiting for one leader that all running members follow.
   case electing(deadline: VirtualTime)
-  /// Lost members removed, joint configurations left, replacements made voters.
+  /// Waiting for lost members to be removed, a joint configuration to be left, and pending calls to end.
   case repairing(deadline: VirtualTime)
-  /// A write after all that is acknowledged.
+  /// Waiting for one last write to be acknowledged.
   case writing(deadline: VirtualTime)
-  /// Every member holds the same.
+  /// Waiting for all members to have the same log length and state.
   case agreeing(deadline: VirtualTime)
 }
 
 extension Simulation {
   private static let pollPause = VirtualTime.milliseconds(20)
 
-  /// Ends all faults: links are good, every process runs that can, disks are fast.
+  /// Ends all faults: repairs the links and the stalled disks, and resumes or restarts every node that can run.
   func heal() throws(Violation) {
     trace.note(now, "faults end")
     healing = .electing(deadline: now + 10 * plan.electionTimeout)

@@ -1,7 +1,7 @@
 import Raft
 
-/// Changes of members: between one and seven voters, learners, demotions, joint changes of several at once; the lost
-/// are replaced.
+/// Random membership changes: groups of one to seven voters, learners, demotions, joint changes, and the replacement of
+/// lost members.
 extension Simulation {
   func changeMembership() throws(Violation) {
     guard let pause = plan.membershipPause, healing == nil else { return }
@@ -50,7 +50,7 @@ extension Simulation {
     .init(kind, MemberID(rawValue: id))
   }
 
-  /// A machine that was never a member: one made for a change that came to nothing, or a new one under the next id.
+  /// Returns a node that was never a member: one created for a change that was not proposed, or else a new one.
   private func newcomer() throws(Violation) -> UInt64 {
     if let spare = nodes.first(where: { !$0.hasJoined }) { return spare.id }
     try makeNode(id: UInt64(nodes.count) + 1, snapshot: nil)
@@ -59,7 +59,7 @@ extension Simulation {
   }
 
   func propose(_ leader: SimulatedNode, _ change: ConfigurationChange) throws(Violation) {
-    // A member, once proposed, counts as used: its id may be in some log.
+    // A proposed member counts as used even if the change fails, because its ID may be in some log.
     for step in change.steps where step.kind != .remove { node(step.member.rawValue).hasJoined = true }
     if change.steps.count > 1 { counts[.jointChange] += 1 }
     trace.note(now, "\(leader.id) proposes \(change.summary)")
@@ -74,22 +74,22 @@ extension Simulation {
     for member in old.members where !new.members.contains(member) {
       counts[.removeMember] += 1
       node(member.rawValue).isRemoved = true
-      // It goes on for a while, not knowing, and must not disturb the others.
+      // Keep the removed member running for a while, to test that it does not disrupt the others.
       schedule(.retire(node: member.rawValue), after: .milliseconds(random.int(in: 0...4000)))
     }
   }
 
-  /// Switches a removed member's machine off, but not before those who stay can do without it.
+  /// Switches off a removed member, once a quorum of the remaining members has stored the new configuration.
   func retire(_ node: SimulatedNode) {
     guard isKnownToQuorum() else { return schedule(.retire(node: node.id), after: .milliseconds(200)) }
     node.isRetired = true
     if node.isUp { crash(node) }
   }
 
-  // MARK: Who may be lost for good
+  // MARK: Keeping a quorum alive
 
-  /// Whether the disk of the member may go without taking the cluster's quorum with it, whatever becomes of changes
-  /// under way.
+  /// Whether the member's disk can be destroyed without costing the cluster its quorum. It is false while a membership
+  /// change is pending.
   func mayBeLost(_ node: SimulatedNode) -> Bool {
     guard node.isMember, !node.isDoomed, checker.latestConfiguration.contains(node.memberID), !changeIsUnderWay else {
       return false
@@ -97,8 +97,8 @@ extension Simulation {
     return isKnownToQuorum(without: node.memberID)
   }
 
-  /// Whether those who are left and have the newest configuration on disk are a quorum of it: others may go by one that
-  /// has lost its quorum.
+  /// Whether the surviving members that have the latest configuration in a durable snapshot are a quorum of it. The
+  /// others may restart with an older configuration that has lost its quorum.
   private func isKnownToQuorum(without lost: MemberID = .none) -> Bool {
     checker.latestConfiguration.hasQuorum { member in
       member != lost && !isGone(member)
@@ -108,7 +108,7 @@ extension Simulation {
 
   private func isGone(_ member: MemberID) -> Bool { node(member.rawValue).isLost || node(member.rawValue).isDoomed }
 
-  /// Also one that a stalled disk has not taken yet.
+  /// Whether any log has a membership change that has not taken effect, including one that is not on disk yet.
   private var changeIsUnderWay: Bool {
     nodes.contains { node in
       let written = node.disk.written.entries.reversed().prefix { $0.index > checker.configurationIndex }
@@ -119,7 +119,7 @@ extension Simulation {
     }
   }
 
-  /// Whether those who are left are a quorum of what the change leads to.
+  /// Whether the surviving members are a quorum of the configuration that `change` leads to.
   private func survives(_ change: ConfigurationChange) -> Bool {
     let voters = voters(after: change)
     return !voters.isEmpty && ConfigurationState(voters: voters).hasQuorum { !isGone($0) }
@@ -133,16 +133,17 @@ extension Simulation {
     return voters
   }
 
-  /// Whether the others could not elect anybody by the old configuration after the leader took itself out of it: it
-  /// steps down once the change is committed, and if word of that is lost, the others go on by the old one. Then it has
-  /// to hand leadership over first.
+  /// Whether the leader must transfer leadership before a change that removes it from the voters. It steps down once
+  /// the change commits. If the others never learn of that commit, they keep the old configuration, and need a quorum
+  /// of it without the leader.
   private func leavesTooFew(without leader: SimulatedNode, _ change: ConfigurationChange) -> Bool {
     let old = checker.latestConfiguration.voters
     let new = voters(after: change)
     return !new.contains(leader.memberID) && 2 * old.filter { new.contains($0) && !isGone($0) }.count <= old.count
   }
 
-  /// After the faults: leaves joint configurations and removes the lost. True when nothing is left to do.
+  /// Takes one step of the healing phase: leaves a joint configuration or removes a lost member. Returns true if
+  /// nothing is left to do.
   func repairMembership() throws(Violation) -> Bool {
     for node in nodes where node.isRemoved && node.isUp { retire(node) }
     let configuration = checker.latestConfiguration

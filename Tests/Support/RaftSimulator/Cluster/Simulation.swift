@@ -1,42 +1,48 @@
 import Raft
 package import SimulationEngine
 
-/// One run: a cluster, its clients and its faults in virtual time, decided by one seed.
+/// One deterministic run of a Raft cluster, its clients and its faults, in virtual time.
 ///
-/// A fault phase is followed by a heal phase, in which the cluster has to recover by itself. Invariants are checked
-/// after each event.
+/// The seed picks a `Plan`. Each `SimulatedNode` runs the real `RawNode` on a `SimulatedDisk`, and the nodes talk over
+/// a lossy `Network`. Clients read and write `Registers`. One event queue orders everything.
+///
+/// 1. In the fault phase, the run injects crashes, partitions, disk faults and membership changes.
+/// 2. In the healing phase the faults end, and the cluster must elect a leader, accept a write and converge in time.
+///
+/// `InvariantChecker` checks Raft's safety properties throughout, and at the end `LinearizabilityChecker` checks the
+/// clients' history.
 package final class Simulation {
   package let seed: UInt64
   package let plan: Plan
   package internal(set) var counts = FaultCounts()
   package internal(set) var trace: Trace
-  /// Differs when anything that happened differs.
+  /// A digest of the times of all events, by which tests compare runs.
   package internal(set) var digest: UInt64
-  /// Registers whose history is too wide to be judged (`LinearizabilityChecker.check`).
+  /// The number of registers whose history the checker gave up on (`LinearizabilityChecker.check`).
   package private(set) var undecided = 0
   package internal(set) var events = 0
-  /// Calls that clients made.
+  /// The number of calls that clients made.
   package var operations: Int { history.count }
 
   var random: SimulationRandom
   var now: VirtualTime = 0
   var queue = EventQueue<Event>()
   var network: Network
-  /// By id; ids are given in order and never again.
+  /// The nodes in order of ID. IDs count from 1, and are never reused.
   var nodes: [SimulatedNode] = []
   var clients: [SimulatedClient] = []
   var history: [Operation] = []
   var checker = InvariantChecker()
   var healing: Healing?
-  /// One counter for all calls and returns of clients.
+  /// A logical clock that orders the calls and returns of all clients.
   var moment = 0
-  /// The last value a client wrote: each write is unique.
+  /// The last value that a client wrote. Each write has a unique value.
   var lastValue: UInt64 = 0
-  /// When the healing phase may propose a change again.
+  /// The earliest time at which the healing phase may propose its next change.
   var nextRepair: VirtualTime = 0
   var isFinished = false
 
-  /// - Parameter traceLines: how many of the last things that happened are kept in words; they cost time.
+  /// - Parameter traceLines: the number of trace lines to keep. Tracing slows the run down.
   package init(seed: UInt64, traceLines: Int = 0) {
     self.seed = seed
     digest = mix64(seed)
@@ -73,7 +79,7 @@ package final class Simulation {
     for id in voters { try makeNode(id: id, snapshot: first).hasJoined = true }
     for client in 0..<plan.sessions {
       clients.append(SimulatedClient(number: client))
-      // The last one only writes after healing.
+      // The last client only makes the write after healing.
       if client < plan.clients { schedule(.clientStart(client: client), after: random.int(in: 0...500_000)) }
     }
     setLinks()
@@ -85,7 +91,7 @@ package final class Simulation {
 
   func schedule(_ event: Event, after delay: VirtualTime) { queue.schedule(event, at: now + delay) }
 
-  /// A new member's machine, empty but for the snapshot a cluster begins with.
+  /// Creates and starts a node. A founder's disk holds the initial snapshot; a later member's is empty.
   @discardableResult
   func makeNode(id: UInt64, snapshot: Snapshot?) throws(Violation) -> SimulatedNode {
     precondition(id == UInt64(nodes.count) + 1, "ids are given in order")
@@ -102,14 +108,14 @@ package final class Simulation {
 
   func node(_ id: UInt64) -> SimulatedNode { nodes[Int(id) - 1] }
 
-  /// The node if it is up, and in the same start as the event meant.
+  /// Returns the node if it is up and has not crashed since `epoch`.
   private func running(_ id: UInt64, _ epoch: Int) -> SimulatedNode? {
     let node = node(id)
     return node.epoch == epoch && node.isUp ? node : nil
   }
 
   private func handle(_ event: Event) throws(Violation) {
-    // A paused process lets everything wait, in order.
+    // A paused process keeps its events, in order, until it resumes.
     if let id = event.node, node(id).isPaused, node(id).isUp {
       node(id).waitingEvents.append(event)
       return

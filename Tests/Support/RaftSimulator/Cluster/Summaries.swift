@@ -6,12 +6,12 @@ extension ConfigurationState {
 
   func contains(_ member: MemberID) -> Bool { members.contains(member) }
 
-  /// Counted apart from the core, which is what is being tested.
+  /// Whether the members for which `counts` is true are a quorum. It does not use `JointQuorum`, which is under test.
   func hasQuorum(_ counts: (MemberID) -> Bool) -> Bool {
     [voters, votersOutgoing].allSatisfy { half in half.isEmpty || 2 * half.filter(counts).count > half.count }
   }
 
-  /// As the traces print it: voters (outgoing voters) learners.
+  /// The configuration as traces print it.
   var summary: String {
     var text = "voters \(voters.map(\.rawValue))"
     if isJoint { text += " from \(votersOutgoing.map(\.rawValue))\(autoLeave ? " (leaves by itself)" : "")" }

@@ -1,8 +1,8 @@
 package import Raft
 
-/// What a disk holds: hard state, a snapshot and the entries after the compacted ones.
+/// The content of a simulated disk: the hard state, a snapshot, and the entries since the last compaction.
 package struct DiskContents {
-  /// Of snapshots that are not the newest one yet.
+  /// The chunks of snapshots that are being taken or received.
   package struct SnapshotParts {
     package var incoming: LogSnapshotInfo?
     package var chunks: [LogIndex: [Int: [UInt8]]] = [:]
@@ -11,7 +11,7 @@ package struct DiskContents {
   package var hardState = HardState()
   package var snapshot: Snapshot?
   package var entries: [Entry] = []
-  /// The last entry that is gone from the log; its term is kept.
+  /// The index and term of the last compacted entry.
   package var compactedIndex: UInt64 = 0
   package var compactedTerm: UInt64 = 0
   package var parts = SnapshotParts()
@@ -57,11 +57,11 @@ package struct DiskContents {
   }
 }
 
-/// One write: nothing of it counts before it is synced.
+/// One write to a simulated disk. It is durable only after a sync.
 package struct DiskWrite {
   package struct Compaction {
     package var snapshot: Snapshot
-    /// Entries through this index go.
+    /// The last index to remove from the log.
     package var through: UInt64
 
     package init(snapshot: Snapshot, through: UInt64) {

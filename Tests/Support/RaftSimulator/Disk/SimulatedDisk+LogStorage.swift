@@ -1,12 +1,12 @@
 package import Raft
 
-/// The seam through which real members write, on this disk: each call is synced when it returns. The simulation starts
-/// members through it; while they run it writes and syncs by itself, to have crashes in between.
+/// The `LogStorage` interface of this disk, in which every write is synced on return. The simulation uses it only to
+/// start members. While they run, it writes and syncs in separate events, so that a crash can fall between the two.
 extension SimulatedDisk: LogStorage {
   package enum Failure: Error, Hashable {
     case refused(LogWriteError)
     case damaged
-    /// Not all of a snapshot is there.
+    /// A chunk of the snapshot is missing.
     case incomplete
   }
 
@@ -26,7 +26,7 @@ extension SimulatedDisk: LogStorage {
       })
   }
 
-  /// Entries before the snapshot may be there as well.
+  /// Loads the log, which may include entries that the snapshot covers.
   package func stableLog() throws(Failure) -> StableLog {
     if isDamaged { throw .damaged }
     return StableLog(
@@ -97,7 +97,7 @@ extension SimulatedDisk: LogStorage {
     changeParts {
       if let earlier = $0.incoming { $0.chunks[earlier.index] = nil }
       $0.incoming = info
-      // Of the same entry, but of something else.
+      // Drop the chunks of any other snapshot at the same index.
       $0.chunks[info.index] = nil
     }
     return 0
@@ -141,7 +141,7 @@ extension SimulatedDisk: LogStorage {
 }
 
 extension DiskContents.SnapshotParts {
-  /// How many there are without a gap, from the first on.
+  /// Counts a snapshot's chunks, from the first up to the first gap.
   fileprivate func count(of info: LogSnapshotInfo) -> Int {
     (0..<info.chunks).prefix { chunks[info.index]?[$0] != nil }.count
   }

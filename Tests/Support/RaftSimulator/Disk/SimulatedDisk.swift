@@ -1,23 +1,24 @@
 package import Raft
 package import SimulationEngine
 
-/// A disk that keeps its promises only for what was synced: at a crash, later writes are there, gone or torn.
+/// A disk on which only synced writes are sure to survive a crash. Later ones are kept, lost or torn.
 ///
-/// Both states are kept apart and every write is applied to each in its time, so that a write costs what it holds.
+/// The written and the synced state are kept separately, and each write is applied to both in turn, so that a sync need
+/// not copy the whole log.
 package final class SimulatedDisk {
-  /// What reading returns: synced or not, as a page cache does.
+  /// The content including unsynced writes, as a page cache would show it.
   package private(set) var written = DiskContents()
-  /// What a crash cannot take.
+  /// The content that survives any crash.
   package private(set) var synced = DiskContents()
   package private(set) var unsynced: [DiskWrite] = []
-  /// How many of `unsynced` the sync under way covers; nil while none is.
+  /// The number of `unsynced` writes that the running sync covers; nil if no sync is running.
   package private(set) var syncing: Int?
-  /// Set by a flipped bit: the checksum of something read at the start will not match.
+  /// Whether a bit has flipped, so that reads fail as they would on a bad checksum.
   package var isDamaged = false
 
   package init() {}
 
-  /// Before the first start: what a founding member finds.
+  /// Prepares a founding member's disk before its first start.
   package func format(_ snapshot: Snapshot) {
     synced.apply(
       DiskWrite(hardState: HardState(term: snapshot.metadata.term, commit: snapshot.metadata.index), snapshot: snapshot)
@@ -33,7 +34,7 @@ package final class SimulatedDisk {
   /// Begins to sync what was written so far; later writes wait for the next sync.
   package func beginSync() { syncing = unsynced.count }
 
-  /// Returns the writes that are durable from now on.
+  /// Completes the sync, and returns the writes that are now durable.
   package func endSync() -> ArraySlice<DiskWrite> {
     let count = syncing ?? 0
     let durable = unsynced[..<count]
@@ -43,7 +44,7 @@ package final class SimulatedDisk {
     return durable
   }
 
-  /// Power fails: of what was not synced a prefix is left, of the write after it perhaps a part.
+  /// Simulates a power failure: a prefix of the unsynced writes survives, and perhaps part of the next one.
   package func crash(random: inout SimulationRandom, count: (Fault) -> Void) {
     let kept = random.int(in: 0...unsynced.count)
     for write in unsynced[..<kept] { synced.apply(write) }
@@ -55,16 +56,16 @@ package final class SimulatedDisk {
         count(.lostWrite)
       }
     }
-    // A commit index that outlived its entries says nothing: it is learned anew.
+    // Cap a commit index that survived without its entries. The member learns it again.
     synced.hardState.commit = min(synced.hardState.commit, synced.lastIndex)
     written = synced
     unsynced = []
     syncing = nil
   }
 
-  /// The part of a write that reached the platter: a snapshot and the hard state are one sector each and come first;
-  /// entries may end early. The commit index does not reach beyond them: what was at their places before is not what
-  /// was committed.
+  /// Returns the part of a write that survives tearing; nil if nothing does. Snapshot writes are atomic. The hard state
+  /// is one sector and is written first, and the entries may end early. The commit index is capped at the surviving
+  /// entries, because the old entries after them are not the committed ones.
   private static func torn(_ write: DiskWrite, random: inout SimulationRandom) -> DiskWrite? {
     guard write.snapshot == nil, write.compaction == nil, write.parts == nil else { return nil }
     var part = write

@@ -1,15 +1,15 @@
-/// Decides whether a history of register operations could have happened one after the other, each between its call and
-/// its return.
+/// Decides whether a history of register operations is linearizable: whether there is a sequential order that explains
+/// every result, with each operation between its call and its return.
 ///
-/// Linearizability is local (Herlihy and Wing 1990, theorem 1), so each key is judged alone. The search is Wing and
-/// Gong's with the memoisation of Lowe, "Testing for linearizability" (2017), section 4: a pair of (operations done,
-/// value) is tried once.
+/// Linearizability is local (Herlihy and Wing 1990, theorem 1), so each key is checked separately. The search is Wing
+/// and Gong's with the memoisation of Lowe, "Testing for linearizability" (2017), section 4: each pair of (operations
+/// done, value) is tried once.
 package enum LinearizabilityChecker {
   /// Why a history is not linearizable.
   package struct Failure: Error, CustomStringConvertible {
     package var key: Int
     package var operations: [Operation]
-    /// The longest order that could be explained.
+    /// The longest linearization that the search found.
     package var explained: [Operation]
 
     package var description: String {
@@ -22,11 +22,11 @@ package enum LinearizabilityChecker {
     }
   }
 
-  /// Registers begin with `initial`.
-  /// - Parameter mostTries: the search takes time and memory that grow, at worst, exponentially with the calls that
-  ///   nobody heard back from; after so many tries a key is given up, and counts as undecided.
-  /// - Returns: how many keys were given up.
-  /// - Throws: the first key that cannot be explained.
+  /// Checks a history whose registers start at `initial`.
+  /// - Parameter mostTries: the number of search states after which a key counts as undecided. At worst, time and
+  ///   memory grow exponentially with the number of unanswered calls.
+  /// - Returns: the number of undecided keys.
+  /// - Throws: for the first key whose history is not linearizable.
   @discardableResult
   package static func check(_ history: [Operation], initial: UInt64 = 0, mostTries: Int = 1_000_000) throws(Failure)
     -> Int
@@ -34,7 +34,7 @@ package enum LinearizabilityChecker {
     var undecided = 0
     var byKey: [Int: [Operation]] = [:]
     for operation in history {
-      // A read without an answer says nothing.
+      // An unanswered read constrains nothing.
       if operation.action == .get, operation.returned == nil { continue }
       byKey[operation.key, default: []].append(operation)
     }
@@ -51,8 +51,8 @@ package enum LinearizabilityChecker {
   }
 }
 
-/// The search on one register: a doubly linked list of calls and returns in the order they happened, from which an
-/// operation is lifted while it counts as done.
+/// The backtracking search for one register. Calls and returns form a doubly linked list in time order, and an
+/// operation is unlinked ("lifted") while it is part of the order being tried.
 private struct RegisterSearch {
   private struct Moment {
     var operation: Int
@@ -66,7 +66,7 @@ private struct RegisterSearch {
     var value: UInt64
   }
 
-  /// What was tried, and what else could be in its place.
+  /// One level of the search: the call that was chosen, and the alternatives to try on backtracking.
   private struct Step {
     var call: Int
     var valueBefore: UInt64
@@ -75,7 +75,7 @@ private struct RegisterSearch {
   }
 
   let operations: [Operation]
-  /// Operations with an answer that do not count as done.
+  /// The number of answered operations that are not in the current order yet.
   private var unexplained: Int
   private(set) var longest: [Int] = []
   private var moments: [Moment] = []
@@ -109,12 +109,12 @@ private struct RegisterSearch {
     }
   }
 
-  /// Nil when it was given up.
+  /// Returns whether the history is linearizable; nil if the search gave up.
   mutating func run(mostTries: Int) -> Bool? {
     var stack: [Step] = []
     var candidates = self.candidates
     var position = 0
-    // Operations of unknown outcome may never have happened.
+    // Only answered operations must be placed, because the others may never have happened.
     while unexplained > 0 {
       if visited.count > mostTries { return nil }
       if position < candidates.count {
@@ -136,8 +136,8 @@ private struct RegisterSearch {
     return true
   }
 
-  /// The calls that may come next: those before the first return. Those whose outcome is known come first, the one that
-  /// returned first before the others: the rest fits anywhere, so trying it early tries all subsets of it.
+  /// The calls that may be linearized next: those before the first remaining return. Answered calls come first, in
+  /// order of return. Unanswered calls fit anywhere, so trying them early would explore all their subsets.
   private var candidates: [Int] {
     var answered: [Int] = []
     var others: [Int] = []
@@ -150,7 +150,8 @@ private struct RegisterSearch {
     return answered + others
   }
 
-  /// The value after `number` as the next operation, unless its answer differs or this was tried before; marks it done.
+  /// Marks an operation as done, and returns the register's value after it. Returns nil instead if its result differs,
+  /// or if that state was tried before.
   private mutating func attempt(_ number: Int) -> UInt64? {
     let operation = operations[number]
     let new = Operation.value(after: operation.action, on: value)

@@ -4,8 +4,8 @@ import SimulationEngine
 package struct Operation: Sendable, Equatable {
   package enum Action: Sendable, Equatable {
     case put(UInt64)
-    /// Adds a mark of its own to the register (`Operation.adding`): one done twice or lost shows in every read until
-    /// the next put.
+    /// Adds a unique mark to the register (`Operation.adding`), so that a duplicated or lost add shows in every read
+    /// until the next put.
     case add(UInt64)
     case get
   }
@@ -13,11 +13,12 @@ package struct Operation: Sendable, Equatable {
   package var client: Int
   package var key: Int
   package var action: Action
-  /// When the call began and ended, on one counter that no two moments share.
+  /// The time of the call, on a logical clock that gives no two events the same time.
   package var invoked: Int
-  /// Nil: the client never learned what became of it. It took effect at any time after the call, or never.
+  /// The time of the answer. If nil, the outcome is unknown: the operation took effect any time after the call, or
+  /// never.
   package var returned: Int?
-  /// What the register held right after the operation, as answered.
+  /// The answer: the register's value right after the operation.
   package var result: UInt64?
 
   package init(client: Int, key: Int, action: Action, invoked: Int, returned: Int? = nil, result: UInt64? = nil) {
@@ -29,7 +30,7 @@ package struct Operation: Sendable, Equatable {
     self.result = result
   }
 
-  /// A register after `action`.
+  /// Returns a register's value after `action`.
   package static func value(after action: Action, on value: UInt64) -> UInt64 {
     switch action {
     case .put(let new): new
@@ -38,8 +39,8 @@ package struct Operation: Sendable, Equatable {
     }
   }
 
-  /// A sum of well mixed marks: no two sets of marks meet, and the checker need not try every order of calls nobody
-  /// heard back from.
+  /// Adds a hashed mark. Different sets of marks practically never have the same sum, and addition commutes, so the
+  /// checker need not try every order of unanswered calls.
   package static func adding(_ mark: UInt64, to value: UInt64) -> UInt64 { value &+ mix64(mark) }
 }
 

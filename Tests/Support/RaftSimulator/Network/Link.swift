@@ -1,17 +1,17 @@
 package import SimulationEngine
 
-/// One direction between two nodes: how it treats what is sent over it at the moment.
+/// The current behaviour of one direction between two nodes.
 package struct Link: Sendable {
-  /// Nothing passes: a one-way cut, one of the many of a partition, or a dead peer.
+  /// Whether the link drops everything, as in a one-way cut or a partition.
   package var isCut = false
   package var dropPercent = 0
   package var duplicatePercent = 0
-  /// In so many of a hundred cases a message may overtake those before it.
+  /// The percentage of messages that get an extra delay, so that later ones may overtake them.
   package var reorderPercent = 0
   package var delay: ClosedRange<VirtualTime> = 200...800
-  /// Rises when the connection closes: what was under way then is lost.
+  /// Incremented when the connection closes, which loses the messages in flight.
   package var connection = 0
-  /// When the last message in order arrives: a stream keeps its order.
+  /// The arrival time of the last in-order message. Later ones never arrive before it, as on a TCP stream.
   package var lastArrival: VirtualTime = 0
 
   package init() {}

@@ -2,7 +2,7 @@ package import SimulationEngine
 
 /// All links of a simulation: decides when, how often and whether a message arrives.
 package struct Network: Sendable {
-  /// One arrival of a message: its time, and the connection it came over, to be compared when it arrives.
+  /// One delivery of a message: its time, and its connection, which must still be open then.
   package struct Arrival: Sendable {
     package var time: VirtualTime
     package var connection: Int
@@ -23,7 +23,7 @@ package struct Network: Sendable {
     set { links[Ends(from: from, to: to)] = newValue }
   }
 
-  /// The arrivals of a message sent now: none if it is lost, two if it is doubled.
+  /// Returns the deliveries of a message that is sent now: none if it is lost, two if it is duplicated.
   package mutating func send(from: UInt64, to: UInt64, at now: VirtualTime, count: (Fault) -> Void) -> [Arrival] {
     let ends = Ends(from: from, to: to)
     var link = links[ends, default: Link()]
@@ -48,10 +48,10 @@ package struct Network: Sendable {
     }
   }
 
-  /// True if what was sent over `connection` still arrives.
+  /// Whether `connection` is still open, so that messages sent over it arrive.
   package func isOpen(from: UInt64, to: UInt64, connection: Int) -> Bool { self[from, to].connection == connection }
 
-  /// Loses what is under way between the two, as a closed connection does.
+  /// Closes the connection between two nodes, which loses the messages in flight in both directions.
   package mutating func closeConnection(_ one: UInt64, _ other: UInt64) {
     self[one, other].connection += 1
     self[other, one].connection += 1
@@ -67,7 +67,7 @@ package struct Network: Sendable {
     }
   }
 
-  /// Gives every link the same treatment from now on; cuts end.
+  /// Gives every link the settings of `link`, which also ends all cuts.
   package mutating func reset(nodes: [UInt64], to link: Link = Link()) {
     for from in nodes {
       for to in nodes where from != to {

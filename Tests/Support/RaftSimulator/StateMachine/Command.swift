@@ -1,4 +1,4 @@
-/// What a client asks the replicated registers to do; the payload of an entry.
+/// A client's request to the replicated registers, which is the payload of an entry.
 package struct Command: Equatable, Sendable {
   package var session: UInt64
   package var sequence: UInt64
@@ -29,7 +29,7 @@ package struct Command: Equatable, Sendable {
     return bytes
   }
 
-  /// Nil: not a command, such as the empty entry a new leader begins with.
+  /// Decodes a command; nil for any other payload, such as a new leader's empty entry.
   package init?(bytes: some Collection<UInt8>) {
     guard bytes.count == 33, let kind = bytes.first else { return nil }
     var words: [UInt64] = [0, 0, 0, 0]

@@ -1,7 +1,6 @@
 import SimulationEngine
 
-/// The replicated state machine: registers, and for each session the answer to its last command, so that a retry
-/// happens once.
+/// The replicated state machine: the registers, and each session's last answer, so that a retry is applied only once.
 package struct Registers: Equatable, Sendable {
   package struct Answer: Equatable, Sendable {
     package var sequence: UInt64
@@ -9,7 +8,7 @@ package struct Registers: Equatable, Sendable {
   }
 
   package private(set) var values: [UInt64]
-  /// By session number; sessions are few and numbered from 0.
+  /// The last answer of each session, indexed by its number.
   package private(set) var answers: [Answer]
 
   package init(keys: Int, sessions: Int) {
@@ -20,9 +19,9 @@ package struct Registers: Equatable, Sendable {
   /// The result of applying a command.
   package enum Outcome: Equatable, Sendable {
     case done(UInt64)
-    /// The session's last command came again: it is answered, not done.
+    /// The session's last command came again. It gets the earlier answer, and is not applied again.
     case repeated(UInt64)
-    /// The session has gone on since: nobody waits for this command any more, and it never happens.
+    /// The session has moved on to a later command, so this one is ignored.
     case stale
   }
 
@@ -36,7 +35,7 @@ package struct Registers: Equatable, Sendable {
     return .done(values[command.key])
   }
 
-  /// One number that differs when the state differs.
+  /// A digest of the whole state.
   package var digest: UInt64 {
     var digest = values.reduce(UInt64(1)) { mix64($0, $1) }
     for answer in answers { digest = mix64(mix64(digest, answer.sequence), answer.value) }
@@ -45,7 +44,7 @@ package struct Registers: Equatable, Sendable {
 }
 
 extension Registers {
-  /// The counts and then each number, 8 bytes each, little endian.
+  /// The snapshot encoding: the two counts, the values, then the answers, as little-endian 64-bit numbers.
   package var bytes: [UInt8] {
     let words = [UInt64(values.count), UInt64(answers.count)] + values + answers.flatMap { [$0.sequence, $0.value] }
     var bytes: [UInt8] = []
@@ -56,7 +55,7 @@ extension Registers {
     return bytes
   }
 
-  /// Nil for what is no snapshot of registers.
+  /// Decodes a snapshot; nil if it is malformed.
   package init?(bytes: [UInt8]) {
     let words = stride(from: 0, to: bytes.count / 8 * 8, by: 8).map { (start: Int) -> UInt64 in
       bytes[start..<start + 8].reversed().reduce(0) { $0 << 8 | UInt64($1) }
