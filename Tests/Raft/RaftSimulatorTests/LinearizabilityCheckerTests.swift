@@ -2,7 +2,7 @@ import RaftSimulator
 import SimulationEngine
 import Testing
 
-/// Histories of known verdict. Times are positions on one counter; `nil` as the return means the outcome is unknown.
+/// Histories with a known verdict. Times are on one logical clock, and a nil return time means an unknown outcome.
 @Suite struct LinearizabilityCheckerTests {
   private func put(_ value: UInt64, _ invoked: Int, _ returned: Int?, key: Int = 0) -> Operation {
     Operation(
@@ -28,22 +28,24 @@ import Testing
     }
   }
 
-  @Test func anEmptyHistoryHolds() { #expect(holds([])) }
+  @Test func anEmptyHistoryIsLinearizable() { #expect(holds([])) }
 
-  @Test func oneAfterTheOtherHolds() {
+  @Test func aSequentialHistoryIsLinearizable() {
     #expect(holds([get(0, 0, 1), put(1, 2, 3), get(1, 4, 5), put(2, 6, 7), get(2, 8, 9)]))
   }
 
   @Test func aStaleReadFails() { #expect(!holds([put(1, 0, 1), put(2, 2, 3), get(1, 4, 5)])) }
 
-  @Test func aReadOfWhatNobodyWroteFails() { #expect(!holds([put(1, 0, 1), get(7, 2, 3)])) }
+  @Test func aReadOfAValueThatWasNeverWrittenFails() { #expect(!holds([put(1, 0, 1), get(7, 2, 3)])) }
 
-  @Test func aReadBesideAWriteSeesEither() {
+  @Test func aReadConcurrentWithAWriteMaySeeEitherValue() {
     #expect(holds([put(1, 0, 1), put(2, 2, 9), get(1, 3, 4), get(2, 5, 6)]))
     #expect(holds([put(1, 0, 1), put(2, 2, 9), get(2, 3, 4), get(2, 5, 6)]))
   }
 
-  @Test func readsThatGoBackFail() { #expect(!holds([put(1, 0, 1), put(2, 2, 9), get(2, 3, 4), get(1, 5, 6)])) }
+  @Test func aReadOfAnOlderValueAfterANewerOneFails() {
+    #expect(!holds([put(1, 0, 1), put(2, 2, 9), get(2, 3, 4), get(1, 5, 6)]))
+  }
 
   @Test func readersMustAgreeOnOneOrderOfTwoWrites() {
     #expect(holds([put(1, 0, 9), put(2, 1, 10), get(1, 11, 12), get(1, 13, 14)]))
@@ -61,7 +63,7 @@ import Testing
     #expect(!holds([get(2, 0, 1), put(2, 2, nil)]))
   }
 
-  @Test func aSearchThatGetsTooWideIsGivenUp() throws {
+  @Test func aSearchBeyondItsLimitIsUndecided() throws {
     // Any subset of the adds may have happened before the read, and none explains it.
     let history = (1...30).map { add($0, Int($0), nil) } + [get(7, 40, 41)]
     #expect(try LinearizabilityChecker.check(history, mostTries: 1000) == 1)
@@ -81,18 +83,18 @@ import Testing
       !holds([add(1, 0, 1, result: first), add(2, 2, 3, result: second), get(first, 4, 5)]), "acknowledged and lost")
   }
 
-  @Test func keysAreJudgedAlone() {
+  @Test func keysAreCheckedIndependently() {
     #expect(holds([put(1, 0, 1, key: 1), put(2, 2, 3, key: 2), get(1, 4, 5, key: 1)]))
     #expect(!holds([put(1, 0, 1, key: 1), put(2, 2, 3, key: 2), get(1, 4, 5, key: 2)]))
   }
 
-  @Test func aReadWithoutAnAnswerSaysNothing() {
+  @Test func anUnansweredReadIsIgnored() {
     #expect(holds([put(1, 0, 1), Operation(client: 9, key: 0, action: .get, invoked: 2)]))
   }
 
-  /// Histories made by a register that takes effect inside each call hold; with one answer of a read exchanged for an
-  /// older one they do not.
-  @Test(arguments: 0..<100) func madeHistories(seed: UInt64) {
+  /// Histories generated from a real register are linearizable, and stop being so when a read of a value that was never
+  /// written is added.
+  @Test(arguments: 0..<100) func generatedHistoriesPassUntilABadReadIsAdded(seed: UInt64) {
     var random = SimulationRandom(seed: seed)
     var history: [Operation] = []
     var value: UInt64 = 0

@@ -15,7 +15,7 @@ import Testing
     #expect(times.flatMap { $0 } == times.flatMap { $0 }.sorted())
   }
 
-  @Test func linksDropDoubleAndReorder() {
+  @Test func faultyLinksDropDuplicateAndReorder() {
     var link = Link()
     link.dropPercent = 20
     link.duplicatePercent = 20
@@ -33,7 +33,7 @@ import Testing
     #expect(network.send(from: 2, to: 1, at: 0) { _ in }.count == 1)
   }
 
-  @Test func aClosedConnectionLosesWhatWasUnderWay() {
+  @Test func aClosedConnectionLosesMessagesInFlight() {
     var network = Network(random: SimulationRandom(seed: 1))
     let before = network.send(from: 1, to: 2, at: 0) { _ in }
     network.closeConnection(1, 2)

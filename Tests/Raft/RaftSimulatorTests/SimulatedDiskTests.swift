@@ -8,7 +8,7 @@ import Testing
     range.map { Entry(term: term, index: $0) }
   }
 
-  @Test func whatWasSyncedSurvivesACrash() {
+  @Test func syncedWritesSurviveACrash() {
     let disk = SimulatedDisk()
     disk.write(DiskWrite(hardState: HardState(term: 1, vote: 2), entries: entries(1...3, term: 1)))
     disk.beginSync()
@@ -19,7 +19,7 @@ import Testing
     #expect(disk.written.hardState == HardState(term: 1, vote: 2))
   }
 
-  @Test func aSyncCoversWhatWasWrittenWhenItBegan() {
+  @Test func aSyncCoversOnlyTheWritesBeforeItsStart() {
     let disk = SimulatedDisk()
     disk.write(DiskWrite(entries: entries(1...1, term: 1)))
     disk.beginSync()
@@ -30,7 +30,7 @@ import Testing
     #expect(disk.unsynced.count == 1)
   }
 
-  @Test func whatWasNotSyncedIsKeptLostOrTorn() {
+  @Test func unsyncedWritesAreKeptLostOrTornByACrash() {
     var kept = 0
     var lost = 0
     var torn = 0
@@ -49,7 +49,7 @@ import Testing
     #expect(kept > 20 && lost > 20 && torn > 20)
   }
 
-  @Test func entriesReplaceThoseFromTheirIndexOn() {
+  @Test func overwritingAnEntryTruncatesTheLog() {
     let disk = SimulatedDisk()
     disk.write(DiskWrite(entries: entries(1...5, term: 1)))
     disk.write(DiskWrite(entries: entries(3...3, term: 2)))
@@ -59,7 +59,7 @@ import Testing
     #expect(disk.written.term(at: 4) == nil)
   }
 
-  @Test func compactionKeepsTheTermOfTheLastEntryCutOff() {
+  @Test func compactionKeepsTheTermOfTheLastCompactedEntry() {
     let disk = SimulatedDisk()
     disk.write(DiskWrite(entries: entries(1...5, term: 3)))
     let snapshot = Snapshot(metadata: SnapshotMetadata(index: 4, term: 3))

@@ -1,16 +1,15 @@
 import RaftSimulator
 import Testing
 
-/// Whole runs, few of them: thousands, and the proof that bugs are found, are `scripts/sim.sh`'s business, in an
-/// optimised build.
+/// A few whole runs. `scripts/sim.sh` runs thousands in an optimised build, and checks that seeded bugs are found.
 @Suite struct SimulationTests {
-  @Test(arguments: 1...20) func aRunKeepsEveryPromise(seed: UInt64) throws {
+  @Test(arguments: 1...20) func aRunViolatesNoProperty(seed: UInt64) throws {
     let simulation = Simulation(seed: seed)
     try simulation.run()
     #expect(simulation.operations > 0)
   }
 
-  @Test func aSeedDecidesEverything() throws {
+  @Test func theSameSeedGivesTheSameRun() throws {
     let one = Simulation(seed: 42)
     let again = Simulation(seed: 42)
     let other = Simulation(seed: 43)

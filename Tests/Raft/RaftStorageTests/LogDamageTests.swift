@@ -31,8 +31,8 @@ struct LogDamageTests {
     #expect(error?.message.contains("warren cluster recover --data-dir \(scratch.directory)") == true)
   }
 
-  /// Every flipped bit is either noticed or changes nothing that is read.
-  @Test(arguments: 1...8) func flippedBits(seed: UInt64) throws {
+  /// Every flipped bit is either detected, or changes nothing that is read.
+  @Test(arguments: 1...8) func flippedBitsAreDetectedOrHarmless(seed: UInt64) throws {
     var generator = SeededGenerator(seed: seed)
     let (scratch, log) = try original()
     let expected = (try log.readSnapshot()?.data, try log.everything())
@@ -55,8 +55,8 @@ struct LogDamageTests {
     #expect(noticed > 5)
   }
 
-  /// Without the mark (a copy has none) the write-ahead log itself shows that its middle is damaged.
-  @Test func flippedBitInTheMiddleOfACopiedWriteAheadLog() throws {
+  /// A copy has no valid mark, so the scan of the write-ahead log must find the damage.
+  @Test func aFlippedBitInTheMiddleOfACopiedWriteAheadLogIsDetected() throws {
     let (scratch, log) = try original()
     defer { withExtendedLifetime(log) {} }
     let image = try scratch.crashImage(mark: nil)
@@ -64,7 +64,7 @@ struct LogDamageTests {
     expectDamage(image, "bad bytes")
   }
 
-  @Test func tornLastTransactionIsNoDamage() throws {
+  @Test func aTornLastTransactionIsNotDamage() throws {
     let (scratch, log) = try original()
     defer { withExtendedLifetime(log) {} }
     let image = try scratch.crashImage(mark: 49)
@@ -72,7 +72,7 @@ struct LogDamageTests {
     #expect(try readAll(image).entries == entries(21...49, size: 500))
   }
 
-  /// What a power cut leaves of the last transaction: all but its first page.
+  /// Returns a crash image in which the first page of the last transaction is corrupt, as after a power cut.
   private func torn(_ scratch: ScratchLog, mark: UInt64, _ write: () throws -> Void) throws -> ScratchLog {
     let before = try FileSystem.read(scratch.location.writeAheadLog)
     try write()
@@ -84,8 +84,8 @@ struct LogDamageTests {
     return image
   }
 
-  /// What is left of the first, longer one lies behind the second.
-  @Test func twoTornTransactionsAreNoDamage() throws {
+  /// The remains of the first, longer transaction would lie after the second in the write-ahead log.
+  @Test func tornTransactionsFromTwoCrashesAreNotDamage() throws {
     let (scratch, log) = try original()
     let once = try torn(scratch, mark: 50) { try log.append(entries(51...51, size: 100_000)) }
     let again = try once.open()
@@ -95,7 +95,7 @@ struct LogDamageTests {
     #expect(try readAll(twice).entries == entries(21...50, size: 500) + entries(51...51))
   }
 
-  @Test(arguments: 1...3) func truncatedFiles(quarters: Int) throws {
+  @Test(arguments: 1...3) func truncatedFilesAreDetected(quarters: Int) throws {
     let (scratch, log) = try original()
     defer { withExtendedLifetime(log) {} }
     let shortLog = try scratch.crashImage(mark: 50)
@@ -107,7 +107,7 @@ struct LogDamageTests {
     expectDamage(shortDatabase, "damaged")
   }
 
-  @Test func missingFiles() throws {
+  @Test func missingFilesAreDetected() throws {
     let (scratch, log) = try original()
     defer { withExtendedLifetime(log) {} }
     let withoutDatabase = try scratch.crashImage(mark: 50)
@@ -119,16 +119,16 @@ struct LogDamageTests {
     expectDamage(withoutLog, "entry 50 was acknowledged")
   }
 
-  /// A mark that came along with a copy says nothing: the files may have been copied one after the other.
-  @Test func markOfAnotherFileDoesNotCount() throws {
+  /// A mark that came with a copy proves nothing, because the files may have been copied at different times.
+  @Test func theMarkOfAnotherFileIsIgnored() throws {
     let (scratch, log) = try original()
     let image = try scratch.crashImage(mark: nil)
     try AcknowledgedMark(path: image.location.mark, of: FileSystem.identity(of: scratch.location.database)).record(60)
     #expect(try readAll(image).entries == log.everything())
   }
 
-  /// A copy that the file system gave the number of the file that was removed.
-  @Test func markOfAFileThatHadTheSameNumberDoesNotCount() throws {
+  /// A file system may give a copy the inode number of the removed original.
+  @Test func theMarkOfAnEarlierFileWithTheSameInodeIsIgnored() throws {
     let scratch = ScratchLog()
     try scratch.create().close()
     let own = try FileSystem.identity(of: scratch.location.database)
@@ -141,8 +141,8 @@ struct LogDamageTests {
     #expect(try AcknowledgedMark(path: scratch.location.mark, of: former).index == nil)
   }
 
-  /// Written before marks said when the file was made; those of clusters that are upgraded have to count.
-  @Test func markOfAnEarlierVersionCounts() throws {
+  /// The first format had no creation time. Its marks must stay valid in clusters that are upgraded.
+  @Test func aMarkInTheFirstFormatIsStillValid() throws {
     let (scratch, log) = try original()
     let lost = log.lastIndex + 1
     try log.close()
@@ -158,7 +158,7 @@ struct LogDamageTests {
     expectDamage(scratch, "entry \(lost) was acknowledged")
   }
 
-  @Test func changedRows() throws {
+  @Test func changedRowsAreDetected() throws {
     for (sql, words) in [
       ("UPDATE entries SET data = x'00' WHERE \"index\" = 33", "entry 33 fails its checksum"),
       ("UPDATE entries SET term = 9 WHERE \"index\" = 21", "entry 21 fails its checksum"),
@@ -194,7 +194,7 @@ struct LogDamageTests {
     #expect(error?.message.contains("format 3") == true)
   }
 
-  @Test func garbageInsteadOfADatabase() throws {
+  @Test func aFileThatIsNotADatabaseIsRefused() throws {
     let scratch = ScratchLog()
     try FileSystem.makeDirectories(scratch.location.directory)
     try FileSystem.write(

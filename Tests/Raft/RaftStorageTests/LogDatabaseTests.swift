@@ -22,7 +22,7 @@ struct LogDatabaseTests {
     #expect(try again.readEntries(after: 10, byteLimit: 1) == [])
   }
 
-  @Test func isDurableBySetting() throws {
+  @Test func usesWALModeWithFullSync() throws {
     let log = try ScratchLog().create()
     let (mode, synchronous) = try log.queue.read {
       (try String.fetchOne($0, sql: "PRAGMA journal_mode"), try Int.fetchOne($0, sql: "PRAGMA synchronous"))
@@ -31,7 +31,7 @@ struct LogDatabaseTests {
     #expect(synchronous == 2)
   }
 
-  @Test func onlyItsOwnerCanReadIt() throws {
+  @Test func onlyTheOwnerCanReadTheFiles() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     try log.append(entries(1...1))
@@ -43,7 +43,7 @@ struct LogDatabaseTests {
       try FileManager.default.attributesOfItem(atPath: scratch.location.directory)[.posixPermissions] as? Int == 0o700)
   }
 
-  @Test func refusesEntriesThatDoNotFollow() throws {
+  @Test func refusesEntriesThatLeaveAGap() throws {
     let log = try ScratchLog().create()
     try log.append(entries(1...2))
     #expect(throws: WarrenError.self) { try log.append(entries(4...4)) }
@@ -51,7 +51,7 @@ struct LogDatabaseTests {
     #expect(try log.everything() == entries(1...2))
   }
 
-  @Test func opensOnce() throws {
+  @Test func cannotBeOpenedTwiceAtOnce() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     let error = #expect(throws: WarrenError.self) { try scratch.open() }
@@ -61,7 +61,7 @@ struct LogDatabaseTests {
     try scratch.open().close()
   }
 
-  @Test func isMadeOnce() throws {
+  @Test func cannotBeCreatedTwice() throws {
     let scratch = ScratchLog()
     #expect(!LogDatabase.exists(dataDirectory: scratch.directory))
     #expect(#expect(throws: WarrenError.self) { try scratch.open() }?.code == .notFound)
@@ -70,7 +70,7 @@ struct LogDatabaseTests {
     #expect(#expect(throws: WarrenError.self) { try scratch.create() }?.code == .alreadyExists)
   }
 
-  @Test func interruptedCreationLeavesNothingInTheWay() throws {
+  @Test func anInterruptedCreationCanBeRepeated() throws {
     let scratch = ScratchLog()
     try FileSystem.makeDirectories(scratch.directory)
     try LogSchema.build(
@@ -81,7 +81,7 @@ struct LogDatabaseTests {
     #expect(try scratch.create().identity == scratch.identity)
   }
 
-  @Test func snapshotReplacesTheEntriesInIt() throws {
+  @Test func aSnapshotReplacesTheEntriesThatItCovers() throws {
     var generator = SeededGenerator(seed: 1)
     let scratch = ScratchLog()
     let log = try scratch.create()
@@ -102,7 +102,7 @@ struct LogDatabaseTests {
     #expect(try again.queue.read { try Int.fetchOne($0, sql: "SELECT count(*) FROM snapshot_chunks") } == 1)
   }
 
-  @Test func interruptedSnapshotIsForgotten() throws {
+  @Test func anInterruptedSnapshotIsDiscardedAtRestart() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     try log.append(entries(1...20))
@@ -176,7 +176,7 @@ struct LogDatabaseTests {
         try log.close()
         log = try scratch.open()
       case 8:
-        // Power loss: only what is on the disk counts.
+        // Simulate a power loss: open a copy of the files as they are on disk.
         let image = try scratch.crashImage(mark: last)
         let copy = try image.open()
         #expect(try copy.everything() == model)

@@ -7,8 +7,8 @@ import Testing
 
 /// Needs root: mounts a small tmpfs.
 struct LogDiskFullTests {
-  /// Without it the log would be taken for a copy at the next start.
-  @Test func aMarkThatCannotBeWrittenIsNotEstablished() throws {
+  /// The failure must be reported, because a log without a mark is taken for a copy at the next start.
+  @Test func establishingAMarkOnAFullDiskThrows() throws {
     let mark = try AcknowledgedMark(path: "/dev/full", of: try FileSystem.identity(of: "/dev/full"))
     let error = #expect(throws: WarrenError.self) { try mark.establish(1, in: "/tmp") }
     #expect(error?.code == .resourceExhausted)

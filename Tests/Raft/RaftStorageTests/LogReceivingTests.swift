@@ -5,7 +5,7 @@ import Testing
 
 @testable import RaftStorage
 
-/// A snapshot that comes in chunks from the leader.
+/// Receiving a snapshot from the leader in chunks.
 struct LogReceivingTests {
   private let scratch = ScratchLog()
   private let data: [UInt8]
@@ -21,7 +21,7 @@ struct LogReceivingTests {
     for number in numbers { try log.writeSnapshotChunk(number, data.chunk(number), of: info) }
   }
 
-  @Test func goesOnAfterARestart() throws {
+  @Test func aTransferResumesAfterARestart() throws {
     var log = try scratch.create()
     try log.append(entries(1...20))
     let first = try log.receiveSnapshot(info)
@@ -45,8 +45,8 @@ struct LogReceivingTests {
     #expect(log.lastIndex == 50)
   }
 
-  /// A leader that ends while it sends a snapshot is asked for the next chunk.
-  @Test func refusesWhatIsAskedForAfterItWasClosed() throws {
+  /// The transport may still ask for the next chunk of a snapshot while the leader shuts down.
+  @Test func callsAfterCloseThrow() throws {
     let log = try scratch.create()
     _ = try log.receiveSnapshot(info)
     try store(0..<2, log)
@@ -61,8 +61,8 @@ struct LogReceivingTests {
     #expect(try again.receiveSnapshot(info) == 2)
   }
 
-  /// Whatever was written before a power loss, a prefix of it is there.
-  @Test func goesOnAfterAPowerLossAnywhere() throws {
+  /// After a power loss at any point, the transfer resumes after the chunks that were stored.
+  @Test func aTransferResumesAfterAPowerLossAtAnyChunk() throws {
     let log = try scratch.create()
     _ = try log.receiveSnapshot(info)
     for stored in 0...info.chunks {
@@ -75,11 +75,11 @@ struct LogReceivingTests {
     }
   }
 
-  @Test func anotherSnapshotBeginsAnew() throws {
+  @Test func aDifferentSnapshotStartsFromTheFirstChunk() throws {
     let log = try scratch.create()
     _ = try log.receiveSnapshot(info)
     try store(0..<3, log)
-    // Of the same entry: nothing of the first may be taken for the second's.
+    // The second snapshot has the same index, but must not reuse the first one's chunks.
     let other = LogSnapshotInfo(index: 50, term: 4, configuration: info.configuration, size: info.size)
     var next = try log.receiveSnapshot(other)
     #expect(next == 0)
@@ -92,7 +92,7 @@ struct LogReceivingTests {
     #expect(throws: WarrenError.self) { try log.readSnapshotChunk(0, of: info) }
   }
 
-  @Test func whatIsIncompleteOrDamagedIsNotInstalled() throws {
+  @Test func anIncompleteOrCorruptSnapshotIsNotInstalled() throws {
     let log = try scratch.create()
     try log.append(entries(1...20))
     _ = try log.receiveSnapshot(info)
@@ -116,7 +116,7 @@ struct LogReceivingTests {
     #expect(try log.everything().count == 20)
   }
 
-  @Test func anOldOneIsNotWanted() throws {
+  @Test func aSnapshotNoNewerThanTheCurrentOneIsRefused() throws {
     let log = try scratch.create()
     try log.append(entries(1...60))
     try log.save(snapshot: data, index: 50)

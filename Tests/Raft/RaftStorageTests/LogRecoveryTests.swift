@@ -17,7 +17,7 @@ struct LogRecoveryTests {
     return scratch
   }
 
-  @Test func goesOnAfterTheLastIntactEntry() throws {
+  @Test func recoveryKeepsTheEntriesBeforeTheDamage() throws {
     let scratch = try damaged("UPDATE entries SET data = x'00' WHERE \"index\" = 25")
     let recovery = LogRecovery(dataDirectory: scratch.directory)
     let report = try recovery.inspect()
@@ -25,7 +25,7 @@ struct LogRecoveryTests {
     #expect(
       (report.snapshotIndex, report.lastIntactIndex, report.lastKnownIndex, report.lostEntries) == (10, 24, 30, 6))
     #expect(report.damage?.contains("entry 25") == true)
-    // Looking changes nothing.
+    // Inspecting does not repair the log.
     #expect(throws: WarrenError.self) { try scratch.open().everything() }
 
     let done = try recovery.recover()
@@ -39,7 +39,7 @@ struct LogRecoveryTests {
     #expect(try recovery.inspect().damage == nil)
   }
 
-  @Test func aMissingEntryAndAMissingEnd() throws {
+  @Test func inspectionFindsAGapAndAMissingTail() throws {
     let gapped = try damaged("DELETE FROM entries WHERE \"index\" = 12")
     let gap = try LogRecovery(dataDirectory: gapped.directory).inspect()
     #expect((gap.lastIntactIndex, gap.lastKnownIndex) == (11, 30))
@@ -49,7 +49,7 @@ struct LogRecoveryTests {
     #expect(short.damage?.contains("ends at entry 12") == true)
   }
 
-  @Test func saysWhenNothingCanBeDone() throws {
+  @Test func anUnrecoverableLogIsReportedAndLeftInPlace() throws {
     for sql in ["UPDATE snapshot_chunks SET data = x'00'", "DELETE FROM metadata", "DROP TABLE snapshot"] {
       let scratch = try damaged(sql)
       let error = #expect(throws: WarrenError.self) { try LogRecovery(dataDirectory: scratch.directory).recover() }
@@ -72,19 +72,19 @@ struct LogRecoveryTests {
     #expect(try scratch.open().everything() == entries(11...24))
   }
 
-  @Test func interruptedItGoesBackToTheNewestThatIsKept() throws {
+  @Test func anInterruptedRecoveryRestoresTheLogSetAsideLast() throws {
     let scratch = try damaged("UPDATE entries SET data = x'00' WHERE \"index\" = 25")
     let recovery = LogRecovery(dataDirectory: scratch.directory)
-    // Of two earlier recoveries the first one's files were removed.
+    // There were two earlier recoveries, and the first one's files have been removed.
     try FileManager.default.createDirectory(atPath: scratch.location.setAside(2), withIntermediateDirectories: true)
     #expect(try recovery.recover().keptAside == scratch.location.setAside(3))
-    // As if killed before the last renaming.
+    // Simulate a crash before the last rename.
     try FileManager.default.moveItem(atPath: scratch.location.directory, toPath: scratch.location.unfinished)
     #expect(try recovery.inspect().lastIntactIndex == 24)
     #expect(FileManager.default.fileExists(atPath: scratch.location.setAside(2)))
   }
 
-  @Test func notWhileItIsInUse() throws {
+  @Test func aLogInUseCannotBeInspected() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     defer { withExtendedLifetime(log) {} }

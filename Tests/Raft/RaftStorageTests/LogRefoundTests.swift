@@ -5,7 +5,7 @@ import Testing
 
 @testable import RaftStorage
 
-/// A log of one of several managers becomes that of the first of a new group.
+/// Refounding: the log of one of several managers is replaced by the first log of a new Raft group.
 @Suite struct LogRefoundTests {
   private let state = (0..<700_000).map { UInt8(truncatingIfNeeded: $0 &* 31) }
 
@@ -35,7 +35,7 @@ import Testing
     try log.close()
   }
 
-  @Test func allItsEntriesAreReadAndTheOldLogIsKept() throws {
+  @Test func refoundingReadsAllEntriesAndKeepsTheOldLog() throws {
     let scratch = try amongOthers()
     let recovery = LogRecovery(dataDirectory: scratch.directory)
     let aside = try recovery.refound { content in
@@ -48,8 +48,8 @@ import Testing
     try expectNew(scratch)
   }
 
-  @Test func interruptedAnywhereItIsRunAgain() throws {
-    // Killed before the first and between the two renamings.
+  @Test func anInterruptedRefoundingCanBeRepeated() throws {
+    // Simulate a crash before the first rename, and one between the two renames.
     for renamed in [false, true] {
       let scratch = try amongOthers()
       let recovery = LogRecovery(dataDirectory: scratch.directory)
@@ -63,7 +63,7 @@ import Testing
     }
   }
 
-  @Test func whatCannotBeMadeChangesNothing() throws {
+  @Test func aFailedRefoundingLeavesTheLogUnchanged() throws {
     let scratch = try amongOthers()
     #expect(throws: WarrenError.self) {
       try LogRecovery(dataDirectory: scratch.directory).refound { _ in throw WarrenError(.dataLoss, "no") }
@@ -71,13 +71,13 @@ import Testing
     #expect(try scratch.open().everything() == entries(1...30))
   }
 
-  @Test func aNewDirectoryGetsOneAndAnotherIsLeftAlone() throws {
+  @Test func foundingCreatesALogOnlyWhereThereIsNone() throws {
     let scratch = ScratchLog()
     try FileManager.default.createDirectory(atPath: scratch.directory, withIntermediateDirectories: true)
     var identity = scratch.identity
     identity.memberID = 1000
     let beginning = LogBeginning(identity: identity, state: state, index: 35, term: 2)
-    // Left by one that was killed.
+    // Leave an unfinished database behind, as a crashed attempt would.
     try beginning.build(scratch.location)
     #expect(!LogDatabase.exists(dataDirectory: scratch.directory))
     try LogDatabase.found(beginning, dataDirectory: scratch.directory)

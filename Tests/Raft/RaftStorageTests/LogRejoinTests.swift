@@ -6,7 +6,7 @@ import Testing
 
 @testable import RaftStorage
 
-/// The log of one of several managers, which others count on.
+/// The damaged log of one of several managers, which must rejoin as a new member.
 struct LogRejoinTests {
   private let scratch = ScratchLog()
 
@@ -21,12 +21,12 @@ struct LogRejoinTests {
     LogIdentity(clusterID: "cluster-1", nodeID: "node-1", memberID: member)
   }
 
-  /// Whatever is wrong with the old one, be it that nothing of it can be read.
+  /// Rejoining works whatever the damage, even if nothing of the old log can be read.
   @Test(arguments: [
     nil, "UPDATE entries SET data = x'00' WHERE \"index\" = 5", "DELETE FROM metadata",
     "UPDATE hard_state SET vote = 5",
   ])
-  func beginsEmptyAndKeepsTheOldFiles(_ sql: String?) throws {
+  func rejoiningStartsAnEmptyLogAndKeepsTheOldFiles(_ sql: String?) throws {
     let log = try make()
     if let sql { try log.queue.write { try $0.execute(sql: sql) } }
     try log.close()
@@ -38,11 +38,11 @@ struct LogRejoinTests {
     #expect(anew.hardState.isEmpty && anew.lastIndex == 0)
     #expect(anew.snapshot == LogSnapshotInfo(index: 0, term: 0, configuration: ConfigurationState(), size: 0))
     try anew.close()
-    // Once more, should that one be damaged too.
+    // Rejoining works a second time, in case the new log is damaged too.
     #expect(try LogRecovery(dataDirectory: scratch.directory).rejoin(as: identity(10)) != aside)
   }
 
-  @Test func notUnderAnotherNameOrANumberThatWasUsed() throws {
+  @Test func rejoiningRefusesAnotherClusterOrNodeOrAUsedMemberID() throws {
     let log = try make()
     let recovery = LogRecovery(dataDirectory: scratch.directory)
     func expectRefusal(_ identity: LogIdentity, _ words: String) {
@@ -59,7 +59,7 @@ struct LogRejoinTests {
     #expect(try scratch.open().everything().count == 10)
   }
 
-  @Test func notTheOnlyManager() throws {
+  @Test func theOnlyManagerCannotRejoin() throws {
     try scratch.create().close()
     let error = #expect(throws: WarrenError.self) {
       try LogRecovery(dataDirectory: scratch.directory).rejoin(as: identity(9))
@@ -68,7 +68,7 @@ struct LogRejoinTests {
     #expect(error?.message.contains("warren cluster recover") == true)
   }
 
-  @Test func interruptedItIsRefusedAndRunAgain() throws {
+  @Test func anInterruptedRejoinLeavesARefusedLogAndCanBeRepeated() throws {
     try make().close()
     try LogSchema.build(
       in: scratch.location.unfinished, identity: identity(9),
@@ -81,8 +81,8 @@ struct LogRejoinTests {
     #expect(try scratch.open().identity == identity(9))
   }
 
-  /// It would forget what it acknowledged and keep its vote.
-  @Test func aPartOfItIsNotGoneOnWith() throws {
+  /// After a partial recovery the member would keep its vote, but forget entries that it acknowledged.
+  @Test func oneOfSeveralManagersCannotRecoverPartOfItsLog() throws {
     let log = try make()
     try log.queue.write { try $0.execute(sql: "UPDATE entries SET data = x'00' WHERE \"index\" = 5") }
     try log.close()
@@ -95,9 +95,9 @@ struct LogRejoinTests {
       error?.message.contains("rejoin as a new member") == true && error?.message.contains("restore a copy") == false)
   }
 
-  /// Nobody can tell how old a copy is. Power failures are no copies: the mark is of the very file, and on the disk
-  /// since that was made.
-  @Test func aCopyOfItIsRefused() throws {
+  /// A copy's age is unknown. A power failure is not mistaken for a copy, because the mark was synced when the database
+  /// was created and still matches that file.
+  @Test func oneOfSeveralManagersRefusesACopiedLog() throws {
     let log = try make()
     defer { withExtendedLifetime(log) {} }
     let error = #expect(throws: WarrenError.self) { try scratch.crashImage(mark: nil).open() }

@@ -5,13 +5,14 @@ import Testing
 
 @testable import RaftStorage
 
-/// What a log in a cluster meets beyond one that only grows.
+/// The storage features that replication needs beyond appending: overwritten entries, hard state, received snapshots
+/// and the upgrade from the first format.
 struct LogReplacementTests {
   private func entry(_ index: LogIndex, term: Term) -> Entry {
     Entry(term: term, index: index, data: [UInt8(term), UInt8(index)])
   }
 
-  @Test func entriesTakeThePlaceOfOthersAndOfWhatFollowedThem() throws {
+  @Test func overwritingAnEntryTruncatesTheLog() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     try log.append((1...6).map { entry($0, term: 1) })
@@ -24,8 +25,7 @@ struct LogReplacementTests {
     #expect(try scratch.open().everything() == expected)
   }
 
-  /// The mark says that six entries were acknowledged; that they were given up must be known even if only the database
-  /// survived.
+  /// The mark covered six entries. It must be lowered when they are overwritten, or the shorter log would look damaged.
   @Test func aLogThatBecameShorterIsNotTakenForDamaged() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
@@ -38,7 +38,7 @@ struct LogReplacementTests {
     #expect(try scratch.open().lastIndex == 3)
   }
 
-  @Test func whatWasCommittedIsNeverReplaced() throws {
+  @Test func committedEntriesAreNeverOverwritten() throws {
     let log = try ScratchLog().create()
     try log.write([
       LogWrite(hardState: HardState(term: 1, vote: 7, commit: 4), entries: (1...6).map { entry($0, term: 1) })
@@ -96,8 +96,8 @@ struct LogReplacementTests {
     #expect(again.hardState == HardState(term: 3, vote: 0, commit: 4))
   }
 
-  /// As the version before replication wrote it: no terms, no members, everything in it committed.
-  @Test(arguments: [false, true]) func takesOverALogOfTheFirstFormat(withSnapshot: Bool) throws {
+  /// The format from before replication stored no hard state and no configuration, and all its entries are committed.
+  @Test(arguments: [false, true]) func upgradesALogOfTheFirstFormat(withSnapshot: Bool) throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     try log.append(entries(1...20))
@@ -126,7 +126,7 @@ struct LogReplacementTests {
     }
   }
 
-  @Test func configurationsSurviveTheirBytes() {
+  @Test func configurationsRoundTripThroughTheirEncoding() {
     let states = [
       ConfigurationState(), founders,
       ConfigurationState(

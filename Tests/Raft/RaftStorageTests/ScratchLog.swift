@@ -5,7 +5,7 @@ import Raft
 
 @testable import RaftStorage
 
-/// A data directory of its own that is gone after the test.
+/// A temporary data directory, which is removed after the test.
 final class ScratchLog {
   let directory: String
   let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
@@ -21,8 +21,8 @@ final class ScratchLog {
   }
   func open() throws -> LogDatabase { try LogDatabase.open(dataDirectory: directory, logger: logger) }
 
-  /// What a power loss now would leave: the files as they are, copied to a directory of their own, with a mark that
-  /// counts there.
+  /// Returns what a power loss would leave now: a copy of the files in a new directory, with a valid mark at `mark` or,
+  /// if that is nil, with none.
   func crashImage(mark: UInt64?) throws -> ScratchLog {
     let image = ScratchLog()
     try FileManager.default.createDirectory(atPath: image.location.directory, withIntermediateDirectories: true)
@@ -38,7 +38,7 @@ final class ScratchLog {
     try AcknowledgedMark(path: location.mark, of: FileSystem.identity(of: location.database)).record(index)
   }
 
-  /// Changes bytes in place.
+  /// Edits a file's bytes in place.
   func patch(_ path: String, _ change: (inout [UInt8]) -> Void) throws {
     var bytes = try FileSystem.read(path)
     change(&bytes)

@@ -4,14 +4,14 @@ import RaftTransport
 import TestKit
 import Testing
 
-/// Whatever comes is a frame or an error, never the end of the process; what is a frame can be sent on.
+/// Any input decodes to a frame or throws, and never crashes. Every decoded frame can be encoded again.
 @Suite struct FrameFuzzTests {
-  @Test func randomBytes() throws {
+  @Test func randomBytesNeverCrashTheDecoder() throws {
     var random = RandomFrames(seed: 11)
     for _ in 0..<20_000 { try decode(ByteBuffer(bytes: random.bytes(200))) }
   }
 
-  @Test func mutatedFrames() throws {
+  @Test func mutatedFramesNeverCrashTheDecoder() throws {
     var random = RandomFrames(seed: 12)
     var dice = SeededGenerator(seed: 13)
     var understood = 0
@@ -25,7 +25,7 @@ import Testing
     #expect(understood > 500, "mutations that are always garbage test little")
   }
 
-  @Test func mutatedStreams() throws {
+  @Test func mutatedStreamsNeverCrashTheSplitter() throws {
     var random = RandomFrames(seed: 14)
     var dice = SeededGenerator(seed: 15)
     for _ in 0..<2000 {

@@ -6,7 +6,7 @@ import TestKit
 import Testing
 
 @Suite struct FrameTests {
-  @Test func everyFrameSurvivesTheWire() throws {
+  @Test func everyFrameRoundTripsThroughItsEncoding() throws {
     var frames = RandomFrames(seed: 1)
     for _ in 0..<3000 {
       let frame = frames.next()
@@ -21,7 +21,7 @@ import Testing
     }
   }
 
-  @Test func everyKindOfMessageTravelsButThoseOfTheDisk() throws {
+  @Test func everyMessageKindIsEncodableExceptLocalOnes() throws {
     for kind in Message.Kind.allCases {
       var buffer = ByteBuffer()
       let frame = Frame.message(Message(kind, to: 1, from: 2, term: 3))
@@ -35,8 +35,8 @@ import Testing
     }
   }
 
-  /// The numbers in the code are those of the protocol, under the same names.
-  @Test func kindsHaveTheNumbersOfTheProtocol() {
+  /// The Swift enums and the protobuf enums have the same names and raw values.
+  @Test func enumsMatchTheProtobufDefinitions() {
     for kind in Message.Kind.allCases where !kind.isLocal {
       let wire = Warren_Raft_V1_Kind(rawValue: Int(kind.rawValue))
       #expect(wire.map { "\($0)" } == "\(kind)")
@@ -49,7 +49,7 @@ import Testing
     }
   }
 
-  @Test func framesAreFoundHoweverTheirBytesArrive() throws {
+  @Test func framesAreReassembledFromArbitraryPieces() throws {
     var frames = RandomFrames(seed: 2)
     let sent = (0..<200).map { _ in frames.next() }
     var bytes = ByteBuffer()
@@ -65,28 +65,28 @@ import Testing
     #expect(received == sent)
   }
 
-  @Test func whatIsTooLargeIsRefusedByItsLengthAlone() {
+  @Test func anOversizedFrameIsRefusedByItsLengthPrefix() {
     var splitter = FrameSplitter(limit: 1000)
     splitter.add(ByteBuffer(integer: UInt32(1001)))
     #expect(throws: FrameError.tooLarge) { try splitter.next() }
   }
 
-  @Test func entriesMustBeWhereAnAppendHasThem() {
+  @Test func anAppendWithMisnumberedEntriesCannotBeEncoded() {
     var buffer = ByteBuffer()
     let message = Message(.append, to: 1, from: 2, term: 3, index: 10, entries: [Entry(term: 3, index: 12)])
     #expect(throws: FrameError.malformed) { try Frame.message(message).write(to: &buffer) }
     #expect(buffer.readableBytes == 0)
   }
 
-  @Test func bombsAreRefused() throws {
+  @Test func framesThatWouldAllocateTooMuchAreRefused() throws {
     var message = Warren_Raft_V1_Message()
     message.kind = .append
-    // More entries than there may be, all of them empty: a small frame that would take much memory.
+    // Too many empty entries: a small frame that would take a lot of memory.
     message.entryTerms = Array(repeating: 1, count: FrameLimits.entries + 1)
     message.entryKinds = Array(repeating: 1, count: FrameLimits.entries + 1)
     message.entrySizes = Array(repeating: 0, count: FrameLimits.entries + 1)
     #expect(throws: FrameError.beyondLimits) { try Self.decode(message) }
-    // Sizes that promise more than there is.
+    // Entry sizes that exceed the payload.
     message.entryTerms = [1, 1]
     message.entryKinds = [1, 1]
     message.entrySizes = [.max, .max]
@@ -95,7 +95,7 @@ import Testing
     #expect(throws: FrameError.malformed) { try Self.decode(message) }
   }
 
-  @Test func numbersThatNoLogReachesAreRefused() throws {
+  @Test func outOfRangeNumbersAndUnknownKindsAreRefused() throws {
     for path in [\Warren_Raft_V1_Message.term, \.logTerm, \.index, \.commit, \.rejectHint, \.from, \.to] {
       var message = Warren_Raft_V1_Message()
       message.kind = .heartbeat

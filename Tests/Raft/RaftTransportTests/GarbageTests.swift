@@ -7,9 +7,9 @@ import Testing
 
 @testable import RaftTransport
 
-/// What strangers and broken members may send a live listener.
+/// Invalid input to a live listener, from unauthenticated clients and from faulty members.
 @Suite struct GarbageTests {
-  @Test func strangersWithGarbage() async throws {
+  @Test func garbageFromStrangersDoesNotDisturbMembers() async throws {
     let authority = try TestAuthority()
     for security in [nil, authority] {
       let members = [
@@ -28,11 +28,11 @@ import Testing
     }
   }
 
-  @Test func aMemberWithGarbage() async throws {
+  @Test func garbageFromAMemberIsDroppedAndRarelyLogged() async throws {
     let start = ContinuousClock.now
     let members = [try await TestMember.listen(1, nil), try await TestMember.listen(2, nil)]
     try await TestMember.with(members) { members in
-      // 3 has no listener: nobody is found there.
+      // Member 3 has no listener; the raw client below poses as it.
       members[0].transport.setPeers([2: members[1].transport.address, 3: HostPort(host: "127.0.0.1", port: 1)])
       members[1].transport.setPeers([1: members[0].transport.address])
       var random = RandomFrames(seed: 22)
@@ -55,7 +55,7 @@ import Testing
     }
   }
 
-  @Test func whatAMemberMayNotSend() async throws {
+  @Test func inadmissibleMessagesAreDropped() async throws {
     let first = try await TestMember.listen(1, nil)
     try await TestMember.with([first]) { _ in
       let nobody = HostPort(host: "127.0.0.1", port: 1)
@@ -80,7 +80,7 @@ import Testing
     }
   }
 
-  @Test func handshakesThatAreNotWanted() async throws {
+  @Test func anInvalidHelloIsRefusedWithItsReason() async throws {
     let hellos: [(Hello, Refusal)] = [
       (Hello(version: 2, cluster: "cluster", from: 3, to: 1, purpose: .control), .version),
       (Hello(cluster: "another", from: 3, to: 1, purpose: .control), .cluster),

@@ -18,10 +18,10 @@ import Testing
     #expect(Set(delays.suffix(5)).count > 1, "not all members come back at the same moment")
   }
 
-  /// Macros take no mutation.
+  /// Wraps the mutating call, which `#expect` cannot make.
   private func hurry(_ backoff: inout Backoff, at now: Duration) -> Bool { backoff.hurry(at: now) }
 
-  @Test func backoffHurriesAFewTimesAndThenFourTimesASecond() {
+  @Test func backoffResetsAreLimitedToABurstAndThenFourASecond() {
     var dice = SeededGenerator(seed: 1)
     var backoff = Backoff()
     for _ in 0..<8 {
@@ -50,7 +50,7 @@ import Testing
     case answered
   }
 
-  /// At which of the events, counted from 1, the member counts as lost.
+  /// Returns the positions of the events, counted from 1, at which the detector reports the member as lost.
   private func losses(_ events: [Event]) -> [Int] {
     var loss = LossDetector()
     return events.enumerated().filter { event in
@@ -64,7 +64,7 @@ import Testing
     }.map { $0.offset + 1 }
   }
 
-  @Test func aMemberIsLostOnceWhenAllEndedAndNobodyAnswers() {
+  @Test func aMemberIsReportedLostOnceAfterItClosesAndThreeReconnectsFail() {
     #expect(losses([.failed, .failed, .failed, .failed]) == [], "it never was there")
     #expect(
       losses([.connected, .ended(.byPeer), .failed, .failed, .failed, .failed]) == [5],
@@ -76,7 +76,7 @@ import Testing
     #expect(losses(death + death) == [5, 10])
   }
 
-  @Test func anAnswerIsLife() {
+  @Test func anAnswerResetsTheFailureCount() {
     #expect(
       losses([
         .connected, .ended(.byPeer), .failed, .failed, .answered, .failed, .failed, .connected, .failed, .failed,
@@ -84,13 +84,13 @@ import Testing
       ]) == [])
   }
 
-  @Test func silenceIsNoLoss() {
+  @Test func aTimeoutOrALocalCloseIsNotALoss() {
     for end in [LossDetector.End.silence, .here] {
       #expect(losses([.connected, .connected, .ended(end), .ended(.byPeer), .failed, .failed, .failed, .failed]) == [])
     }
   }
 
-  @Test func queuesHoldToTheirLimits() {
+  @Test func sendQueuesRespectTheirLimits() {
     var queue = SendQueue(limit: .init(messages: 10, bytes: 5000))
     let small = Message(.heartbeat, to: 2, from: 1, term: 1)
     let large = Message(
@@ -110,7 +110,7 @@ import Testing
     #expect(dropped == 8 && queue.bytes == 0)
   }
 
-  @Test func appendsTravelTogether() {
+  @Test func appendsAndProposalsUseTheBulkConnection() {
     #expect(Purpose(of: Message(.append)) == .bulk)
     #expect(Purpose(of: Message(.propose)) == .bulk)
     #expect(Purpose(of: Message(.snapshot)) == .snapshot)

@@ -41,7 +41,7 @@ import Testing
     #expect(pair.second[\.received] == Self.heartbeats(100))
   }
 
-  @Test func repeatsItselfForASeed() async throws {
+  @Test func theSameSeedGivesTheSameFaults() async throws {
     let faults = MemoryNetwork.Faults(drop: 0.3, duplicate: 0.3, delay: .zero ... .milliseconds(50))
     var runs: [[Message]] = []
     for seed: UInt64 in [7, 7, 8] {
@@ -60,7 +60,7 @@ import Testing
     #expect(runs[0].dropLast().map(\.commit) != runs[0].dropLast().map(\.commit).sorted(), "some come late")
   }
 
-  @Test func carriesNothingOverACutAndTellsNobody() async throws {
+  @Test func aCutDropsMessagesSilently() async throws {
     let pair = Pair()
     pair.network.cut(1, to: 2)
     pair.firstTransport.send(Self.heartbeats(1))
@@ -73,14 +73,14 @@ import Testing
     #expect(pair.first[\.lost].isEmpty && pair.first[\.unreachable].isEmpty)
   }
 
-  @Test func tellsOfADeathAndOfStrangers() async throws {
+  @Test func reportsADeadMemberAsLostAndAnUnknownOneAsUnreachable() async throws {
     let pair = Pair()
     pair.network.kill(2)
     pair.firstTransport.send([Message(.heartbeat, to: 9, from: 1, term: 1)])
     try await eventually("both are told") { pair.first[\.lost] == [2] && pair.first[\.unreachable] == [9: 1] }
   }
 
-  @Test func carriesSnapshotsAndGoesOnAfterACut() async throws {
+  @Test func anInterruptedSnapshotTransferResumes() async throws {
     let offer = SnapshotOffer(metadata: SnapshotMetadata(index: 9, term: 2), size: 1000, chunkSize: 100)
     let message = Message(
       .snapshot, to: 2, from: 1, term: 2, snapshot: Snapshot(metadata: SnapshotMetadata(index: 8, term: 2)))

@@ -8,40 +8,40 @@ import RaftTransport
 import TestKit
 import Testing
 
-/// Who is not wanted gets nothing through, and does no harm.
+/// A refused peer gets no message through, and does not disturb the real members.
 @Suite struct NetworkRefusalTests {
-  @Test func anotherAuthority() async throws {
+  @Test func aCertificateOfAnotherAuthorityIsRefused() async throws {
     try await refused(
       "raft.transport.refused ",
       stranger: { try await TestMember.listen(2, try TestAuthority("Another CA"), port: 0) })
   }
 
-  @Test func anotherCluster() async throws {
+  @Test func aMemberOfAnotherClusterIsRefused() async throws {
     let authority = try TestAuthority()
     try await refused(
       "raft.transport.refused cluster", authority,
       stranger: { try await TestMember.listen(2, authority, cluster: "another") })
   }
 
-  @Test func anotherMembersCertificate() async throws {
+  @Test func anotherMembersCertificateIsRefused() async throws {
     let authority = try TestAuthority()
     try await refused(
       "raft.transport.refused certificate", authority,
       stranger: { try await TestMember.listen(2, authority, certificateFor: 3) })
   }
 
-  @Test func unknownMember() async throws {
+  @Test func anUnknownMemberIsRefused() async throws {
     let authority = try TestAuthority()
     try await refused(
       "raft.transport.refused sender", authority, stranger: { try await TestMember.listen(9, authority) })
   }
 
-  @Test func wrongReceiver() async throws {
+  @Test func theDialerRefusesAnotherMemberAtTheAddress() async throws {
     let authority = try TestAuthority()
     let first = try await TestMember.listen(1, authority)
     let second = try await TestMember.listen(2, authority)
     try await TestMember.with([first, second]) { _ in
-      // Its certificate says at once that this is not 3.
+      // The listener's certificate shows that it is not member 3.
       second.transport.setPeers([3: first.transport.address])
       try await eventually("refused") { second.logged("raft.transport.refused its certificate") }
       #expect(first.user[\.received].isEmpty)
@@ -49,7 +49,7 @@ import Testing
   }
 
   @Test(arguments: [(TLSVersion.tlsv12, "ALERT_PROTOCOL_VERSION"), (.tlsv13, "ALERT_CERTIFICATE_REQUIRED")])
-  func anOlderTLSOrNoCertificate(_ version: TLSVersion, _ alert: String) async throws {
+  func anOlderTLSVersionOrAMissingCertificateIsRefused(_ version: TLSVersion, _ alert: String) async throws {
     let member = try await TestMember.listen(1, try TestAuthority())
     try await TestMember.with([member]) { _ in
       var configuration = TLSConfiguration.makeClientConfiguration()
@@ -71,7 +71,7 @@ import Testing
     }
   }
 
-  /// Whoever connects and says nothing, from however many addresses.
+  /// Connections that never send a `Hello` cannot crowd out members, from however many addresses they come.
   @Test func silentStrangersLeaveRoomForMembers() async throws {
     let authority = try TestAuthority()
     let first = try await TestMember.listen(1, authority) { ($0.strangers, $0.strangersOfOneSource) = (4, 2) }
@@ -107,7 +107,7 @@ import Testing
     }
   }
 
-  @Test func whoseCertificateIsRevokedLosesTheConnectionsThereAre() async throws {
+  @Test func revokingACertificateClosesExistingConnections() async throws {
     let authority = try TestAuthority()
     let isRevoked = NIOLockedValueBox(false)
     var certificates = try authority.certificates(for: 1)
@@ -124,7 +124,7 @@ import Testing
       #expect(!first.logged("raft.transport.refused"), "nothing was wrong with it")
       isRevoked.withLockedValue { $0 = true }
       first.transport.cutUntrusted()
-      // Both ways: the one that it made, and the one that was made to it.
+      // The revoked member is refused in both directions: when it dials, and when it is dialed.
       try await eventually("it comes again, and is refused") {
         second.logged("raft.transport.refusedByPeer certificate")
       }
@@ -132,7 +132,7 @@ import Testing
     }
   }
 
-  @Test func whoHasOnlyTheCertificateOfAFormerAuthorityLosesTheConnectionsThereAre() async throws {
+  @Test func distrustingAnAuthorityClosesExistingConnections() async throws {
     let (former, next) = (try TestAuthority("Former"), try TestAuthority("Next"))
     let first = try await TestMember.listen(1, former)
     let second = try await TestMember.listen(2, former)
@@ -158,7 +158,7 @@ import Testing
     let third = try await TestMember.listen(3, authority)
     let stranger = try await stranger()
     try await TestMember.with([first, third, stranger]) { _ in
-      // Nobody listens there: what is looked at is who comes.
+      // Nothing listens at member 2's address, because only incoming connections are under test.
       first.transport.setPeers([2: HostPort(host: "127.0.0.1", port: 1), 3: third.transport.address])
       third.transport.setPeers([1: first.transport.address])
       stranger.transport.setPeers([1: first.transport.address])

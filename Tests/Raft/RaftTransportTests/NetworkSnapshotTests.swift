@@ -10,9 +10,9 @@ import Testing
   private static let message = Message(
     .snapshot, to: 2, from: 1, term: 7, snapshot: Snapshot(metadata: SnapshotMetadata(index: 800, term: 6)))
 
-  @Test func fiftyMegabytesWithFourChunksUnderWay() async throws {
+  @Test func aLargeSnapshotArrivesWithAtMostFourChunksInFlight() async throws {
     let receiver = RecordingUser()
-    // A chunk counts from being read at one side until it is stored at the other.
+    // A chunk is in flight from the time the sender reads it until the receiver has stored it.
     let offer = SnapshotOffer(metadata: Self.metadata, size: 50_000_001, chunkSize: 256 << 10)
     let sender = RecordingUser(offer: offer, stored: { receiver[\.stores] })
     try await Self.withPair(sender, receiver) { first, second in
@@ -28,7 +28,7 @@ import Testing
     }
   }
 
-  @Test func aBrokenTransferGoesOnWhereItEnded() async throws {
+  @Test func anInterruptedTransferResumes() async throws {
     let offer = SnapshotOffer(metadata: Self.metadata, size: 1_000_000, chunkSize: 10_000)
     let sender = RecordingUser(offer: offer)
     let authority = try TestAuthority()
@@ -57,7 +57,7 @@ import Testing
     }
   }
 
-  @Test func whatNobodyWantsOrHasEndsAtOnce() async throws {
+  @Test func aTransferFailsIfRefusedOrWithoutASnapshotOrAPeer() async throws {
     let offer = SnapshotOffer(metadata: Self.metadata, size: 1000, chunkSize: 100)
     let refusing = RecordingUser(wants: false)
     try await Self.withPair(RecordingUser(offer: offer), refusing) { first, _ in
@@ -73,7 +73,7 @@ import Testing
     }
   }
 
-  @Test func oneAtATimeAndEachEndsOnce() async throws {
+  @Test func aSecondTransferToTheSameMemberFailsAndEachIsReportedOnce() async throws {
     let offer = SnapshotOffer(metadata: Self.metadata, size: 1000, chunkSize: 100)
     let gate = AsyncStream.makeStream(of: Void.self)
     let receiver = RecordingUser { if $0 == 5 { for await _ in gate.stream {} } }
@@ -82,7 +82,7 @@ import Testing
       try await eventually("it is under way") { receiver[\.stores] == 5 }
       first.transport.send([Self.message, Self.message])
       try await eventually("others end") { first.user[\.sent] == [false, false] }
-      // It delays neither control nor data.
+      // The stalled transfer delays neither control messages nor appends.
       try await first.reach(second)
       gate.continuation.finish()
       try await eventually("the first ends") { first.user[\.sent] == [false, false, true] }
@@ -90,7 +90,7 @@ import Testing
     }
   }
 
-  @Test func stoppingEndsIt() async throws {
+  @Test func stoppingTheTransportFailsARunningTransfer() async throws {
     let offer = SnapshotOffer(metadata: Self.metadata, size: 1000, chunkSize: 100)
     let gate = AsyncStream.makeStream(of: Void.self)
     let receiver = RecordingUser { if $0 == 5 { for await _ in gate.stream {} } }

@@ -10,7 +10,7 @@ import Testing
 @testable import RaftTransport
 
 @Suite struct NetworkTransportTests {
-  @Test func messagesArriveAsTheyAreAndInOrder() async throws {
+  @Test func messagesArriveUnchangedAndInOrder() async throws {
     try await TestMember.withPair { first, second in
       try await first.reach(second)
       let dropped = first.user[\.unreachable]
@@ -52,7 +52,7 @@ import Testing
     }
   }
 
-  @Test func aQueueThatIsFullDropsAndTells() async throws {
+  @Test func aFullQueueDropsMessagesAndReportsTheMemberUnreachable() async throws {
     let authority = try TestAuthority()
     // Its own thread: other tests share the rest.
     let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -81,7 +81,7 @@ import Testing
     try await group.shutdownGracefully()
   }
 
-  @Test func aMemberThatMovedSaysWhereItIs() async throws {
+  @Test func aMembersNewAdvertisedAddressIsReported() async throws {
     let authority = try TestAuthority()
     let moves = NIOLockedValueBox<[MemberID: HostPort]>([:])
     let stays = try await TestMember.listen(
@@ -117,13 +117,13 @@ import Testing
     }
   }
 
-  @Test func whoIsTakenOffTheListIsNotLost() async throws {
+  @Test func aRemovedPeerIsNotReportedAsLost() async throws {
     try await TestMember.withPair { first, second in
       try await first.reach(second)
       try await second.reach(first)
       first.transport.setPeers([:])
       try await eventually("it is not wanted any more") { second.logged("raft.transport.refusedByPeer") }
-      // On a busy machine it may have been out of reach at first.
+      // On a busy machine, the member may already have been reported as unreachable while connecting.
       let before = first.user[\.unreachable][2] ?? 0
       first.transport.send([Message(.heartbeat, to: 2, from: 1, term: 1)])
       try await eventually("nothing is sent there") { first.user[\.unreachable][2] == before + 1 }
@@ -134,7 +134,7 @@ import Testing
     }
   }
 
-  @Test func stoppingSendsWhatIsQueued() async throws {
+  @Test func stoppingFlushesQueuedMessages() async throws {
     try await TestMember.withPair { first, second in
       try await first.reach(second)
       first.transport.send((1...2000).map { Message(.append, to: 2, from: 1, term: 1, commit: $0) })
@@ -143,7 +143,7 @@ import Testing
     }
   }
 
-  @Test func theServiceEndsWithItsTask() async throws {
+  @Test func cancellingTheServiceStopsTheTransport() async throws {
     try await TestMember.withPair { first, second in
       let running = Task { try await second.transport.run() }
       try await first.reach(second)

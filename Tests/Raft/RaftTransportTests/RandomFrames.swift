@@ -4,7 +4,7 @@ import TestKit
 
 @testable import RaftTransport
 
-/// Frames of all kinds, with anything in them that may be.
+/// Generates valid frames with random content.
 struct RandomFrames {
   var dice: SeededGenerator
 
@@ -61,7 +61,7 @@ struct RandomFrames {
 
   private mutating func member() -> MemberID { MemberID(rawValue: number()) }
 
-  /// Of any length in bits.
+  /// Returns a number with a random bit length, so that small and large values both occur.
   private mutating func number() -> UInt64 { dice.next() >> UInt64.random(in: 2...63, using: &dice) }
 
   mutating func bytes(_ limit: Int) -> [UInt8] {

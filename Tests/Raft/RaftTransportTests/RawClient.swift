@@ -3,9 +3,9 @@ import NIOCore
 import NIOPosix
 import RaftTransport
 
-/// A connection that says what it is told to say.
+/// A TCP client that sends arbitrary bytes.
 enum RawClient {
-  /// Sends the bytes and then the end, waits until the other side closes too, and returns what it said.
+  /// Sends the bytes, half-closes the connection, and returns all that the other side sends until it closes too.
   @discardableResult
   static func send(_ bytes: ByteBuffer, to address: HostPort) async throws -> ByteBuffer {
     let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
@@ -17,7 +17,7 @@ enum RawClient {
         }
       }
     return try await channel.executeThenClose { inbound, outbound in
-      // It may have closed before all was sent: that is an answer too.
+      // Ignore a failed write: the other side may close before it has read everything.
       try? await outbound.write(bytes)
       outbound.finish()
       var answer = ByteBuffer()

@@ -3,7 +3,7 @@ import Raft
 import RaftTransport
 import TestKit
 
-/// Keeps what a transport tells, and has a snapshot to give.
+/// A `RaftTransportUser` that records its callbacks, and can offer a snapshot.
 final class RecordingUser: RaftTransportUser {
   struct State {
     var received: [Message] = []
@@ -12,7 +12,7 @@ final class RecordingUser: RaftTransportUser {
     var sent: [Bool] = []
     var stored: [Int: [UInt8]] = [:]
     var installed: [Message] = []
-    /// Chunks read by the sender or stored by the receiver.
+    /// The numbers of chunks read as the sender, and stored as the receiver.
     var reads = 0
     var stores = 0
     var mostInFlight = 0
@@ -21,7 +21,7 @@ final class RecordingUser: RaftTransportUser {
   let state = NIOLockedValueBox(State())
   private let offer: SnapshotOffer?
   private let wants: Bool
-  /// How many chunks the receiver has stored, for the sender.
+  /// Returns the number of chunks that the receiver has stored, so that the sender can count those in flight.
   private let storedThere: @Sendable () -> Int
   /// Called before a chunk is stored.
   private let willStore: @Sendable (Int) async throws -> Void
@@ -60,7 +60,7 @@ final class RecordingUser: RaftTransportUser {
     return Self.chunk(number, of: offer)
   }
 
-  /// Goes on where an earlier transfer ended.
+  /// Resumes after the chunks that an earlier transfer stored.
   func acceptSnapshot(_ offer: SnapshotOffer) async throws -> Int {
     if !wants { throw CancellationError() }
     return state.withLockedValue { $0.stored.count }
@@ -70,7 +70,7 @@ final class RecordingUser: RaftTransportUser {
     try await willStore(number)
     state.withLockedValue {
       $0.stores += 1
-      // Only whether it is right: keeping 50 MB would show nothing more.
+      // Store a correct chunk as empty, to avoid keeping 50 MB in memory.
       $0.stored[number] = data == Self.chunk(number, of: offer) ? [] : data
     }
   }

@@ -6,7 +6,7 @@ import TestKit
 import Testing
 
 struct SecondPortTests {
-  @Test func membersReachOneThatYieldsItsPortAndTakesItBack() async throws {
+  @Test func aMemberStaysReachableWhileItYieldsAndReclaimsItsPort() async throws {
     let free = TemporaryPorts.free(2)
     let ports = OwnPort(.raft, port: UInt16(free[0]), secondPort: UInt16(free[1]))
     let first = HostPort(host: "127.0.0.1", port: free[0])
@@ -15,7 +15,7 @@ struct SecondPortTests {
     let authority = try TestAuthority()
     let yielding = try await TestMember.listen(1, authority, configure: { $0.ports = listener })
     let during = try await TestMember.listen(2, authority, configure: { $0.defaultPorts = ports })
-    // These two know no second port.
+    // These two members dial only the first port.
     let before = try await TestMember.listen(3, authority)
     let after = try await TestMember.listen(4, authority)
     try await TestMember.with([yielding, during, before, after]) { members in

@@ -5,7 +5,7 @@ import RaftTransport
 import TestKit
 import Testing
 
-/// Members of a group that was given up are told so, whoever calls first, and get nothing through.
+/// Members from before a recovery learn that they are superseded, whichever side dials, and get no message through.
 @Suite struct SupersededTests {
   private final class Ears: Sendable {
     let heard = NIOLockedValueBox<[HostPort?]>([])
@@ -28,10 +28,10 @@ import Testing
       })
   }
 
-  @Test func whoComesBackIsToldByThoseItCalls() async throws {
+  @Test func aFormerMemberLearnsItIsSupersededWhenItDials() async throws {
     let authority = try TestAuthority()
     let ears = Ears()
-    // 1 goes on as 100, with the certificate that the others know it by.
+    // The recovered manager was member 1 and is now 100, but still has the certificate that the old members know.
     let new = try await TestMember.listen(100, authority, certificateFor: 1, configure: { $0.founder = { 100 } })
     let old = try await member(2, authority, ears)
     try await TestMember.with([new, old]) { _ in
@@ -41,7 +41,7 @@ import Testing
     }
   }
 
-  @Test func whoComesBackIsCalled() async throws {
+  @Test func aFormerMemberLearnsItIsSupersededWhenItIsDialed() async throws {
     let authority = try TestAuthority()
     let ears = Ears()
     let new = try await member(100, authority, founder: 100)
@@ -57,7 +57,7 @@ import Testing
     }
   }
 
-  @Test func onlyManagersOfTheClusterAreBelieved() async throws {
+  @Test func onlyAManagerOfTheSameClusterCanSupersedeAMember() async throws {
     let authority = try TestAuthority()
     for (cluster, isManager) in [(ClusterID("another"), true), ("cluster", false)] {
       let ears = Ears()

@@ -12,7 +12,7 @@ struct TestMember: Sendable {
   let id: MemberID
   let user: RecordingUser
   let transport: NetworkTransport
-  /// What it logged: the event and its reason.
+  /// The logged events, each with its reason.
   let events: NIOLockedValueBox<[String]>
 
   static func listen(
@@ -26,7 +26,7 @@ struct TestMember: Sendable {
       cluster: cluster, member: id, listen: HostPort(host: "127.0.0.1", port: port),
       security: try authority.map { .mutualTLS(try $0.certificates(for: certificateFor ?? id)) }
         ?? .plaintextForTestsOnLoopback)
-    // A machine with other work may take long for a handshake; what tests look for does not depend on it.
+    // A busy machine may take long for a handshake, and no test depends on these timeouts.
     configuration.limits.handshake = .seconds(120)
     configuration.limits.hurriedHandshake = .seconds(120)
     configuration.limits.silence = .seconds(300)
@@ -46,7 +46,7 @@ struct TestMember: Sendable {
     return TestMember(id: id, user: user, transport: transport, events: events)
   }
 
-  /// Each of the members knows all of them, where they listen now.
+  /// Gives every member the current addresses of all of them.
   static func introduce(_ members: [TestMember]) {
     let addresses = Dictionary(uniqueKeysWithValues: members.map { ($0.id, $0.transport.address) })
     for member in members { member.transport.setPeers(addresses) }
@@ -68,7 +68,7 @@ struct TestMember: Sendable {
     try result.get()
   }
 
-  /// Sends messages until some arrive after whatever was there before: there are connections for both purposes then.
+  /// Sends heartbeats and appends until a new one of each arrives, which shows that both connections are up.
   func reach(_ other: TestMember) async throws {
     let before = other.user[\.received.count]
     try await eventually("\(id) reaches \(other.id)") {

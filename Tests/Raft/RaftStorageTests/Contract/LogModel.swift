@@ -1,11 +1,11 @@
 import Raft
 
-/// What a `LogStorage` is to hold, in the plainest form.
+/// A reference model of the content that a `LogStorage` should have.
 struct LogModel: Equatable {
   var hardState = HardState()
   var snapshotIndex: LogIndex = 0
   var snapshotData: [UInt8]?
-  /// From 1 on; those in the snapshot are left out by `entries`.
+  /// The entries by index, including compacted ones, which `entries` leaves out.
   var log: [LogIndex: Entry] = [:]
 
   var entries: [Entry] { log.values.filter { $0.index > snapshotIndex }.sorted { $0.index < $1.index } }
@@ -23,7 +23,7 @@ struct LogModel: Equatable {
     for entry in write.entries { take(entry) }
   }
 
-  /// All states that a crash in the middle of a batch may leave: after each of its writes, in their order.
+  /// Returns every state that a crash during the batch may leave: one for each prefix of its hard states and entries.
   func stages(of batch: [LogWrite]) -> [LogModel] {
     var model = self
     var stages = [model]
@@ -40,7 +40,7 @@ struct LogModel: Equatable {
     return stages
   }
 
-  /// What the storage says it holds, read like at a start.
+  /// Reads a storage's content, as a starting member would.
   init(reading storage: any LogStorage) throws {
     hardState = storage.hardState
     snapshotIndex = storage.snapshot.index
@@ -50,7 +50,7 @@ struct LogModel: Equatable {
 
   init() {}
 
-  /// The commit index is left out: after a crash it may be from before, and is learned again.
+  /// Compares two models. Pass `withCommit: false` after a crash, which may leave an older commit index.
   func equals(_ other: LogModel, withCommit: Bool = true) -> Bool {
     (hardState.term, hardState.vote) == (other.hardState.term, other.hardState.vote)
       && (!withCommit || hardState.commit == other.hardState.commit)

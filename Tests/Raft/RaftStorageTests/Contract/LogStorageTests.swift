@@ -3,7 +3,7 @@ import Testing
 
 @testable import RaftStorage
 
-/// What `LogStorage` promises, of everything that implements it.
+/// The `LogStorage` contract, tested against every implementation.
 @Suite struct LogStorageTests {
   private static let seeds = 1...6 as ClosedRange<UInt64>
 
@@ -38,9 +38,11 @@ import Testing
     try expect(machine.storage, holds: before, place)
   }
 
-  /// Random writes, compactions, snapshots from a leader, restarts and power failures, each followed by a look at all
-  /// of it.
-  @Test(arguments: StorageKind.allCases, seeds) func holdsWhatWasWritten(_ kind: StorageKind, seed: UInt64) throws {
+  /// Random writes, compactions, received snapshots, restarts and power failures. After each, the whole content must
+  /// match the model.
+  @Test(arguments: StorageKind.allCases, seeds) func matchesTheModelUnderRandomOperations(
+    _ kind: StorageKind, seed: UInt64
+  ) throws {
     var dice = SeededGenerator(seed: seed)
     let machine = try kind.machine()
     var model = LogModel()
@@ -84,7 +86,7 @@ import Testing
     }
   }
 
-  /// One or two writes that may come next, as of a member that follows one leader after the other.
+  /// Returns one or two valid writes, like those of a follower under changing leaders.
   private func randomBatch(_ model: LogModel, _ dice: inout SeededGenerator) -> [LogWrite] {
     var model = model
     let committed = model.hardState.commit
@@ -147,7 +149,7 @@ import Testing
     ] {
       try expectRefusal(by: machine) { try $0.write([LogWrite(entries: wrong)]) }
     }
-    // The whole batch, whatever else is in it.
+    // One invalid write rejects the whole batch.
     try expectRefusal(by: machine) {
       try $0.write([
         LogWrite(hardState: HardState(term: 3), entries: entries(7...8)), LogWrite(entries: entries(10...10)),
@@ -160,7 +162,7 @@ import Testing
     #expect(try machine.storage.readEntries(after: 5, byteLimit: 1) == [])
   }
 
-  @Test(arguments: StorageKind.allCases) func termVoteAndCommitNeverGoBack(_ kind: StorageKind) throws {
+  @Test(arguments: StorageKind.allCases) func termVoteAndCommitNeverRegress(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(hardState: HardState(term: 3, vote: 0, commit: 0), entries: entries(1...5))])
     try machine.storage.write([LogWrite(hardState: HardState(term: 3, vote: 7, commit: 4))])
@@ -173,7 +175,7 @@ import Testing
         try $0.write([LogWrite(hardState: HardState(term: 3, vote: 7, commit: 5)), LogWrite(hardState: wrong)])
       }
     }
-    // What was queued before may know of fewer committed entries.
+    // A write that was queued earlier may carry a lower commit index, which must be ignored.
     try machine.storage.write([LogWrite(hardState: HardState(term: 3, vote: 7, commit: 1))])
     #expect(machine.storage.hardState == HardState(term: 3, vote: 7, commit: 4))
     try machine.storage.write([LogWrite(hardState: HardState(term: 4, vote: 1, commit: 1))])
@@ -181,7 +183,7 @@ import Testing
     #expect(machine.storage.hardState == HardState(term: 4, vote: 1, commit: 4))
   }
 
-  @Test(arguments: StorageKind.allCases) func aSnapshotNotFinishedCountsForNothing(_ kind: StorageKind) throws {
+  @Test(arguments: StorageKind.allCases) func aSnapshotHasNoEffectUntilItIsAdopted(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(hardState: HardState(term: 3, vote: 7), entries: entries(1...10))])
     let info = LogSnapshotInfo(index: 8, term: 1, configuration: founders, size: LogSnapshotInfo.chunkSize * 2)
@@ -197,14 +199,14 @@ import Testing
     try machine.losePower()
     #expect(try machine.storage.readSnapshot()?.data == data)
     #expect(try machine.storage.readEntries(after: 8, byteLimit: .max) == entries(9...10))
-    // It is not overwritten, nor followed by an older one.
+    // The current snapshot cannot be overwritten, or replaced by an older one.
     try expectRefusal(by: machine) { try $0.writeSnapshotChunk(0, Array(data[info.range(ofChunk: 0)]), of: info) }
     let older = LogSnapshotInfo(index: 5, term: 1, configuration: founders, size: 3)
     try expectRefusal(by: machine) { try $0.adoptSnapshot(older) }
     try expectRefusal(by: machine) { try $0.installSnapshot(older, hardState: HardState(term: 3, vote: 7)) }
   }
 
-  @Test(arguments: StorageKind.allCases) func adoptsNothingThatIsNotAllThere(_ kind: StorageKind) throws {
+  @Test(arguments: StorageKind.allCases) func refusesToAdoptAnIncompleteSnapshot(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(hardState: HardState(term: 3, vote: 7), entries: entries(1...10))])
     let info = LogSnapshotInfo(index: 8, term: 1, configuration: founders, size: LogSnapshotInfo.chunkSize * 2)
@@ -214,7 +216,7 @@ import Testing
     try expect(machine.storage, holds: before)
   }
 
-  @Test(arguments: StorageKind.allCases) func receivingGoesOnAfterACrash(_ kind: StorageKind) throws {
+  @Test(arguments: StorageKind.allCases) func receivingASnapshotResumesAfterACrash(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(hardState: HardState(term: 3, vote: 7, commit: 2), entries: entries(1...10))])
     let info = LogSnapshotInfo(index: 50, term: 3, configuration: founders, size: LogSnapshotInfo.chunkSize * 2 + 10)
@@ -229,7 +231,7 @@ import Testing
     next = try machine.storage.receiveSnapshot(info)
     #expect(next == 1)
     let state = HardState(term: 4, vote: 0, commit: 50)
-    // Not before all of it is there; then it is received anew.
+    // Installing an incomplete snapshot fails, and restarts the transfer.
     try expectRefusal(by: machine, .damaged) { try $0.installSnapshot(info, hardState: state) }
     next = try machine.storage.receiveSnapshot(info)
     #expect(next == 0)
@@ -247,8 +249,8 @@ import Testing
     #expect(machine.storage.lastIndex == 51)
   }
 
-  /// Else each transfer that breaks off would leave its part behind, as long as none gets to its end.
-  @Test(arguments: StorageKind.allCases) func whatCameOfAnEarlierSnapshotIsGivenUp(_ kind: StorageKind) throws {
+  /// Otherwise every interrupted transfer would leave its chunks behind until one succeeds.
+  @Test(arguments: StorageKind.allCases) func aNewTransferDiscardsTheChunksOfTheEarlierOne(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(entries: entries(1...10))])
     let infos = [5, 50, 60].map { LogSnapshotInfo(index: $0, term: 1, configuration: founders, size: 400) }
@@ -256,7 +258,7 @@ import Testing
       let next = try machine.storage.receiveSnapshot(info)
       #expect(next == 0)
       try write(Self.data(of: info), as: info, machine.storage)
-      // The log got there by itself: now it is the current one.
+      // The log reaches this index by itself, so these chunks now belong to the current snapshot.
       if info.index == 5 { try machine.storage.adoptSnapshot(info) }
     }
     #expect(try machine.storage.readSnapshot()?.data == Self.data(of: infos[0]))
@@ -264,8 +266,8 @@ import Testing
     #expect(try machine.storage.readSnapshotChunk(0, of: infos[2]) == Self.data(of: infos[2]))
   }
 
-  /// Chunks that are being sent stay, also when their snapshot is not the newest any more.
-  @Test(arguments: StorageKind.allCases) func chunksAreRemovedWhenNobodyNeedsThem(_ kind: StorageKind) throws {
+  /// Chunks that are being sent stay, even when their snapshot is no longer the newest.
+  @Test(arguments: StorageKind.allCases) func staleChunksAreRemovedUnlessTheyAreBeingSent(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(entries: entries(1...10))])
     let infos = [3, 6].map { LogSnapshotInfo(index: $0, term: 1, configuration: founders, size: 400) }
@@ -280,7 +282,7 @@ import Testing
     #expect(try machine.storage.readSnapshotChunk(0, of: infos[1]) == Self.data(of: infos[1]))
   }
 
-  @Test(arguments: StorageKind.allCases) func damageIsNotReturned(_ kind: StorageKind) throws {
+  @Test(arguments: StorageKind.allCases) func readingACorruptEntryThrows(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(entries: entries(1...10))])
     try machine.flipABit()

@@ -7,16 +7,16 @@ import SimulationEngine
 
 @testable import RaftStorage
 
-/// A storage, and what can happen to the machine around it.
+/// A storage under test, and the failures that can be injected into its machine.
 protocol StorageMachine: AnyObject {
   var storage: any LogStorage { get }
-  /// The process ends and another begins.
+  /// Restarts the process cleanly.
   func restart() throws
-  /// Power fails while nothing is being written.
+  /// Cuts the power while nothing is being written.
   func losePower() throws
-  /// Power fails somewhere in the middle of writing a batch.
+  /// Cuts the power at a random point while a batch is being written.
   func losePower(whileWriting batch: [LogWrite], dice: inout SeededGenerator) throws
-  /// One bit of an entry that was synced turns over.
+  /// Corrupts an entry that was synced.
   func flipABit() throws
   func meaning(of error: any Error) -> StorageTrouble
 }
@@ -55,14 +55,14 @@ final class DatabaseMachine: StorageMachine {
   func losePower(whileWriting batch: [LogWrite], dice: inout SeededGenerator) throws {
     let before = (try size(), log.lastIndex)
     try log.write(batch)
-    // SQLite syncs the 32 bytes that the file begins with before it writes anything behind them.
+    // SQLite syncs the write-ahead log's 32-byte header before it writes anything after it.
     let end = try size()
     let kept = Int.random(in: min(max(before.0, 32), end)...end, using: &dice)
-    // The mark may be as old as from before the batch, but not speak of entries that the batch gave up.
+    // The mark may predate the batch, but it must not cover entries that the batch overwrote.
     let lowest = batch.compactMap { $0.entries.first?.index }.min() ?? .max
     let image = try scratch.crashImage(mark: min(before.1, lowest - 1))
     try image.patch(image.location.writeAheadLog) { bytes in
-      // Of the last transaction, the beginning is there, or all of it with something else in between.
+      // Tear the last transaction: either cut off its end, or zero a sector in its middle.
       if Bool.random(using: &dice) { return bytes.removeSubrange(kept...) }
       for position in kept..<min(kept + 512, bytes.count) { bytes[position] = 0 }
     }

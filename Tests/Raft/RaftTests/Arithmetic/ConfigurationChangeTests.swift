@@ -10,7 +10,7 @@ import Testing
     }
   }
 
-  @Test func survivesTheWayThroughTheLog() throws {
+  @Test func changesRoundTripThroughTheirEncoding() throws {
     var random = SeededRandom(1)
     for _ in 0..<2_000 {
       var change = ConfigurationChange(
@@ -43,9 +43,9 @@ import Testing
   }
 }
 
-/// Random sequences of changes, each result held against what must be true of any configuration.
+/// Random sequences of changes, with the invariants of a configuration checked after each.
 @Suite struct ConfigurationChangerTests {
-  /// Whether every quorum of one has a member in common with every quorum of the other: all pairs tried.
+  /// Whether every quorum of one configuration overlaps every quorum of the other, by brute force.
   static func overlap(_ left: JointQuorum, _ right: JointQuorum) -> Bool {
     func quorums(_ quorum: JointQuorum) -> [Set<MemberID>] {
       let members = Array(quorum.members)
@@ -71,7 +71,7 @@ import Testing
   }
 
   @Test(arguments: 0..<20)
-  func everyReachableConfigurationIsSound(_ seed: Int) throws {
+  func everyReachableConfigurationKeepsTheInvariants(_ seed: Int) throws {
     var random = SeededRandom(seed + 1)
     var tracker = ProgressTracker(inflights: Inflights(messageLimit: 4))
     var changer = ConfigurationChanger(tracker: tracker, lastIndex: 1)

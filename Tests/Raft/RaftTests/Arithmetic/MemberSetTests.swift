@@ -24,7 +24,7 @@ import Testing
     }
   }
 
-  @Test func equalWhateverTheOrder() {
+  @Test func equalityIgnoresOrderAndDuplicates() {
     #expect(MemberSet([3, 1, 2, 1]) == [1, 2, 3])
     #expect(MemberSet([3, 1]).description != "")
   }

@@ -2,9 +2,9 @@ import Testing
 
 @testable import Raft
 
-/// Quorums against what the words mean, for all small clusters and many random ones.
+/// The quorum calculations, compared with brute-force versions of their definitions.
 @Suite struct QuorumTests {
-  /// The highest index that more than half of the members have: tried one by one.
+  /// Returns the highest index that more than half of the members have, by trying each index.
   static func committed(_ members: MemberSet, _ acknowledged: [MemberID: LogIndex]) -> LogIndex {
     if members.isEmpty { return .max }
     let candidates = [0] + members.compactMap { acknowledged[$0] }
@@ -12,7 +12,7 @@ import Testing
       ?? 0
   }
 
-  /// Won or lost when however the others vote, the outcome is the same: all ways tried.
+  /// Tries every way to cast the missing votes. The election is decided only if all of them give the same outcome.
   static func result(_ quorum: JointQuorum, _ votes: [MemberID: Bool]) -> VoteResult {
     let undecided = quorum.members.filter { votes[$0] == nil }
     func wins(_ members: MemberSet, _ votes: [MemberID: Bool]) -> Bool {
@@ -38,7 +38,7 @@ import Testing
       incoming: members(&random, atLeast: 0), outgoing: random.chance(50) ? members(&random, atLeast: 1) : [])
   }
 
-  @Test func committedIndexIsWhatMoreThanHalfHave() {
+  @Test func theCommittedIndexIsTheHighestThatAMajorityHas() {
     var random = SeededRandom(1)
     for _ in 0..<20_000 {
       let quorum = Self.randomQuorum(&random)
@@ -56,20 +56,19 @@ import Testing
       var votes: [MemberID: Bool] = [:]
       for member in quorum.members where random.chance(60) { votes[member] = random.chance(50) }
       let result = quorum.result { votes[$0] }
-      // A joint quorum may call an election pending whose halves cannot both be won any more only if neither half is
-      // lost: that cannot be, since a half is lost as soon as it cannot be won.
+      // The result is exact for joint quorums too: if neither half is lost, the missing votes can still win both.
       #expect(result == Self.result(quorum, votes), "\(quorum) \(votes)")
     }
   }
 
-  @Test func votesOfOthersDoNotCount() {
+  @Test func votesOfNonMembersDoNotCount() {
     let quorum = JointQuorum(incoming: [1, 2, 3])
     #expect(quorum.result { $0 == 1 ? true : nil } == .pending)
     #expect(quorum.result { [4: true, 5: true, 1: true][$0] } == .pending)
     #expect(quorum.committedIndex { [4: 9, 5: 9, 1: 9][$0] ?? 0 } == 0)
   }
 
-  @Test func withoutMembersEverythingIsAgreed() {
+  @Test func anEmptyQuorumCommitsEverythingAndWinsEveryVote() {
     let quorum = JointQuorum()
     #expect(quorum.committedIndex { _ in 0 } == .max)
     #expect(quorum.result { _ in nil } == .won)

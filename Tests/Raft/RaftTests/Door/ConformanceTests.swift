@@ -2,8 +2,8 @@ import Foundation
 import Testing
 import raft_script
 
-/// Every recorded directive goes through the code of `raft-script --json`, and every node's whole state is compared
-/// after each.
+/// Replays the vectors recorded from etcd-io/raft through the code of `raft-script --json`, and compares every node's
+/// whole state after each directive.
 @Suite struct ConformanceTests {
   /// One scenario of a vector file.
   struct Scenario: Sendable, CustomTestStringConvertible {
@@ -21,7 +21,7 @@ import raft_script
     }
   }
 
-  @Test func allVectorsAreThere() {
+  @Test func allVectorsAreLoaded() {
     #expect(Self.scenarios("quorum-confchange.json").map(\.directives.count).reduce(0, +) == 185)
     let interaction = Self.scenarios("interaction.json")
     #expect(interaction.count == 15)
@@ -29,7 +29,7 @@ import raft_script
   }
 
   @Test(arguments: scenarios("quorum-confchange.json"))
-  func arithmetic(of scenario: Scenario) throws {
+  func quorumsAndConfigurationChangesMatchEtcd(of scenario: Scenario) throws {
     var door = JSONDoor()
     for directive in scenario.directives {
       let answer = door.answer(directive.description)
@@ -39,7 +39,7 @@ import raft_script
   }
 
   @Test(arguments: scenarios("interaction.json"))
-  func interaction(in scenario: Scenario) throws {
+  func interactionsMatchEtcd(in scenario: Scenario) throws {
     var door = JSONDoor()
     var nodes: [String: JSONValue] = [:]
     for directive in scenario.directives {

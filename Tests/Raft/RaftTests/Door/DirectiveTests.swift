@@ -10,7 +10,7 @@ import raft_script
     #expect(directive.values("prevote") == ["true"])
   }
 
-  @Test func changesOfTheMembershipStandAmongTheArguments() throws {
+  @Test func membershipChangesAreParsedFromTheArguments() throws {
     let directive = try Directive(line: "propose-conf-change 1 v4 r1 transition=explicit")
     #expect(directive.positional == ["1"])
     #expect(directive.input == "v4 r1")
@@ -18,12 +18,12 @@ import raft_script
     #expect(try Directive(line: "simple v1 l2").input == "v1 l2")
   }
 
-  @Test func quotesAreBytesOfTheProposal() throws {
+  @Test func quotesAreKeptAsPartOfTheProposal() throws {
     #expect(try Directive(line: "propose 1 \"two words = one\"").positional == ["1", "\"two words = one\""])
   }
 
   @Test(arguments: ["", "   ", "propose 1 \"open", "add-nodes 1 voters=(1,2"])
-  func refuses(_ line: String) {
+  func refusesAMalformedLine(_ line: String) {
     #expect(throws: ScriptError.self) { try Directive(line: line) }
   }
 

@@ -1,7 +1,7 @@
 import Testing
 import raft_script
 
-/// The door answers whatever it is given, one line for one line.
+/// The JSON-lines interface answers every line with one line, whatever the input.
 @Suite struct DoorTests {
   @Test func aRefusedDirectiveIsAnsweredWithTheReasonAndTheState() {
     var door = JSONDoor()
@@ -13,7 +13,7 @@ import raft_script
     #expect(answer["expect"] == nil)
   }
 
-  @Test func resetBeginsAnew() {
+  @Test func resetClearsTheNodesAndTheConfiguration() {
     var door = JSONDoor()
     _ = door.answer(#"{"cmd":"add-nodes","args":[{"key":"2"}]}"#)
     #expect(door.answer(#"{"cmd":"reset"}"#) == ["nodes": [:], "error": .null])
@@ -36,7 +36,7 @@ import raft_script
     #"{"cmd":"propose-conf-change","args":[{"key":"1"},{"key":"v1","vals":["true"]}],"input":"v1 v2"}"#,
     #"{"cmd":"status","args":[{"key":"3"}]}"#,
   ])
-  func nonsenseIsRefused(_ line: String) {
+  func anInvalidDirectiveGetsAnError(_ line: String) {
     var door = JSONDoor()
     #expect(door.answer(line)["error"]?.string != nil, "\(line)")
   }

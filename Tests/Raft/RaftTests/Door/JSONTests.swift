@@ -26,11 +26,11 @@ import raft_script
   @Test(arguments: [
     "", "{", "[1,", "\"", "tru", "nul", "{\"a\" 1}", "[1] 2", "\"\\x\"", "\"\\ud83d\"", "+", "\u{01}", "[1 2]", "{1:2}",
   ])
-  func refuses(_ text: String) {
+  func refusesMalformedJSON(_ text: String) {
     #expect(throws: JSONReader.SyntaxError.self) { try JSONReader.read(text) }
   }
 
-  @Test func refusesToNestWithoutEnd() {
+  @Test func refusesExcessiveNesting() {
     #expect(throws: JSONReader.SyntaxError.self) { try JSONReader.read(String(repeating: "[", count: 100_000)) }
   }
 }

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 import raft_script
 
-/// The scripts are the documentation of behaviour: each holds its commands and, indented below them, what happened.
+/// The scripts document Raft's behaviour: each holds commands and, indented below them, their expected output.
 @Suite struct ScriptTests {
   static let directory = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../Scripts")
     .standardizedFileURL
@@ -12,12 +12,12 @@ import raft_script
     return files.filter { $0.hasSuffix(".raft") }.sorted()
   }()
 
-  @Test func thereAreScripts() {
+  @Test func theScriptsAreFound() {
     #expect(Self.names.count >= 18)
   }
 
   @Test(arguments: names)
-  func happensAsWritten(_ name: String) throws {
+  func aScriptReproducesItsRecordedOutput(_ name: String) throws {
     let text = try String(contentsOf: Self.directory.appending(path: name), encoding: .utf8)
     let transcript = Transcript.run(text)
     guard transcript != text else { return }

@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  @Test func oneMessageMayExceedTheBytes() {
+  @Test func oneMessageMayExceedTheByteLimit() {
     var window = Inflights(messageLimit: 10, byteLimit: 100)
     window.add(1, bytes: 99)
     #expect(!window.isFull)

@@ -11,7 +11,7 @@ import Testing
     return progress
   }
 
-  @Test func aProbeIsSentOnceAndWaits() {
+  @Test func aProbePausesSendingUntilItIsAcknowledged() {
     var progress = Self.progress()
     progress.sent(entries: 0, bytes: 0)
     #expect(!progress.isPaused)
@@ -21,20 +21,20 @@ import Testing
     #expect(advanced && !progress.isPaused && progress.match == 6 && progress.next == 7)
   }
 
-  @Test func replicationRunsAheadUntilTheWindowIsFull() {
+  @Test func appendsArePipelinedUntilTheWindowIsFull() {
     var progress = Self.progress { $0.becomeReplicate() }
     #expect(progress.next == 4)
     progress.sent(entries: 3, bytes: 10)
     #expect(progress.next == 7 && !progress.isPaused)
     progress.sent(entries: 1, bytes: 10)
     #expect(progress.next == 8 && progress.isPaused)
-    // Only what has landed makes room, and only an acknowledgement resumes.
+    // An acknowledgement resumes sending, and frees only the appends that it covers.
     let advanced = progress.update(to: 6)
     progress.landed(through: 6)
     #expect(advanced && !progress.isPaused && progress.inflights.count == 1)
   }
 
-  @Test func nothingIsSentBesidesASnapshot() {
+  @Test func appendsPauseWhileASnapshotIsPending() {
     var progress = Self.progress { $0.becomeSnapshot(10) }
     #expect(progress.isPaused && progress.next == 11 && progress.pendingSnapshot == 10)
     progress.sent(entries: 5, bytes: 1)
@@ -55,14 +55,17 @@ import Testing
     #expect(answers == [false, false] && progress == before)
   }
 
-  /// State, refused index, hint, and the next index then; nil when the refusal is an old one.
+  /// Each case: whether the follower is replicating, the rejected index, the hint, and the resulting next index (nil
+  /// for a stale rejection).
   @Test(
     arguments: [
       (false, 4, 4, 4), (false, 4, 2, 4), (false, 3, 3, nil), (false, 9, 9, nil), (true, 5, 5, 4), (true, 4, 4, 4),
       (true, 3, 3, nil),
       (true, 2, 2, nil), (false, 4, LogIndex.max, 4),
     ] as [(Bool, LogIndex, LogIndex, LogIndex?)])
-  func aRefusalGoesBack(_ isReplicating: Bool, _ rejected: LogIndex, _ hint: LogIndex, _ next: LogIndex?) {
+  func aRejectionLowersTheNextIndexUnlessItIsStale(
+    _ isReplicating: Bool, _ rejected: LogIndex, _ hint: LogIndex, _ next: LogIndex?
+  ) {
     var progress = Self.progress()
     if isReplicating {
       progress.becomeReplicate()
@@ -74,7 +77,7 @@ import Testing
     #expect(progress.next == next ?? before)
   }
 
-  @Test func aProbeNeverGoesBehindWhatMatches() {
+  @Test func theNextIndexStaysAboveTheMatchIndex() {
     var random = SeededRandom(4)
     var progress = Self.progress(match: 0, next: 50)
     for _ in 0..<2_000 {
@@ -89,7 +92,7 @@ import Testing
     }
   }
 
-  @Test func theCommitIndexIsSentWhileItCanHelp() {
+  @Test func theCommitIndexIsSentOnlyIfTheFollowerCanAdvance() {
     var progress = Self.progress { $0.becomeReplicate() }
     progress.sent(entries: 2, bytes: 1)
     #expect(progress.canAdvanceCommit(to: 4))

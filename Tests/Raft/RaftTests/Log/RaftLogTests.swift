@@ -2,9 +2,9 @@ import Testing
 
 @testable import Raft
 
-/// The log against an array: every operation at random, everything that can be asked compared after each.
+/// Compares the log with an array model after each of many random operations.
 @Suite struct RaftLogTests {
-  /// What the log should be.
+  /// The expected content of the log.
   struct Model {
     var base = LogPosition(term: 0, index: 0)
     var entries: [Entry] = []
@@ -23,18 +23,19 @@ import Testing
     }
   }
 
-  /// The log, its disk and the writes on their way to it, as an owner treats them.
+  /// The log under test with its pending writes, driven as the caller of a `RawNode` would drive it.
   struct Subject {
     var log = RaftLog(stable: StableLog(), applyingLimit: .max)
     var model = Model()
     var writes: [(entries: [Entry], snapshot: Snapshot?, last: LogPosition)] = []
     var term: Term = 1
 
-    /// The log of the present leader, which this one follows.
+    /// The log of the current leader, which this log follows.
     var leader: [LogIndex: Entry] = [:]
     var leaderLast: LogIndex = 0
 
-    /// Another leader: it has all that is committed, perhaps more of this log, and entries of its own term.
+    /// Switches to a new leader, whose log has all committed entries, perhaps more of this log, and entries of its own
+    /// term.
     mutating func elect(_ random: inout SeededRandom) {
       term += 1
       leaderLast = .random(in: max(model.committed, model.base.index)...model.last, using: &random)
@@ -49,7 +50,7 @@ import Testing
       }
     }
 
-    /// A piece of the leader's log that continues this one.
+    /// Appends a slice of the leader's log, starting at a position where the two logs match.
     mutating func appendFromLeader(_ random: inout SeededRandom) throws {
       if random.chance(30) { elect(&random) } else { extend(&random) }
       let candidates = (max(model.committed, model.base.index)...model.last).filter { index in
@@ -79,7 +80,8 @@ import Testing
       let write = writes.removeFirst()
       if let snapshot = write.snapshot { log.stable.restore(snapshot) }
       log.stable.append(write.entries)
-      // The core drops acknowledgements of earlier terms; here a write is acknowledged when no other one is under way.
+      // The core ignores storage acknowledgements from earlier terms. To match that, acknowledge only the last pending
+      // write.
       if writes.isEmpty, log.term(write.last.index) == write.last.term { log.stable(through: write.last) }
       if let snapshot = write.snapshot { log.stableSnapshot(snapshot.metadata.index) }
     }
@@ -138,7 +140,7 @@ import Testing
     #expect(slice.count == expected.count || expected.prefix(slice.count + 1).totalSize > limit)
   }
 
-  @Test func findsWhereTwoLogsMayAgree() {
+  @Test func findsTheLastIndexAtWhichTwoLogsMayMatch() {
     var random = SeededRandom(5)
     for _ in 0..<2_000 {
       var term: Term = 1
@@ -163,7 +165,7 @@ import Testing
     #expect(!log.isUpToDate(LogPosition(term: 1, index: 9)))
   }
 
-  @Test func whatWasCommittedIsNeverReplaced() throws {
+  @Test func committedEntriesAreNeverOverwritten() throws {
     var log = RaftLog(stable: StableLog(entries: StableLogTests.entries([1, 1, 1])), applyingLimit: .max)
     try log.commit(to: 2)
     #expect(throws: RaftError.conflictsWithCommitted(2)) {
@@ -173,7 +175,7 @@ import Testing
     #expect(log.committed == 2 && log.lastIndex == 3)
   }
 
-  @Test func appliesInPiecesOfTheSizeAllowed() throws {
+  @Test func committedEntriesAreHandedOutUpToTheApplyLimit() throws {
     let entries = StableLogTests.entries([1, 1, 1, 1])
     var log = RaftLog(stable: StableLog(entries: entries), applyingLimit: 2 * entries[0].size)
     try log.commit(to: 4)

@@ -7,7 +7,7 @@ import Testing
     terms.enumerated().map { Entry(term: $0.element, index: first + LogIndex($0.offset), data: [UInt8($0.offset)]) }
   }
 
-  @Test func replacesFromTheFirstNewEntryOn() {
+  @Test func overwritingAnEntryTruncatesTheLog() {
     var log = StableLog(entries: Self.entries([1, 1, 1]))
     log.append(Self.entries([2], from: 2))
     #expect(log.lastIndex == 2)
@@ -16,7 +16,7 @@ import Testing
     #expect(log.lastIndex == 2)
   }
 
-  @Test func knowsTheTermOfTheLastEntryItCutOff() {
+  @Test func keepsTheTermOfTheLastCompactedEntry() {
     var log = StableLog(entries: Self.entries([1, 2, 3, 3]))
     log.compact(through: 2)
     #expect(log.base == LogPosition(term: 2, index: 2))
@@ -27,7 +27,7 @@ import Testing
     #expect(log.firstIndex == 3)
   }
 
-  @Test func takesNothingThatIsCutOffAlready() {
+  @Test func ignoresEntriesThatAreAlreadyCompacted() {
     var log = StableLog(base: LogPosition(term: 2, index: 5))
     log.append(Self.entries([1, 1], from: 3))
     #expect(log.lastIndex == 5)
@@ -35,7 +35,7 @@ import Testing
     #expect(log.lastIndex == 6 && log.term(6) == 3)
   }
 
-  @Test func beginsAnewBehindASnapshot() {
+  @Test func aNewerSnapshotReplacesTheLog() {
     var log = StableLog(entries: Self.entries([1, 1, 1]))
     log.restore(Snapshot(metadata: SnapshotMetadata(index: 7, term: 4)))
     #expect(log.firstIndex == 8 && log.lastIndex == 7 && log.term(7) == 4)
@@ -44,7 +44,7 @@ import Testing
     #expect(log.term(7) == 4, "an older snapshot is not restored")
   }
 
-  @Test func handsOutWhatFitsButAtLeastOne() {
+  @Test func aSliceKeepsToItsLimitButHasAtLeastOneEntry() {
     let log = StableLog(entries: Self.entries([1, 1, 1]))
     let size = Self.entries([1])[0].size
     #expect(log.slice(1..<4).count == 3)

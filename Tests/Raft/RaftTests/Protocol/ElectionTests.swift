@@ -17,7 +17,7 @@ import Testing
     }
   }
 
-  /// Voters, those who grant, those who refuse, and what becomes of the candidate.
+  /// Each case: the voters, those that grant their vote, those that reject, and the candidate's resulting role.
   @Test(
     arguments: [
       ([1], [], [], Role.leader), ([1, 2, 3], [], [], .candidate), ([1, 2, 3], [2], [], .leader),
@@ -56,7 +56,7 @@ import Testing
     #expect(subject.node.isLeader)
   }
 
-  @Test func oneVoteATerm() throws {
+  @Test func aMemberVotesOncePerTerm() throws {
     var subject = try LoneNode()
     #expect(try subject.hear(Message(.vote, from: 2, term: 1)).map(\.isRejection) == [false])
     #expect(try subject.hear(Message(.vote, from: 3, term: 1)).map(\.isRejection) == [true])
@@ -66,7 +66,7 @@ import Testing
     #expect(subject.node.hardState == HardState(term: 2, vote: 3))
   }
 
-  /// The voter's terms, the candidate's last position, and whether it gets the vote.
+  /// Each case: the terms of the voter's entries, the candidate's last term and index, and whether it gets the vote.
   @Test(
     arguments: [
       ([], 0, 0, true), ([1], 1, 1, true), ([1], 1, 2, true), ([1, 1], 1, 1, false), ([1], 2, 1, true),
@@ -99,7 +99,7 @@ import Testing
     #expect(subject.node.isLeader)
   }
 
-  @Test func aHigherTermIsTakenOnInAnyRole() throws {
+  @Test func aHigherTermIsAdoptedInAnyRole() throws {
     for role in [Role.follower, .candidate, .leader] {
       var subject = try LoneNode(terms: [1])
       if role == .candidate { subject.node.campaign() }
@@ -138,7 +138,7 @@ import Testing
     #expect(counts.values.allSatisfy { (120...290).contains($0) }, "\(counts)")
   }
 
-  @Test func hearingFromTheLeaderPutsTheElectionOff() throws {
+  @Test func aHeartbeatResetsTheElectionTimer() throws {
     var subject = try LoneNode()
     for _ in 0..<50 {
       for _ in 0..<9 { subject.node.tick() }
@@ -149,7 +149,7 @@ import Testing
     #expect(subject.node.softState.role == .candidate)
   }
 
-  @Test func whoIsNoVoterDoesNotCampaign() throws {
+  @Test func learnersAndNonMembersDoNotCampaign() throws {
     var learner = try LoneNode(voters: [2, 3], learners: [1])
     var stranger = try LoneNode(voters: [2, 3])
     for _ in 0..<100 {
@@ -166,7 +166,7 @@ import Testing
     #expect(try learner.hear(Message(.vote, from: 2, term: 1)).map(\.isRejection) == [false])
   }
 
-  @Test func aCommittedChangeOfMembersIsAppliedBeforeAnElection() throws {
+  @Test func aCommittedMembershipChangeMustBeAppliedBeforeCampaigning() throws {
     let change = Entry(
       term: 1, index: 1, kind: .configurationChange, data: ConfigurationChange([.init(.addVoter, 4)]).encoded)
     var options = RaftOptions(id: 1, electionTicks: 10, heartbeatTicks: 1)
@@ -214,7 +214,7 @@ import Testing
     #expect(subject.node.softState.role == .candidate, "a pre-vote is no vote")
   }
 
-  @Test func aRefusedPreVoteTellsTheTerm() throws {
+  @Test func aPreCandidateAdoptsTheHigherTermOfARejection() throws {
     var subject = try LoneNode(terms: [1]) { $0.preVote = true }
     subject.node.campaign()
     subject.rest()
@@ -224,7 +224,7 @@ import Testing
 
   // MARK: Check-quorum
 
-  @Test func whoHearsALeaderDoesNotVoteAgainstIt() throws {
+  @Test func aFollowerWithALiveLeaderIgnoresVoteRequests() throws {
     for kind in [Message.Kind.vote, .preVote] {
       var subject = try LoneNode { $0.checkQuorum = true }
       try subject.hear(Message(.heartbeat, from: 2, term: 1))
@@ -235,7 +235,7 @@ import Testing
     }
   }
 
-  @Test func theLeaseEndsWithAnElectionTimeout() throws {
+  @Test func aFollowerVotesAgainAfterAnElectionTimeout() throws {
     var subject = try LoneNode { $0.checkQuorum = true }
     subject.node.setElectionTimeout(19)
     try subject.hear(Message(.heartbeat, from: 2, term: 1))
@@ -263,9 +263,8 @@ import Testing
     #expect(try plain.hear(Message(.heartbeat, from: 2, term: 3)).isEmpty)
   }
 
-  /// Soon after the first time, then after twice as long each time: answers that take longer than that still count in
-  /// the end.
-  @Test func aCandidateAsksAgainSoonButEachTimeLater() throws {
+  /// The wait starts short and doubles, so that slow responses are eventually waited for.
+  @Test func aCandidateRetriesWithExponentialBackoff() throws {
     var subject = try LoneNode {
       $0.candidateRetryTicks = 2...2
       $0.preVote = true
@@ -286,7 +285,7 @@ import Testing
     }
     #expect(pauses.prefix(3) == [2, 4, 8])
     #expect(pauses.dropFirst(3).allSatisfy { (10..<20).contains($0) }, "an election timeout at most")
-    // A leader ends it.
+    // Hearing from a leader resets the backoff.
     try subject.hear(Message(.heartbeat, from: 2, term: 1))
     subject.node.forgetLeader()
     subject.node.campaign()

@@ -3,7 +3,7 @@ import Testing
 @testable import Raft
 @testable import raft_script
 
-/// A member survives whatever it is told: it answers, refuses or ignores, and what it has promised stays.
+/// A member survives any message: it answers, rejects or ignores it, and keeps its term, vote and committed entries.
 @Suite struct GarbageTests {
   static func index(_ near: LogIndex, _ random: inout SeededRandom) -> LogIndex {
     switch Int.random(in: 0..<20, using: &random) {
@@ -54,12 +54,12 @@ import Testing
         configuration: configuration))
   }
 
-  /// Anything another member could say, and much that none would.
+  /// Returns a random message, which may be valid or one that no correct member would send.
   static func message(to node: RawNode, _ random: inout SeededRandom) -> Message {
     var message = Message(random.pick(Message.Kind.allCases), to: random.chance(97) ? node.id : 9)
     repeat { message.from = MemberID(rawValue: .random(in: 0...6, using: &random)) } while message.from == node.id
     message.term = random.chance(60) ? node.hardState.term : index(node.hardState.term, &random)
-    // The largest term that is taken would end the test: nothing is newer.
+    // Avoid huge terms: once the member adopted one, it would ignore almost all later messages as stale.
     if message.term > 1_000_000, random.chance(99) { message.term = node.hardState.term + 1 }
     message.index = index(node.log.lastIndex, &random)
     message.logTerm = random.chance(70) ? node.log.term(message.index) ?? 0 : index(node.hardState.term, &random)
@@ -74,7 +74,7 @@ import Testing
     return message
   }
 
-  /// What no message may undo.
+  /// The state that no message may undo: the term, the vote and the committed entries.
   struct Promise {
     var term: Term
     var vote: MemberID
@@ -101,7 +101,7 @@ import Testing
   }
 
   @Test(arguments: 0..<60)
-  func nothingItIsToldBreaksIt(_ seed: Int) throws {
+  func randomMessagesNeverUndoATermVoteOrCommit(_ seed: Int) throws {
     var random = SeededRandom(seed + 1)
     var subject = try LoneNode(voters: [1, 2, 3], learners: [4], terms: [1, 1, 2]) { options in
       options.checkQuorum = random.chance(50)
@@ -156,13 +156,13 @@ import Testing
     }
   }
 
-  @Test func messagesForOthersAreRefused() throws {
+  @Test func messagesForAnotherMemberOrWithoutASenderAreRefused() throws {
     var subject = try LoneNode()
     #expect(throws: RaftError.malformed) { try subject.node.step(Message(.append, to: 2, from: 3, term: 1)) }
     #expect(throws: RaftError.malformed) { try subject.node.step(Message(.vote, to: 1, from: .none, term: 1)) }
   }
 
-  @Test func nobodyElseSpeaksForTheDisk() throws {
+  @Test func storageMessagesFromAnotherMemberAreRefused() throws {
     var subject = try LoneNode()
     #expect(throws: RaftError.localMessage) {
       try subject.hear(Message(.storageAppendResponse, from: 2, term: 1, index: 5))
@@ -170,14 +170,14 @@ import Testing
     #expect(throws: RaftError.localMessage) { try subject.hear(Message(.storageApplyResponse, from: 2)) }
   }
 
-  @Test func answersOfStrangersAreRefused() throws {
+  @Test func responsesFromNonMembersAreRefused() throws {
     for kind in Message.Kind.allCases where kind.isResponse {
       var subject = try LoneNode()
       #expect(throws: RaftError.unknownMember(7)) { try subject.hear(Message(kind, from: 7, term: 1)) }
     }
   }
 
-  @Test func anAppendThatContradictsItselfIsRefused() throws {
+  @Test func anInconsistentAppendIsRefused() throws {
     let broken: [[Entry]] = [
       [Entry(term: 1, index: 3)], [Entry(term: 1, index: 2), Entry(term: 1, index: 2)], [Entry(term: 3, index: 2)],
       [Entry(term: 2, index: 2), Entry(term: 1, index: 3)], [Entry(term: 0, index: 2)],
@@ -191,7 +191,7 @@ import Testing
     }
   }
 
-  @Test func aMemberWhoseDiskLostWhatWasCommittedSaysSo() throws {
+  @Test func aCommitIndexBeyondTheLogThrowsLogLost() throws {
     var subject = try LoneNode(terms: [1, 1])
     #expect(throws: RaftError.logLost(commit: 9, last: 2)) {
       try subject.hear(Message(.heartbeat, from: 2, term: 1, commit: 9))

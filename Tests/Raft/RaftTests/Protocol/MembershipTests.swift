@@ -4,7 +4,7 @@ import Testing
 @testable import raft_script
 
 @Suite struct MembershipTests {
-  @Test func aSecondChangeWaitsUntilTheFirstIsApplied() throws {
+  @Test func aSecondChangeIsDroppedUntilTheFirstIsApplied() throws {
     var scenario = try Scenario.led()
     try scenario.run("propose-conf-change 1 l4", "propose-conf-change 1 l5")
     #expect(scenario.member(1).entries.suffix(2).map(\.kind) == [.configurationChange, .command])
@@ -12,7 +12,7 @@ import Testing
     #expect(scenario.member(1).entries.last?.kind == .configurationChange)
   }
 
-  @Test func twoChangesProposedTogetherAreOneChange() throws {
+  @Test func onlyTheFirstOfTwoChangesInABatchIsAccepted() throws {
     var subject = try LoneNode()
     try subject.lead()
     try subject.hear(Message(.appendResponse, from: 2, term: 1, index: 1))
@@ -35,7 +35,7 @@ import Testing
     #expect(subject.node.log.slice(2..<3)?.first?.kind == .configurationChange, "the refused one left nothing pending")
   }
 
-  @Test func aNewLeaderWaitsForAllItHasBeforeAChange() throws {
+  @Test func aNewLeaderAppliesItsLogBeforeAcceptingAChange() throws {
     var scenario = try Scenario.led()
     try scenario.run(
       "propose 1 a", "process-ready 1", "deliver-msgs 2 3", "campaign 2", "process-ready 2", "deliver-msgs 3",
@@ -55,7 +55,7 @@ import Testing
     }
   }
 
-  @Test func whoeverLeadsNextLeavesIt() throws {
+  @Test func theNextLeaderLeavesAnInheritedJointConfiguration() throws {
     var scenario = try Scenario.led()
     try scenario.run(
       "add-nodes 1", "propose-conf-change 1 v4 transition=implicit", "process-ready 1", "deliver-msgs 2 3",
@@ -88,7 +88,7 @@ import Testing
     #expect(scenario.member(1).entries.suffix(2).allSatisfy { $0.kind == .configurationChange })
   }
 
-  @Test func aChangeThatCannotBeMadeIsToldToTheOwner() throws {
+  @Test func applyingAnInvalidChangeThrowsAndChangesNothing() throws {
     var subject = try LoneNode(voters: [1])
     #expect(throws: RaftError.invalidChange("removed all voters")) {
       try subject.node.apply(ConfigurationChange([.init(.remove, 1)]))
@@ -108,7 +108,7 @@ import Testing
     #expect(subject.node.log.committed == 2)
   }
 
-  @Test func aMemberThatJoinsIsNotHeldAgainstTheLeader() throws {
+  @Test func aNewMemberCountsAsActiveForCheckQuorum() throws {
     var subject = try LoneNode { $0.checkQuorum = true }
     try subject.lead()
     for voter in [2, 3] as [MemberID] { try subject.hear(Message(.heartbeatResponse, from: voter, term: 1)) }
@@ -116,9 +116,9 @@ import Testing
     #expect(subject.node.progress(of: 4)?.recentActive == true)
   }
 
-  /// Member 2 was removed and knows it; the leader, 1, crashed before it knew, and lost an entry that 2 has. 2 wants no
-  /// more votes, and must not give its own: it says that it is removed.
-  @Test func theLastMemberLearnsByARefusalThatTheOtherIsRemoved() throws {
+  /// Member 2 was removed and knows it. Member 1 lost its leadership before it learned that the removal was committed.
+  /// Member 2 no longer campaigns and rejects 1's vote request, so only that rejection can tell 1.
+  @Test func theLastMemberLearnsOfTheOthersRemovalFromARejectedVote() throws {
     for (logTerm, index, leads) in [(1, 2, true), (1, 3, false), (2, 2, false), (0, 0, false)]
       as [(Term, LogIndex, Bool)]
     {
@@ -128,7 +128,7 @@ import Testing
         try subject.hear(Message(.appendResponse, from: 2, term: 1, index: 1))
         try subject.node.propose(ConfigurationChange([.init(.remove, 2)]))
         subject.rest()
-        try subject.hear(Message(.heartbeat, from: 2, term: 2))  // it leads no more
+        try subject.hear(Message(.heartbeat, from: 2, term: 2))  // deposes member 1
         subject.node.forgetLeader()
         subject.node.campaign()
         let asked = try #require(subject.answers().first)
@@ -145,7 +145,7 @@ import Testing
     }
   }
 
-  @Test func aRefusalTellsHowFarTheLogIsCommitted() throws {
+  @Test func aRejectedVoteCarriesTheCommitIndex() throws {
     var subject = try LoneNode(terms: [1, 1, 2], hardState: HardState(term: 3, commit: 2))
     for kind in [Message.Kind.vote, .preVote] {
       for term in [2, 4] as [Term] {

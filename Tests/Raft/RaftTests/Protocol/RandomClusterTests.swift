@@ -3,8 +3,8 @@ import Testing
 @testable import Raft
 @testable import raft_script
 
-/// Whole clusters under random commands: messages lost and late, crashes, compaction, changes of members, transfers.
-/// What Raft promises is checked after each.
+/// Whole clusters under random commands: lost and delayed messages, crashes, compaction, membership changes and
+/// transfers. Raft's safety properties are checked after each command.
 @Suite struct RandomClusterTests {
   struct Subject {
     var session = Session()
@@ -22,7 +22,7 @@ import Testing
       let limits = random.chance(50) ? "max-size-per-message=40 inflight=2 max-committed-size-per-ready=20" : ""
       let line = "voters=(1,2,3) index=5 async-storage-writes=\(random.chance(50)) \(options) \(limits)"
       try run("add-nodes 3 \(line)")
-      // Those who join later begin with nothing.
+      // Two more nodes start empty, and may be added by a later change.
       try run("add-nodes 2 async-storage-writes=\(random.chance(50)) \(options)")
     }
 
@@ -64,7 +64,8 @@ import Testing
       }
     }
 
-    /// Election safety, leader completeness as far as it shows, state machine safety, votes that last.
+    /// Checks that each term has one leader, that durable terms and votes never regress, and that members agree on
+    /// committed entries.
     mutating func check() {
       for member in members {
         let (node, log) = (member.node, member.node.log)
@@ -87,10 +88,10 @@ import Testing
       }
     }
 
-    /// Lets messages arrive and time pass until one leader has brought its voters to where it is.
+    /// Ticks and delivers messages until one leader has caught up all its voters. Returns false if that never happens.
     mutating func heal() throws -> Bool {
       for round in 0..<60 {
-        // Not all at the same time: clocks in step can split one vote after another.
+        // Tick a random subset, because clocks in step can split the vote again and again.
         for id in 1...5 where random.chance(60) { try run("tick-heartbeat \(id)") }
         try run("stabilize")
         check()
@@ -113,7 +114,7 @@ import Testing
   }
 
   @Test(arguments: 0..<30)
-  func whatRaftPromisesHolds(_ seed: Int) throws {
+  func aClusterStaysSafeUnderRandomCommandsAndThenHeals(_ seed: Int) throws {
     var subject = try Subject(seed: seed)
     for _ in 0..<700 {
       try subject.step()

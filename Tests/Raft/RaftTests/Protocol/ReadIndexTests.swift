@@ -24,7 +24,7 @@ import Testing
     #expect(subject.readStates.count == 1, "answered once")
   }
 
-  @Test func theIndexIsThatOfTheMomentItWasAsked() throws {
+  @Test func theReadIndexIsTheCommitIndexAtTheRequest() throws {
     var subject = try Self.leader()
     subject.node.readIndex(context: [7])
     try subject.node.propose([[1]])
@@ -34,7 +34,7 @@ import Testing
     #expect(subject.readStates == [ReadState(index: 1, context: [7])])
   }
 
-  @Test func oneRoundConfirmsAllThatWaited() throws {
+  @Test func oneHeartbeatRoundConfirmsAllEarlierReads() throws {
     var subject = try Self.leader()
     for context in 1...5 as ClosedRange<UInt8> { subject.node.readIndex(context: [context]) }
     subject.rest()
@@ -54,7 +54,7 @@ import Testing
     #expect(subject.readStates.map(\.context) == [[1]])
   }
 
-  @Test func nobodyConfirmsWhatWasNotAsked() throws {
+  @Test func aResponseCannotConfirmFutureReads() throws {
     var subject = try Self.leader()
     try subject.hear(Message(.heartbeatResponse, from: 2, term: 1, readPosition: 100))
     subject.node.readIndex(context: [1])
@@ -62,7 +62,7 @@ import Testing
     #expect(subject.readStates.isEmpty)
   }
 
-  @Test func aLostRoundIsMadeUpByTheNextHeartbeat() throws {
+  @Test func theNextHeartbeatRepeatsALostConfirmationRequest() throws {
     var subject = try Self.leader()
     subject.node.readIndex(context: [1])
     subject.rest()
@@ -72,7 +72,7 @@ import Testing
     #expect(heartbeats.allSatisfy { $0.readPosition == 1 } && heartbeats.count == 2)
   }
 
-  @Test func anewLeaderFirstCommitsAnEntryOfItsOwn() throws {
+  @Test func aNewLeaderCommitsInItsTermBeforeServingReads() throws {
     var subject = try LoneNode(terms: [1], hardState: HardState(term: 1, commit: 0))
     try subject.lead()
     subject.node.readIndex(context: [1])
@@ -83,8 +83,8 @@ import Testing
     #expect(subject.readStates == [ReadState(index: 2, context: [1])])
   }
 
-  /// Its commit index may be older than what it acknowledged before it was restarted.
-  @Test func aLoneMemberDoesSo() throws {
+  /// After a restart, its stored commit index may be lower than that of writes it has acknowledged.
+  @Test func aSingleVoterAlsoCommitsInItsTermBeforeServingReads() throws {
     var subject = try LoneNode(voters: [1], terms: [1, 1], hardState: HardState(term: 1, commit: 1)) {
       $0.asyncStorageWrites = true
     }
@@ -108,7 +108,7 @@ import Testing
     #expect(scenario.trace.contains { $0.contains("read r at 6") }, "\(scenario.trace)")
   }
 
-  @Test func followersAskTheirLeader() throws {
+  @Test func aFollowerForwardsReadsToItsLeader() throws {
     var follower = try LoneNode()
     follower.node.readIndex(context: [1])
     #expect(follower.answers().isEmpty, "without a leader there is nobody to ask")
@@ -120,7 +120,7 @@ import Testing
     #expect(follower.readStates == [ReadState(index: 9, context: [1])])
   }
 
-  @Test func aDeposedLeaderAnswersNothing() throws {
+  @Test func aDeposedLeaderDropsItsPendingReads() throws {
     var subject = try Self.leader()
     subject.node.readIndex(context: [1])
     subject.rest()
@@ -129,7 +129,7 @@ import Testing
     #expect(subject.readStates.isEmpty)
   }
 
-  @Test func aLeaseAnswersAtOnce() throws {
+  @Test func aLeaseBasedReadIsAnsweredAtOnce() throws {
     var subject = try Self.leader {
       $0.readOnly = .lease
       $0.checkQuorum = true

@@ -3,7 +3,7 @@ import Testing
 @testable import Raft
 @testable import raft_script
 
-/// What a member hands out to be done, and when.
+/// The content and timing of a member's `Ready`s.
 @Suite struct ReadyTests {
   static func asynchronous() throws -> LoneNode { try LoneNode(voters: [1]) { $0.asyncStorageWrites = true } }
 
@@ -12,7 +12,7 @@ import Testing
     #expect(try !LoneNode(terms: [1, 1], hardState: HardState(term: 1, vote: 2, commit: 0)).node.hasReady)
   }
 
-  @Test func whatIsCommittedAndNotAppliedIsHandedOutAfterAStart() throws {
+  @Test func unappliedCommittedEntriesAreHandedOutAfterAStart() throws {
     var options = RaftOptions(id: 1)
     options.asyncStorageWrites = true
     let entries = StableLogTests.entries([1, 1, 1])
@@ -23,7 +23,7 @@ import Testing
     #expect(!node.hasReady)
   }
 
-  @Test func onlyWhatMustSurviveIsSynced() throws {
+  @Test func newEntriesNeedASyncButANewCommitIndexDoesNot() throws {
     var follower = try LoneNode(terms: [1])
     try follower.node.step(Message(.heartbeat, to: 1, from: 2, term: 1, commit: 1))
     let commit = follower.node.ready()
@@ -57,7 +57,7 @@ import Testing
     #expect(subject.node.ready().committedEntries.map(\.data) == [[7]])
   }
 
-  @Test func withAsynchronousWritesOnlyWhatIsOnThisDiskIsApplied() throws {
+  @Test func withAsynchronousWritesOnlyDurableEntriesAreApplied() throws {
     var follower = try LoneNode { $0.asyncStorageWrites = true }
     let entries = StableLogTests.entries([1, 1])
     try follower.node.step(Message(.append, to: 1, from: 2, term: 1, entries: entries, commit: 2))
@@ -69,7 +69,7 @@ import Testing
     #expect(follower.node.ready().committedEntries == entries)
   }
 
-  @Test func writesRunAheadOfOneAnother() throws {
+  @Test func asynchronousWritesArePipelined() throws {
     var subject = try Self.asynchronous()
     subject.node.campaign()
     for message in subject.node.ready().messagesAfterAppend { try subject.node.step(message) }
@@ -87,7 +87,7 @@ import Testing
     #expect(subject.node.ready().committedEntries.map(\.index) == [1, 2, 3])
   }
 
-  @Test func aWriteThatWasReplacedIsNotTakenForTheNewOne() throws {
+  @Test func theAcknowledgementOfAnOverwrittenWriteIsIgnored() throws {
     var follower = try LoneNode { $0.asyncStorageWrites = true }
     try follower.node.step(Message(.append, to: 1, from: 2, term: 1, entries: StableLogTests.entries([1, 1])))
     let old = follower.node.ready()
@@ -112,7 +112,7 @@ import Testing
     #expect(!heartbeat.hasAppend, "the write under way is acknowledged by itself")
   }
 
-  @Test func softStateIsToldWhenItChanges() throws {
+  @Test func softStateIsReportedOnlyWhenItChanges() throws {
     var subject = try LoneNode()
     subject.node.campaign()
     #expect(subject.node.ready().softState?.role == .candidate)

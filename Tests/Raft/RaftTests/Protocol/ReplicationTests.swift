@@ -3,16 +3,17 @@ import Testing
 @testable import Raft
 @testable import raft_script
 
-/// Sections 5.3 and 5.4.2 of the Raft paper, and the flow of entries.
+/// Sections 5.3 and 5.4.2 of the Raft paper, flow control and snapshots.
 @Suite struct ReplicationTests {
-  /// Entries with these terms, from an index on.
+  /// Returns entries with these terms, starting at index `first`.
   static func entries(_ terms: [Term], from first: LogIndex) -> [Entry] {
     terms.enumerated().map { Entry(term: $0.element, index: first + LogIndex($0.offset)) }
   }
 
   // MARK: The follower
 
-  /// Own terms, previous position, entries' terms, and the log after it; nil when it is refused.
+  /// Each case: the terms of the follower's log, the append's previous term and index, its entries' terms, and the
+  /// resulting log (nil if the append is rejected).
   @Test(
     arguments: [
       ([1, 1], 1, 2, [2], [1, 1, 2]), ([1, 1], 1, 1, [2], [1, 2]), ([1, 1, 1], 1, 1, [1], [1, 1, 1]),
@@ -32,7 +33,7 @@ import Testing
     if expected != nil { #expect(answer.index == index + LogIndex(new.count)) }
   }
 
-  @Test func theCommitIndexGoesNoFurtherThanWhatIsKnownToAgree() throws {
+  @Test func aFollowerCommitsOnlyEntriesKnownToMatchTheLeader() throws {
     var subject = try LoneNode(terms: [1, 1, 1])
     try subject.hear(
       Message(.append, from: 2, term: 2, logTerm: 1, index: 1, entries: Self.entries([1], from: 2), commit: 3))
@@ -58,7 +59,7 @@ import Testing
     #expect(ready.messagesAfterAppend.map(\.kind) == [.appendResponse, .storageAppendResponse])
   }
 
-  /// The logs of figure 7 of the paper: whatever a follower has, it ends with the leader's log.
+  /// The follower logs of the paper's figure 7. Each must end up equal to the leader's.
   @Test(
     arguments: [
       [1, 1, 1, 4, 4, 5, 5, 6, 6], [1, 1, 1, 4], [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6],
@@ -102,7 +103,7 @@ import Testing
     #expect(appends.map(\.to) == [2, 3] && appends.allSatisfy { $0.kind == .append && $0.entries.map(\.term) == [2] })
   }
 
-  @Test func whatAMajorityHasIsCommitted() throws {
+  @Test func entriesCommitOnceAMajorityHasThem() throws {
     var subject = try LoneNode(voters: [1, 2, 3, 4, 5])
     try subject.lead()
     try subject.node.propose([[7], [8]])
@@ -124,7 +125,7 @@ import Testing
     #expect(subject.node.log.committed == 3)
   }
 
-  @Test func theLeadersOwnDiskCountsLikeAnyOther() throws {
+  @Test func theLeadersOwnCopyCountsOnlyOnceItIsDurable() throws {
     var subject = try LoneNode(voters: [1]) { $0.asyncStorageWrites = true }
     subject.node.campaign()
     for message in subject.node.ready().messagesAfterAppend { try subject.node.step(message) }
@@ -135,7 +136,7 @@ import Testing
     #expect(subject.node.log.committed == 1)
   }
 
-  @Test func learnersReceiveAndDoNotCount() throws {
+  @Test func learnersDoNotCountTowardsACommit() throws {
     var subject = try LoneNode(voters: [1, 2], learners: [3, 4])
     try subject.lead()
     try subject.node.propose([[7]])
@@ -146,7 +147,7 @@ import Testing
     #expect(subject.node.log.committed == 2)
   }
 
-  @Test func messagesKeepToTheirSize() throws {
+  @Test func appendsRespectTheMessageSizeLimit() throws {
     var scenario = try Scenario.led("max-size-per-message=30")
     for _ in 0..<6 { try scenario.run("propose 1 0123456789") }
     try scenario.run(
@@ -158,7 +159,7 @@ import Testing
     #expect(scenario.nodes.allSatisfy { $0.log.lastIndex == 17 })
   }
 
-  @Test func tooMuchThatIsNotCommittedIsRefused() throws {
+  @Test func proposalsBeyondTheUncommittedLimitAreDropped() throws {
     var scenario = try Scenario.led("max-uncommitted-size=20")
     try scenario.run("propose 1 0123456789", "propose 1 0123456789")
     #expect(try scenario.refusal("propose 1 0") == "the proposal was dropped")
@@ -166,7 +167,7 @@ import Testing
     #expect(scenario[1].log.committed == 14, "one proposal of any size goes when nothing waits")
   }
 
-  @Test func aWindowHoldsSoManyBytes() throws {
+  @Test func theInflightWindowRespectsItsByteLimit() throws {
     var scenario = try Scenario.led("max-size-per-message=1 max-inflight-bytes=15")
     for _ in 0..<5 { try scenario.run("propose 1 0123456789") }
     #expect(scenario[1].progress(of: 2)?.inflights.count == 2)
@@ -187,7 +188,7 @@ import Testing
 
   // MARK: Snapshots
 
-  @Test func aMemberThatIsGoneIsSentNoSnapshot() throws {
+  @Test func anInactiveMemberIsSentNoSnapshot() throws {
     var scenario = try Scenario(
       "add-nodes 2 voters=(1,2,3) index=10", "campaign 1", "stabilize", "deliver-msgs drop=(3)")
     try scenario.run("compact 1 11", "tick-heartbeat 1", "process-ready 1", "deliver-msgs drop=(3)", "stabilize")
@@ -215,7 +216,7 @@ import Testing
     #expect(scenario[2].log.committed == 12 && scenario[2].log.firstIndex == 11)
   }
 
-  @Test func aSnapshotOfWhatIsInTheLogOnlyCommits() throws {
+  @Test func aSnapshotThatMatchesTheLogOnlyAdvancesTheCommitIndex() throws {
     var subject = try LoneNode(terms: [1, 1, 1])
     let snapshot = Snapshot(
       metadata: SnapshotMetadata(index: 2, term: 1, configuration: ConfigurationState(voters: [1, 2, 3])))
@@ -235,7 +236,7 @@ import Testing
     #expect(answers.map(\.index) == [9])
   }
 
-  @Test func aSnapshotThatDoesNotKnowThisMemberIsIgnored() throws {
+  @Test func aSnapshotWhoseConfigurationOmitsTheMemberIsIgnored() throws {
     var subject = try LoneNode(terms: [1])
     let snapshot = Snapshot(
       metadata: SnapshotMetadata(index: 9, term: 1, configuration: ConfigurationState(voters: [2, 3])))
@@ -243,10 +244,11 @@ import Testing
     #expect(subject.node.log.lastIndex == 1)
   }
 
-  // MARK: Who did not found the group
+  // MARK: Members that joined later
 
-  /// The log does not say with whom it began: by it alone a newcomer would take itself for the only member.
-  @Test func onlyFoundersTakeTheLogFromItsBeginning() throws {
+  /// The log does not hold the initial configuration, so from the log alone a new member would conclude that it is the
+  /// only one.
+  @Test func aMemberThatIsNotAFounderMustStartFromASnapshot() throws {
     var subject = try LoneNode(voters: [1], learners: [2, 3]) { $0.founders = [1, 2] }
     subject.node.campaign()
     let first = subject.answers()

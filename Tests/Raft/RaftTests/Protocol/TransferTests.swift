@@ -4,7 +4,7 @@ import Testing
 @testable import raft_script
 
 @Suite struct TransferTests {
-  @Test func anHeirThatIsUpToDateTakesOverAtOnce() throws {
+  @Test func anUpToDateTransfereeTakesOverAtOnce() throws {
     var scenario = try Scenario.led("checkquorum=true prevote=true")
     try scenario.run("transfer-leadership from=1 to=3", "process-ready 1")
     #expect(scenario.messages.map(\.kind) == [.timeoutNow])
@@ -12,13 +12,13 @@ import Testing
     #expect(scenario.leaders == [3] && scenario[1].transferee == .none)
   }
 
-  @Test func aFollowerPassesTheRequestOn() throws {
+  @Test func aFollowerForwardsATransferRequest() throws {
     var scenario = try Scenario.led()
     try scenario.run("transfer-leadership from=2 to=3", "stabilize")
     #expect(scenario.leaders == [3])
   }
 
-  @Test func anHeirThatLagsGetsTheLogFirst() throws {
+  @Test func aLaggingTransfereeIsCaughtUpFirst() throws {
     var scenario = try Scenario.led()
     try scenario.run(
       "propose 1 a", "process-ready 1", "deliver-msgs drop=(2)", "stabilize 1 3", "deliver-msgs drop=(2)")
@@ -28,13 +28,13 @@ import Testing
     #expect(scenario.leaders == [2] && scenario.applied(2) == "a")
   }
 
-  @Test func proposalsAreRefusedMeanwhile() throws {
+  @Test func proposalsAreDroppedDuringATransfer() throws {
     var scenario = try Scenario.led()
     try scenario.run("transfer-leadership from=1 to=2")
     #expect(try scenario.refusal("propose 1 a") == "the proposal was dropped")
   }
 
-  @Test func theLeaderGoesOnAfterAnElectionTimeout() throws {
+  @Test func aTransferIsAbortedAfterAnElectionTimeout() throws {
     var scenario = try Scenario.led()
     try scenario.run("transfer-leadership from=1 to=2", "process-ready 1", "deliver-msgs drop=(2)", "tick-election 1")
     #expect(scenario[1].transferee == .none && scenario.leaders == [1])
@@ -42,7 +42,7 @@ import Testing
     #expect(scenario.applied(1) == "a")
   }
 
-  @Test func anotherHeirReplacesTheFirst() throws {
+  @Test func aSecondTransferReplacesTheFirst() throws {
     var scenario = try Scenario.led()
     try scenario.run("transfer-leadership from=1 to=2", "transfer-leadership from=1 to=3")
     #expect(scenario[1].transferee == 3)
@@ -50,7 +50,7 @@ import Testing
     #expect(scenario[1].transferee == .none, "the leader itself ends it")
   }
 
-  @Test func whoCannotLeadInheritsNothing() throws {
+  @Test func aTransferToALearnerOrNonMemberIsIgnored() throws {
     var scenario = try Scenario("add-nodes 3 voters=(1,2) learners=(3) index=10", "campaign 1", "stabilize")
     for heir in [3, 9] {
       try scenario.run("transfer-leadership from=1 to=\(heir)", "stabilize")
@@ -58,7 +58,7 @@ import Testing
     }
   }
 
-  @Test func anHeirThatIsRemovedInheritsNothing() throws {
+  @Test func removingTheTransfereeAbortsTheTransfer() throws {
     var scenario = try Scenario.led()
     try scenario.run(
       "propose-conf-change 1 r3", "process-ready 1", "deliver-msgs 2", "process-ready 2",

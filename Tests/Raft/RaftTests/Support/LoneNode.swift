@@ -1,15 +1,14 @@
 @testable import Raft
 
-/// One member, whose disk is written and whose state machine applies at once, and to which a test says whatever it
-/// likes.
+/// A single member whose peers the test plays. Its writes and applies complete at once.
 struct LoneNode {
   var node: RawNode
-  /// Everything it wanted to send to others.
+  /// The messages that it has sent to other members.
   var sent: [Message] = []
   var applied: [Entry] = []
   var readStates: [ReadState] = []
 
-  /// - Parameter terms: of the entries in its log, from index 1 on.
+  /// - Parameter terms: the terms of its log's entries, from index 1 on.
   init(
     id: MemberID = 1, voters: MemberSet = [1, 2, 3], learners: MemberSet = [], terms: [Term] = [],
     hardState: HardState? = nil,
@@ -27,7 +26,7 @@ struct LoneNode {
       random: FixedRandom())
   }
 
-  /// Lets it do all it has to do, until it rests.
+  /// Processes `Ready`s until there are none left.
   mutating func rest() {
     while node.hasReady {
       let ready = node.ready()
@@ -45,7 +44,7 @@ struct LoneNode {
     }
   }
 
-  /// Says something to it and returns what it says then.
+  /// Delivers a message to the member, and returns the messages that it has sent since the last call.
   @discardableResult
   mutating func hear(_ message: Message) throws -> [Message] {
     var message = message
@@ -54,14 +53,14 @@ struct LoneNode {
     return answers()
   }
 
-  /// What it has said since the last time.
+  /// Processes all `Ready`s, and returns the messages sent since the last call.
   mutating func answers() -> [Message] {
     rest()
     defer { sent = [] }
     return sent
   }
 
-  /// Makes it the leader of the next term, elected by everybody.
+  /// Makes the member the leader of the next term, by granting its vote requests.
   mutating func lead() throws {
     node.campaign()
     var asked = answers()
@@ -79,8 +78,8 @@ struct LoneNode {
   }
 }
 
-/// Always the same: elections begin after exactly the election timeout.
+/// A constant generator, which makes elections start after exactly the minimum election timeout.
 struct FixedRandom: RandomNumberGenerator {
-  // Not 0: drawing from a range rejects it, and would wait for another number.
+  // Not 0: drawing from a range can reject 0, and would then loop forever.
   mutating func next() -> UInt64 { 1 }
 }

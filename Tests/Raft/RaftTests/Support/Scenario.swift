@@ -3,11 +3,11 @@ import Testing
 @testable import Raft
 @testable import raft_script
 
-/// A cluster driven by the lines of a script, and looked at from a test.
+/// A cluster that a test drives with script lines, and then inspects.
 struct Scenario {
   private(set) var session = Session()
 
-  /// Runs the lines; every one of them must be carried out.
+  /// Runs the lines, and fails the test if one of them returns an error.
   init(_ lines: String..., sourceLocation: SourceLocation = #_sourceLocation) throws {
     for line in lines { try run(line, sourceLocation: sourceLocation) }
   }
@@ -19,7 +19,7 @@ struct Scenario {
     }
   }
 
-  /// What a line is refused with.
+  /// Runs a line and returns its error, if any.
   mutating func refusal(_ line: String) throws -> String? { session.perform(try Directive(line: line)).error }
 
   subscript(_ id: MemberID) -> RawNode {
@@ -34,10 +34,10 @@ struct Scenario {
   var messages: [Message] { session.cluster.messages }
   func messages(_ kind: Message.Kind) -> [Message] { messages.filter { $0.kind == kind } }
 
-  /// The commands that a node's state machine has, one after another.
+  /// Returns the commands that a node has applied, concatenated.
   func applied(_ id: MemberID) -> String { String(decoding: member(id).machine.data, as: UTF8.self) }
 
-  /// What happened in the last line, in words.
+  /// The trace of the last line.
   var trace: [String] { session.cluster.trace }
 
   /// A cluster of three with a leader.

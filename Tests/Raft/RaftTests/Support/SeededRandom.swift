@@ -1,4 +1,4 @@
-/// The same sequence for the same seed, everywhere: a failing test fails again.
+/// A seeded generator that gives the same sequence on every platform, so that failures are reproducible.
 struct SeededRandom: RandomNumberGenerator {
   private var state: UInt64
 
