@@ -1,9 +1,9 @@
-/// What a manager tells a worker over its session: the node's complete desired state first, then changes to it, or the
-/// complete state again when the manager lost its place.
+/// One message from a manager to a worker over its session. The first has the node's complete desired state, and later
+/// ones have changes. The complete state is sent again if the manager has lost track of the changes.
 ///
-/// It has one member for each kind of state. A worker applies dependencies before the tasks that need them.
+/// There is one property for each kind of state. A worker applies dependencies before the tasks that need them.
 package struct Assignment: Sendable, Equatable {
-  /// Anything that a complete assignment leaves out is to be removed.
+  /// Whether this is the complete state. If so, the worker removes everything that the assignment leaves out.
   package var isComplete = false
   package var secrets = Changes<NodeSecret>()
   package var network = Changes<NetworkRecord>()
@@ -30,7 +30,7 @@ package struct Assignment: Sendable, Equatable {
 
 /// Changes to the objects of one kind.
 package struct Changes<Object: Identifiable & Equatable & Sendable>: Sendable, Equatable where Object.ID: Sendable {
-  /// New or changed.
+  /// The objects that are new or have changed.
   package var updated: [Object]
   package var removed: [Object.ID]
 
@@ -42,7 +42,7 @@ package struct Changes<Object: Identifiable & Equatable & Sendable>: Sendable, E
   package var isEmpty: Bool { updated.isEmpty && removed.isEmpty }
 }
 
-/// One line of a worker's report.
+/// One task's entry in a worker's status report.
 package struct TaskStatusUpdate: Sendable, Hashable {
   package var taskID: TaskID
   package var status: TaskStatus

@@ -1,5 +1,5 @@
 extension AsyncStream<Void> {
-  /// Wake-ups that come while the reader is busy count as one.
+  /// A stream that coalesces wake-ups: all that arrive while the reader is busy count as one.
   package static func makeWakeUps() -> (stream: Self, continuation: Continuation) {
     makeStream(bufferingPolicy: .bufferingNewest(1))
   }

@@ -1,9 +1,9 @@
 /// The cluster's certificate authority as the store keeps it.
 package struct AuthorityRecord: Hashable, Sendable {
-  /// Trusted root certificates, DER. The one that signs now is the first; there is a second while the authority is
-  /// being replaced.
+  /// The trusted root certificates, in DER. The first is the current signer. There is a second during a rotation of the
+  /// authority.
   package var roots: [[UInt8]]
-  /// Certificates in which the old root vouches for the new one, DER.
+  /// The cross-signed certificates in which the old root vouches for the new one, in DER.
   package var links: [[UInt8]]
   /// The signing key, sealed with a key that is not in the store.
   package var sealedKey: [UInt8]

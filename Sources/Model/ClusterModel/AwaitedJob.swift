@@ -1,8 +1,10 @@
-/// A revision of a service starts no task until this revision of the job has completed. Whether the job's current
-/// revision has completed is not enough: after a rollback of the job, that is the earlier migration.
+/// A dependency of one service revision on one job revision, such as a database migration. The service revision starts
+/// no task until that job revision has completed.
+///
+/// Checking the job's current revision would not be enough: after a rollback of the job, that is the earlier migration.
 package struct AwaitedJob: Hashable, Sendable {
   package var revision: UInt64
-  /// Its name. A job that has been deleted has not run either.
+  /// The job's name. If the job has been deleted, it counts as not having run.
   package var job: String
   package var jobRevision: UInt64
 
@@ -14,10 +16,10 @@ package struct AwaitedJob: Hashable, Sendable {
 }
 
 extension ClusterService {
-  /// Whether its current revision still waits for the run of a job.
+  /// Whether the current revision still waits for a job to complete.
   package var awaitsJobs: Bool { awaitedJobs.contains { $0.revision == revision } }
 
-  /// Replaces what the current revision waits for.
+  /// Makes the current revision wait for exactly these jobs, at their current revisions.
   package mutating func setAwaitedJobs(_ jobs: [ClusterService]) {
     let revision = revision
     awaitedJobs.removeAll { $0.revision == revision }

@@ -1,4 +1,4 @@
-/// Amounts of memory as people write them.
+/// Formats amounts of memory for display.
 package enum ByteCount {
   /// `512MiB`, `1.5GiB`, `100B`: in the largest unit that keeps the number at 1 or more, with at most one decimal
   /// (rounded down).
@@ -11,7 +11,7 @@ package enum ByteCount {
   }
 }
 
-/// Amounts of CPU as people write them.
+/// Formats amounts of CPU for display.
 package enum CPUCount {
   /// `2`, `0.5`, `0.125`: cores with up to three decimals.
   package static func text(_ nanoCPUs: Int64) -> String {

@@ -1,9 +1,9 @@
-/// The cluster as the Docker API may show it.
+/// The view of the cluster that the read-only Docker API serves: redacted nodes, networks, services and tasks.
 package struct Catalog: Sendable {
   package private(set) var records: [String: CatalogRecord] = [:]
-  /// Differs whenever the records do.
+  /// Changes whenever the records change.
   package var version: UInt64 = 0
-  // A proxy inspects every container after each event, so one inspection must not read all records.
+  // Indexes: a reverse proxy inspects every container after each event, so an inspection must not scan all records.
   private var networksByID: [String: ClusterNetwork] = [:]
   private var tasksByHostname: [String: Set<TaskID>] = [:]
 
@@ -54,10 +54,10 @@ package struct Catalog: Sendable {
   }
 }
 
-/// A copy of a stored object with its names, labels, image, ports, addresses and state.
+/// A redacted copy of a stored object, with only its names, labels, image, ports, addresses and state.
 ///
-/// Each initializer starts from an empty object and copies what is allowed, so a field that is added later is not
-/// shown.
+/// Each initializer starts from an empty object and copies the allowed fields, so a field that is added to the model
+/// later stays hidden.
 package enum CatalogRecord: Hashable, Sendable, Identifiable {
   case node(ClusterNode)
   case network(ClusterNetwork)
@@ -83,7 +83,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
     (copy.description.resources, copy.description.warrenVersion) = (
       node.description.resources, node.description.warrenVersion
     )
-    // A worker has no API, so this is where both roles keep their address.
+    // A worker has no API address, so the copy reuses this field for the node's IP address, whatever its role.
     copy.apiAddress = node.description.underlay?.addresses.first ?? HostPort(node.apiAddress)?.host ?? ""
     self = .node(copy)
   }
@@ -104,7 +104,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
 
   package init(_ task: ClusterTask) { self = .task(Self.shown(task)) }
 
-  /// Only a task that takes connections is `running`.
+  /// The redacted copy of a task. Its state is `running` only while the task accepts connections.
   package static func shown(_ task: ClusterTask) -> ClusterTask {
     var copy = ClusterTask(
       id: task.id, serviceID: task.serviceID, serviceName: task.serviceName, slot: task.slot, revision: task.revision,
@@ -130,7 +130,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
   }
 }
 
-/// `80/tcp`, or `80`.
+/// A port that a container exposes, written as `80/tcp` or `80`.
 package struct ExposedPort: Hashable, CustomStringConvertible {
   package static let mostOfImage = 32
 
@@ -153,7 +153,7 @@ package struct ExposedPort: Hashable, CustomStringConvertible {
 }
 
 extension Timestamp {
-  /// Docker's text for a time that has not come yet. Clients such as Alloy log an error if the field is missing.
+  /// Docker's text for an unset time. Clients such as Grafana Alloy log an error if the field is missing.
   package static let dockerNever = "0001-01-01T00:00:00Z"
 }
 

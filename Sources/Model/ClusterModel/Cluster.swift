@@ -1,47 +1,58 @@
-/// The cluster itself: one object per store, made by `warren cluster init`.
+/// The cluster's own record: one object in each store, created by `warren cluster init`.
+///
+/// This target, `ClusterModel`, holds the values that managers, workers and clients share. It has no I/O and no
+/// dependencies, and its rules take the time as an argument.
+///
+/// * The user declares a `ClusterService`. Each version of its `TaskSpec` (the template) is a revision, and a `Rollout`
+///   moves the service from one revision to another.
+/// * The leader creates a `ClusterTask` for each slot of a service, and places it on a `ClusterNode`. A worker gets its
+///   tasks in an `Assignment`, and reports a `TaskStatus` for each.
+/// * A `ClusterVolume` records where data is. A `ClusterOperation` is stored work of several steps.
+/// * Every stored object has a `Meta`, whose version detects conflicting writes. `UnknownFields` and `FeatureLevel`
+///   keep a cluster of mixed versions safe.
+/// * The `validate` methods check user input, and throw `WarrenError`.
 package struct Cluster: Hashable, Sendable, Identifiable {
   package var id: ClusterID
   package var meta = Meta()
-  /// Nil in a store of a version that had none, until the first start of a manager that makes one.
+  /// Nil if a version without a certificate authority wrote the store, until a newer manager starts and creates one.
   package var authority: AuthorityRecord?
   package var revoked: [RevokedCertificate] = []
-  /// The highest number that a manager ever had among the members of Raft; 0 in a store of a version that had one
-  /// manager only.
+  /// The highest Raft member id that was ever assigned. 0 if a version that had only one manager wrote the store.
   package var lastMemberID: UInt64 = 0
-  /// Fingerprints of the keys of the nodes that were removed last, the newest at the end: how those that were elsewhere
-  /// are told so.
+  /// The key fingerprints of the most recently removed nodes, newest last. With them the cluster can tell a node that
+  /// was offline at the time that it has been removed.
   package var removedKeys: [String] = []
-  /// The number of the member that the present group of managers began with, when the cluster was recovered or
-  /// restored: of members with lower numbers none counts any more. 0: the first group.
+  /// The Raft member id with which the current Raft group was founded, at the last recovery or restore. Members with
+  /// lower ids no longer belong to the cluster. 0 for the original group.
   package var founder: UInt64 = 0
   package var formerManagers: [FormerManager] = []
-  /// Nil when it never was.
+  /// Nil if the cluster has never been restored from a backup.
   package var restoration: Restoration?
-  /// The highest level that anything stored has needed. Every manager has at least this level.
+  /// The highest feature level that a stored object has ever needed. Every manager has at least this level.
   package var featureLevel = FeatureLevel.base
   /// Nil until the cluster network is on.
   package var range: ClusterRange?
-  /// From `--cluster-range`: the range to take when the network is turned on.
+  /// The value of `--cluster-range`: the range to use when the cluster network is turned on.
   package var requestedRange: ClusterRange?
-  /// After a restore or a recovery, until the records of data have been compared with the nodes' disks.
+  /// Set after a restore or a recovery, until the volume records have been compared with the nodes' disks.
   package var verifiesData = false
-  /// By lower-case name: when the volumes that were last deleted or released were given up. A directory of that name
-  /// that has not been used since is not taken for the volume's data.
+  /// When each recently deleted or released volume was given up, by lower-case name. A directory of that name that has
+  /// not been used since then is not mistaken for the volume's data.
   package var discardedVolumes: [String: Timestamp] = [:]
   package var silences: [AlertSilence] = []
   /// The newest long-lived context of each name.
   package var contexts: [ContextRecord] = []
   /// Nil while the ingress is off.
   package var ingress: IngressSettings?
-  /// Grows whenever a service claims a host name, which makes a concurrent claim start over.
+  /// Incremented whenever a service claims a host name, so that a concurrent claim conflicts and is retried.
   package var hostClaims: UInt64 = 0
-  /// Nil until a private name is published.
+  /// Nil until a service publishes a private host name.
   package var privateAuthority: PrivateAuthority?
   package var unknown = UnknownFields()
 
   package init(id: ClusterID) { self.id = id }
 
-  /// So many keys are remembered: two for each node.
+  /// The limit of `removedKeys`. A node has up to two keys.
   private static let mostRemovedKeys = 512
 
   package mutating func remember(removed keys: [String]) {
@@ -49,7 +60,7 @@ package struct Cluster: Hashable, Sendable, Identifiable {
     removedKeys = (removedKeys + keys).suffix(Self.mostRemovedKeys)
   }
 
-  /// A manager that was given up with its group. It is told so when it comes back.
+  /// A manager of a Raft group that a recovery or a restore has replaced. It is told so if it comes back.
   package struct FormerManager: Hashable, Sendable {
     package var node: NodeID
     package var memberID: UInt64
@@ -62,11 +73,11 @@ package struct Cluster: Hashable, Sendable, Identifiable {
     }
   }
 
-  /// The cluster was restored from a backup: what happened in between is not known here.
+  /// Records a restore from a backup. The store knows nothing of what happened between `from` and `at`.
   package struct Restoration: Hashable, Sendable {
     /// When the backup was made.
     package var from: Timestamp
-    /// When it was restored.
+    /// When the cluster was restored.
     package var at: Timestamp
 
     package init(from: Timestamp, at: Timestamp) {

@@ -2,51 +2,52 @@
 package struct ClusterNode: Hashable, Sendable, Identifiable {
   package enum Role: UInt8, Sendable, CaseIterable { case manager = 1, worker }
   package enum State: UInt8, Sendable { case ready = 1, down }
-  /// Whether the scheduler may place tasks here; draining moves away what runs.
+  /// Whether the scheduler may place tasks on the node. `drain` also moves its running tasks away.
   package enum Availability: UInt8, Sendable { case active = 1, drain }
 
   package var id: NodeID
   package var meta = Meta()
   package var roles: Set<Role>
-  /// Set by people; the worker's own `--label`s are in here too.
+  /// The labels that users have set, including those from the worker's own `--label` flags.
   package var labels: [String: String] = [:]
   package var availability = Availability.active
-  /// While it drains: until then a task may stay until the one that takes its place runs. Nil: no longer at all.
+  /// During a drain, a task may keep running until its replacement runs, but not past this deadline. Nil means that
+  /// tasks stop at once.
   package var drainDeadline: Timestamp?
-  /// While it drains: an administrator wants it so, and the node itself cannot end it.
+  /// An administrator ordered the current drain, so the node cannot end it by itself.
   package var drainedByAdministrator = false
   package var description: NodeDescription
   package var state = State.down
   /// Why the node is in its state.
   package var message = ""
   package var orderedRestart: OrderedRestart?
-  /// `host:port` of this node's listeners as others dial them; empty when it has none.
+  /// The `host:port` at which other nodes reach this node's API and Raft listeners. Empty if it has no such listener.
   package var apiAddress = ""
   package var raftAddress = ""
-  /// Why the worker's container runtime cannot be used now; empty when it can. Nothing is placed here then; what runs
-  /// goes on.
+  /// Why the worker's container runtime is unusable now; empty if it works. While this is set, no new task is placed on
+  /// the node, and running tasks continue.
   package var runtimeProblem = ""
-  /// Set while the disk that holds its images is nearly full.
+  /// Set while the disk that holds the node's images is nearly full.
   package var diskPressure = ""
-  /// Nil in the store when there are none, and in a worker's report before its first check.
+  /// In the store, nil means no faults. In a worker's report, nil means that the worker has not checked yet.
   package var faults: NodeFaults?
-  /// Fingerprints of the public keys whose certificates are this node's: of its newest, and of the one it renewed that
-  /// with.
+  /// The fingerprints of the public keys that identify this node: the key of its newest certificate, and the key with
+  /// which it requested that renewal.
   package var keys: [String] = []
-  /// When the cluster had last been restored from a backup as `keys` was written: of certificates from before that,
-  /// only those of these keys are the node's. Nil when it had not been.
+  /// The time of the cluster's latest restore as of the last write of `keys`; nil if there had been none. A certificate
+  /// from before that time identifies the node only if its key is in `keys`.
   package var keysSince: Timestamp?
-  /// A manager's number among the members of Raft, never used again; 0 for others.
+  /// A manager's Raft member id, which is never reused. 0 for other nodes.
   package var memberID: UInt64 = 0
-  /// Pin of the newest authority of which it has shown a certificate; empty when that is not known.
+  /// The pin of the newest certificate authority from which the node has presented a certificate. Empty if unknown.
   package var authority = ""
-  /// To be removed, once it is no member of Raft any more.
+  /// The node is to be removed as soon as it is no longer a Raft member.
   package var leaving = false
-  /// It may cease to be a member of Raft though that costs the others their quorum.
+  /// The node may leave the Raft group even if the remaining members then lose their quorum.
   package var forced = false
-  /// Its own address and those of its tasks come from these. None while it is outside the cluster network.
+  /// The address blocks from which the node and its tasks get their addresses. Empty outside the cluster network.
   package var blocks: [IPv4Subnet] = []
-  /// Set if it relays between nodes that cannot reach each other.
+  /// The node's lane (see `ClusterRange`), if it relays traffic between nodes that cannot reach each other directly.
   package var relayLane: Int?
   package var unknown = UnknownFields()
 
@@ -60,24 +61,24 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   package var isWorker: Bool { roles.contains(.worker) }
 }
 
-/// What a worker found out about its machine.
+/// The facts that a worker reports about its machine.
 package struct NodeDescription: Hashable, Sendable {
   package var hostname: String
   package var os: String
-  /// In the words of OCI platforms: `amd64`, `arm64`.
+  /// The OCI name of the architecture, such as `amd64` or `arm64`.
   package var architecture: String
   package var resources: Resources
-  /// `containerd 1.6.20`.
+  /// For example `containerd 1.6.20`.
   package var runtimeVersion: String
   package var warrenVersion: String
   package var kernel: String
   package var featureLevel = FeatureLevel.current
   package var underlay: Underlay?
-  /// The ports that it can yield to tasks.
+  /// Warren's own ports on this node, which it can give up to tasks that publish them.
   package var ownPorts: [OwnPort] = []
-  /// Nil unless it has a plan for the floating address.
+  /// Nil unless the node has been sent an `AddressPlan` for the floating address.
   package var floatingAddress: AddressStatus?
-  /// Empty for a node that runs no tasks, or an older version.
+  /// Empty if the node runs no tasks, or runs an older version that does not report it.
   package var dataDirectory = ""
   package var unknown = UnknownFields()
 
@@ -97,7 +98,7 @@ package struct NodeDescription: Hashable, Sendable {
 }
 
 extension NodeDescription {
-  /// Where the node keeps the files of a volume; nil if it does not say.
+  /// The directory in which the node keeps a volume's files. Nil if the node reports no data directory.
   package func mountpoint(ofData dataID: String) -> String? {
     dataDirectory.isEmpty ? nil : "\(dataDirectory)/volumes/\(dataID)/data"
   }
@@ -115,7 +116,7 @@ package struct Resources: Hashable, Sendable {
     self.memoryBytes = memoryBytes
   }
 
-  /// Ends at the largest number instead of beyond it: amounts that no machine has must not end the process.
+  /// Saturating addition, so that absurdly large amounts cannot crash the process with an overflow.
   package static func + (left: Self, right: Self) -> Self {
     let (cpus, tooManyCPUs) = left.nanoCPUs.addingReportingOverflow(right.nanoCPUs)
     let (memory, tooMuchMemory) = left.memoryBytes.addingReportingOverflow(right.memoryBytes)

@@ -1,34 +1,34 @@
 extension ClusterService {
-  /// How many revisions there are at most, the service's own included.
+  /// The maximum number of revisions kept, including the current one.
   package static let mostRevisions = 10
-  /// All texts of the other revisions together; one is kept however large it is.
+  /// The size limit of all earlier revisions together. One earlier revision is always kept, however large it is.
   private static let mostRevisionBytes = 512 * 1024
 
-  /// Whether a rollout is under way, or paused.
+  /// Whether a rollout has begun and not completed. That includes a paused or staged one.
   package var isRolling: Bool { rollout.map { !$0.isOver } ?? false }
 
-  /// The policy of the rollout that is under way or would be next.
+  /// The rollback policy if the latest rollout is a rollback, and the update policy otherwise.
   package var rolloutPolicy: UpdatePolicy { rollout?.kind == .rollback ? spec.rollback : spec.update }
 
-  /// The template of a revision, if it is still known.
+  /// The template of a revision, or nil if that revision is no longer kept.
   package func template(of number: UInt64) -> TaskSpec? {
     number == revision ? spec.task : revisions.first { $0.number == number }?.task
   }
 
-  /// Takes on another template: its tasks are replaced one after the other. What is under way to yet another one ends.
+  /// Starts a rollout to another template. It replaces any rollout that is under way.
   ///
-  /// A template that it had before gets its number again, so that tasks of that revision stay. The image's tag is
-  /// resolved again if the image changes; otherwise the new revision keeps the digest.
+  /// A template that the service had before gets its old revision number back, so that tasks of that revision can stay.
+  /// The image's tag is resolved again if the image changes; otherwise the new revision keeps the digest.
   /// - Parameter force: replaces the tasks, and resolves the tag again, even if the template is the same.
   package mutating func update(to template: TaskSpec, force: Bool = false, at time: Timestamp) {
-    // What has never run is not rolled out.
+    // A service that has never started has no tasks to replace, so it needs no rollout.
     if waitsToStart {
       spec.task = template
     } else if force || template != spec.task {
       if force { pulledDigest = "" }
       let digest = force || template.container.image != spec.task.container.image ? nil : imageDigests[revision]
       let known = force ? nil : revisions.first { $0.task == template && imageDigests[$0.number] == digest }?.number
-      // A new revision needs the same migrations as the one that it is made from.
+      // A new revision waits for the same jobs (migrations) as the revision that it is derived from.
       let origin = template == spec.task ? revision : revisions.last { $0.task == template }?.number ?? revision
       let inherited = known == nil ? awaitedJobs.filter { $0.revision == origin } : []
       change(to: known ?? nextRevision, template, .update, at: time)
@@ -39,18 +39,18 @@ extension ClusterService {
     }
   }
 
-  /// Rolls out the digest that was pulled for it, in one revision with its other changes since `old`.
+  /// Rolls out `pulledDigest`. If the template has also changed since `old`, both changes go into one revision.
   package mutating func takePulledImage(since old: ClusterService, at time: Timestamp) {
     let digest = exchange(&pulledDigest, with: "")
     if digest.isEmpty || digest == imageDigests[revision] { return }
-    // A revision that it had before keeps its digest, for rollbacks.
+    // An existing revision must keep its digest for rollbacks, so the pulled image gets a new revision.
     if old.template(of: revision) != nil { update(to: spec.task, force: true, at: time) }
     // An image from an archive is never pinned, because no registry has its digest.
     if old.imageDigests[old.revision] != nil { imageDigests[revision] = digest }
   }
 
-  /// Returns to an earlier template, as the revision that had it last, with that revision's image digest. If that
-  /// revision is no longer kept, the template gets a new number.
+  /// Returns to an earlier template, under the number and with the image digest of the last revision that had it. If
+  /// that revision is no longer kept, the template gets a new number.
   package mutating func restore(_ template: TaskSpec, as kind: Rollout.Kind, at time: Timestamp) {
     if waitsToStart || template == spec.task {
       spec.task = template
@@ -59,8 +59,9 @@ extension ClusterService {
     change(to: revisions.last { $0.task == template }?.number ?? nextRevision, template, kind, at: time)
   }
 
-  /// - Parameter number: nil for the revision before this one.
-  /// - Throws: `failedPrecondition` when there is none, `notFound` when it is not known any more.
+  /// Starts a rollback.
+  /// - Parameter number: the target revision; nil for the one that the latest rollout came from.
+  /// - Throws: `failedPrecondition` if there is no other revision to go to, `notFound` if the target is no longer kept.
   package mutating func rollBack(to number: UInt64?, because reason: String = "", at time: Timestamp)
     throws(WarrenError)
   {
@@ -94,7 +95,7 @@ extension ClusterService {
     rollout?.message = reason
   }
 
-  /// Goes on. What has failed so far no longer counts.
+  /// Resumes a paused rollout. Earlier failures no longer count towards the failure ratio.
   /// - Throws: `failedPrecondition` when it is not paused.
   package mutating func resumeRollout() throws(WarrenError) {
     guard rollout?.state == .paused else {
@@ -107,9 +108,9 @@ extension ClusterService {
     rollout?.isPausedByFailure = false
   }
 
-  /// Goes on with a rollout that is staged: to the next share of a canary, or, blue-green, from the old tasks to the
-  /// new ones.
-  /// - Throws: `failedPrecondition` when it is not staged.
+  /// Continues a staged rollout: a canary goes on to its next share, and blue-green switches the traffic from the old
+  /// tasks to the new ones.
+  /// - Throws: `failedPrecondition` when the rollout is not staged.
   package mutating func promoteRollout(at time: Timestamp) throws(WarrenError) {
     guard let rollout, rollout.state == .staged else {
       throw WarrenError(
@@ -130,8 +131,8 @@ extension ClusterService {
   private var nextRevision: UInt64 { (revisions.map(\.number) + [revision]).max().map { $0 + 1 } ?? 1 }
 
   private mutating func change(to number: UInt64, _ template: TaskSpec, _ kind: Rollout.Kind, at time: Timestamp) {
-    // One that is not at its end was never all of the service: there is no use in going back to it. Where a rollback
-    // leads to was.
+    // `from` is where a rollback will lead. The revision of an unfinished rollout never ran in all slots, so it is
+    // skipped in favour of that rollout's own `from`. The target of an unfinished rollback did run in all slots.
     var from = revision
     if let rollout, rollout.from != number {
       let wasWhole = rollout.isOver || rollout.state == .promoted || rollout.kind == .rollback && !awaitsJobs

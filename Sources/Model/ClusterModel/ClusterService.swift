@@ -1,36 +1,39 @@
-/// What the user asks for: an image, how many, and the policies around it.
+/// A service that the user has declared: an image, a number of replicas, and their policies.
 ///
-/// Called `ClusterService` (as `ClusterTask`, `ClusterNode`) because `Service` and `Task` are taken by
-/// service-lifecycle and by Swift.
+/// The prefix in `ClusterService`, `ClusterTask` and `ClusterNode` avoids a clash with `Service` of
+/// swift-service-lifecycle and with Swift's `Task`.
 package struct ClusterService: Hashable, Sendable, Identifiable {
   package var id: ServiceID
   package var meta = Meta()
   package var spec: ServiceSpec
-  /// Names the task template; another one gets the next number. A task carries the revision it was made from.
+  /// The number of the current task template. A new template gets the next number, and each task carries the revision
+  /// that it was created from.
   package var revision: UInt64 = 1
-  /// Deletion was asked for; the service goes when its last task is gone.
+  /// Deletion has been requested. The service is removed once its last task is gone.
   package var deleting = false
-  /// Other templates that it had, the one that was the service's last at the end.
+  /// The service's earlier templates, with the most recently used one last.
   package var revisions: [ServiceRevision] = []
-  /// The last change of its template; nil when there was none.
+  /// The latest rollout, finished or not. Nil if the template has never changed.
   package var rollout: Rollout?
-  /// It was created with `startsAfter`, and has not started yet: it gets its first tasks when these services are up.
+  /// The service was created with `startsAfter` and has not started yet. It gets its first tasks once those services
+  /// are up.
   package var waitsToStart = false
-  /// By revision: the digest that its first pull resolved the image's tag to. All its later tasks run that.
+  /// For each revision, the digest that its first pull resolved the image's tag to. All later tasks run that digest.
   package var imageDigests: [UInt64: String] = [:]
-  /// What its name resolves to, for its whole life. Nil until the cluster network is on.
+  /// The address that the service's name resolves to. It never changes. Nil until the cluster network is on.
   package var virtualIP: IPv4Address?
-  /// By slot: the node that it stays on, while its template pins slots.
+  /// The node that each slot is pinned to, while the template pins slots.
   package var pins: [Int: NodeID] = [:]
-  /// The runs of jobs that its revisions still wait for.
+  /// The jobs that the service's revisions still wait for.
   package var awaitedJobs: [AwaitedJob] = []
   package var control = ServiceControl()
-  /// What its tasks get. It follows `control` in the start order.
+  /// The control that the tasks get. It catches up with `control` when the start order gives the service its turn.
   package var appliedControl = ServiceControl()
-  /// What its image's tag meant at the last pull for it, if that is not what it runs. The next deploy takes it.
+  /// The digest that the image's tag resolved to at the last pull, if it differs from the running one. The next deploy
+  /// rolls it out.
   package var pulledDigest = ""
   package var scheduleState = ScheduleState()
-  /// The node that its first replica prefers, because clients reach it at an address of that machine.
+  /// The node that the first replica prefers, because clients reach the service at an address of that machine.
   package var portNode: NodeID?
   package var unknown = UnknownFields()
 
@@ -48,36 +51,37 @@ package struct ServiceSpec: Hashable, Sendable {
     /// One task on every node that fits.
     case global
 
-    /// Nil when the number follows from the nodes.
+    /// Nil for a global service, whose number of tasks follows from the nodes.
     package var replicas: Int? {
       if case .replicated(let replicas) = self { replicas } else { nil }
     }
   }
 
-  /// Unique in the cluster without regard to case; a DNS label.
+  /// Unique in the cluster, ignoring case. It is also the service's DNS name.
   package var name: String
   package var labels: [String: String] = [:]
   package var mode: Mode
   package var task: TaskSpec
   package var update = UpdatePolicy()
   package var rollback = UpdatePolicy()
-  /// Names of services that are up before this one gets its first tasks. One that does not exist does not hold it up.
+  /// The services that must be up before this one gets its first tasks. A service that does not exist is ignored.
   package var startsAfter: [String] = []
-  /// Those of them that have to end well first, also before each update of this one.
+  /// The services in `startsAfter` that must complete successfully first, and again before each update of this one.
   package var startsAfterCompletion: [String] = []
-  /// Those of `startsAfter` that only have to run, healthy or not.
+  /// The services in `startsAfter` that only have to be running, whether or not they are healthy.
   package var startsAfterStart: [String] = []
-  /// Makes it a job, which has a task only while it runs.
+  /// Makes the service a scheduled job, which has a task only during a run.
   package var schedule: JobSchedule?
-  /// The names under which the ingress publishes it. A change restarts no task.
+  /// The host names under which the ingress publishes the service. Changing them restarts no task.
   package var https: [HTTPSName] = []
-  /// Names that it serves on port 80, without a certificate.
+  /// The host names that the ingress serves on port 80, without a certificate.
   package var http: [HTTPSName] = []
-  /// The ingress speaks HTTP/2 without TLS to its containers.
+  /// The ingress speaks HTTP/2 without TLS (h2c) to the service's containers.
   package var usesGRPC = false
-  /// For the data that it writes, by mount target or `BackupPolicy.everyTarget`. A change restarts no task.
+  /// The backup policies of the data that the service writes, by mount target or `BackupPolicy.everyTarget`. Changing
+  /// them restarts no task.
   package var backups: [String: BackupPolicy] = [:]
-  /// By mount target. A change restarts no task.
+  /// The standby policies of the service's data, by mount target. Changing them restarts no task.
   package var standbys: [String: StandbyPolicy] = [:]
   package var unknown = UnknownFields()
 
@@ -91,7 +95,7 @@ package struct ServiceSpec: Hashable, Sendable {
 /// The template every task of a service is made from.
 package struct TaskSpec: Hashable, Sendable {
   package enum NetworkMode: UInt8, Sendable {
-    /// A network namespace of its own, with a link to its node.
+    /// The task has its own network namespace, with a link to its node.
     case bridge = 1
     case host
     /// A namespace with only a loopback interface.
@@ -111,24 +115,25 @@ package struct TaskSpec: Hashable, Sendable {
   package var ports: [PublishedPort] = []
   /// The most processes a task may have; 0 means the default, 4096.
   package var pidsLimit = 0
-  /// Until it succeeds the task is in no published port and does not count as up.
+  /// Until this check succeeds, the task gets no traffic from published ports and does not count as up.
   package var readiness: HealthCheck?
-  /// When it fails the container is restarted by the restart policy.
+  /// When this check fails, the container is restarted according to the restart policy.
   package var liveness: HealthCheck?
-  /// The image's own check, which counts as both when there is neither, does not.
+  /// Disables the image's own health check, which otherwise serves as both checks if neither is set.
   package var ignoresImageHealth = false
   package var imageCheckTimings: HealthTimings?
   /// Each slot stays on the node where it first ran.
   package var pin = false
   /// The service's name resolves to its ready tasks, not to its virtual IP.
   package var isRoundRobin = false
-  /// The service whose task's network namespace it joins, on that task's node. `network` is `none` then.
+  /// The service whose network namespace this task joins, on the node of that service's task. If it is set, `network`
+  /// is `none`.
   package var networkOf = ""
   package var unknown = UnknownFields()
 
   package init(container: ContainerSpec) { self.container = container }
 
-  /// Whether it has the life cycle of Compose rather than Swarm's. Only such a service keeps its containers' files.
+  /// Whether the service has Compose's life cycle rather than Swarm's. Only then do its containers keep their files.
   package var followsCompose: Bool { container.options.keepsFiles }
 }
 
@@ -140,11 +145,11 @@ package struct PublishedPort: Hashable, Sendable {
   package var hostPort: UInt16
   package var containerPort: UInt16
   package var transport: TransportProtocol
-  /// Open on every node, not only on those that run a task.
+  /// The port is open on every node (routing mesh), not only on the nodes that run a task.
   package var isMesh = false
   /// A manager chooses `hostPort`, which is 0 until then, and keeps it across updates.
   package var isAssigned = false
-  /// A manager sets it for a port that is new, so that an upgrade alone opens nothing.
+  /// Set by a manager only for newly published ports, so that an upgrade alone opens no port on IPv6.
   package var servesIPv6 = false
   package var unknown = UnknownFields()
 
@@ -155,13 +160,15 @@ package struct PublishedPort: Hashable, Sendable {
     self.transport = transport
   }
 
-  /// Whether both cannot be published on one node: same protocol and port, and addresses that overlap.
+  /// Whether the two ports cannot be published on one node: they have the same protocol and host port, and overlapping
+  /// addresses.
   package func conflicts(with other: Self) -> Bool {
     hostPort != 0 && transport == other.transport && hostPort == other.hostPort
       && (hostIP == other.hostIP || hostIP.isWildcard || other.hostIP.isWildcard || isIPv6Only && other.isIPv6Only)
   }
 
-  /// It is published on one IPv6 address. The node's rules lead all such ports from one IPv4 address.
+  /// Whether the port is published on one specific IPv6 address. The node's rules forward all such ports from a single
+  /// IPv4 address, so two of them conflict even if their IPv6 addresses differ.
   package var isIPv6Only: Bool { hostIP.contains(":") && hostIP != "::" }
 }
 
@@ -175,11 +182,11 @@ extension String {
 }
 
 package struct Placement: Hashable, Sendable {
-  /// `node.labels.zone==a`, all of which must hold. See `Constraint`.
+  /// Conditions such as `node.labels.zone==a`, all of which must hold. See `Constraint`.
   package var constraints: [String] = []
   /// The most tasks of the service on one node; 0 means no limit.
   package var maxPerNode = 0
-  /// `node.labels.zone`: tasks are spread evenly over its values, then over those of the next.
+  /// Labels such as `node.labels.zone`. Tasks are spread evenly over the values of the first, then of the next.
   package var spread: [String] = []
   package var unknown = UnknownFields()
 
@@ -190,12 +197,12 @@ package struct RestartPolicy: Hashable, Sendable {
   package enum Condition: UInt8, Sendable { case any = 1, onFailure, none }
 
   package var condition = Condition.any
-  /// The first delay; it doubles with each attempt up to 60 s and starts over after 60 s of running.
+  /// The first delay. It doubles with each attempt up to 60 s, and is reset once a container has run for 60 s.
   package var delay: Duration = .seconds(1)
   /// How many restarts are tried before the task is given up; 0 means no limit.
   package var maxAttempts = 0
-  /// Restarts older than this, not counting restart delays, no longer count towards `maxAttempts`; zero means they
-  /// always do.
+  /// Restarts older than this no longer count towards `maxAttempts`. Restart delays are not part of their age. Zero
+  /// means that every restart counts.
   package var window: Duration = .zero
   package var unknown = UnknownFields()
 

@@ -1,5 +1,5 @@
 extension ClusterTask {
-  /// The labels that Compose gives a container. They are derived, not stored, so that no template changes.
+  /// The labels that Compose gives a container. They are computed and not stored, so that they change no template.
   package func composeLabels(project: String) -> [String: String] {
     [
       ServiceSpec.projectLabel: project,

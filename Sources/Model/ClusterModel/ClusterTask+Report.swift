@@ -1,14 +1,14 @@
 extension ClusterTask {
-  /// What a worker's report makes of a task.
+  /// The effect of a worker's report on a task.
   package enum AfterReport: Equatable {
-    /// It says nothing new, or what was true before what is known.
+    /// The report has nothing new, or is older than the stored status.
     case same
     case changed(ClusterTask)
-    /// It was to be removed and has ended.
+    /// The task was marked for removal and has now ended, so its record is deleted.
     case removed
   }
 
-  /// - Parameter now: by the managers' clock.
+  /// - Parameter now: the time by the managers' clock.
   package func after(report: TaskStatus, at now: Timestamp) -> AfterReport {
     let next = report.bounded
     if status == next || !status.mayBeFollowed(by: next) { return .same }
@@ -23,8 +23,8 @@ extension ClusterTask {
 }
 
 extension TaskStatus {
-  /// With texts as long as a person reads: a registry's whole error page would make the change, and all reports stored
-  /// with it, larger than the log takes.
+  /// The status with all of its texts and lists cut to a readable size. Otherwise a registry's whole error page could
+  /// push the transaction, with all other reports in it, over the size limit of a Raft entry.
   package var bounded: TaskStatus {
     var status = self
     status.message = message.clipped(toBytes: Self.longestText)
@@ -34,7 +34,8 @@ extension TaskStatus {
     status.lastExit?.reason = lastExit?.reason.clipped(toBytes: Self.longestText) ?? ""
     status.lastExit?.lastLines = Self.bounded(lastExit?.lastLines)
     status.health?.lastLines = Self.bounded(health?.lastLines)
-    // Workers tell of none that cannot be, and rollouts wait for as long as a check says.
+    // A correct worker never reports an invalid check. It is dropped because rollouts wait for as long as a check's
+    // timings say.
     if let imageCheck, (try? imageCheck.validate("image")) == nil { status.imageCheck = nil }
     let isDigest =
       imageDigest.utf8.count == 71 && imageDigest.hasPrefix("sha256:")
@@ -66,7 +67,7 @@ extension TaskStatus {
 }
 
 extension UnknownFields {
-  /// Leaves them out when they are more than a version to come may need: a part of them could not be read.
+  /// Drops the unknown fields if they are larger than a future version could need. Truncated bytes would not decode.
   fileprivate mutating func bound() {
     if bytes.count > TaskStatus.longestText { bytes = [] }
   }

@@ -1,11 +1,11 @@
 /// One run of one slot on one node: the unit of scheduling. A task never moves; a replacement is a new task.
 package struct ClusterTask: Hashable, Sendable, Identifiable {
-  /// What the store wants of the task.
+  /// The state that the managers want the task to reach. It only moves forward.
   package enum DesiredState: UInt8, Sendable, Comparable {
     case running = 1
-    /// Stop it, keep its record (it is shown as history).
+    /// Stop the task, and keep its record as history.
     case shutdown
-    /// Stop it and forget it once the worker has cleaned up.
+    /// Stop the task, and delete its record once the worker has cleaned up.
     case remove
 
     package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
@@ -23,41 +23,44 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var spec: TaskSpec
   package var desiredState = DesiredState.running
   package var status = TaskStatus()
-  /// When it had been up for as long as its rollout watched it.
+  /// When the task proved itself: it was up after running for its rollout's `monitor` time.
   package var provenAt: Timestamp?
-  /// When the managers heard that its present attempt runs, by their clock: its node's may be another.
+  /// When the managers learned that the current attempt is running. It uses their clock, because the node's may differ.
   package var runningSince: Timestamp?
   package var crashes: CrashStreak?
-  /// Runs beside those that serve, in no published port.
+  /// The task is idle in a blue-green rollout: it runs beside the serving tasks, and gets no traffic. This is unrelated
+  /// to the standby copies of data.
   package var isStandby = false
-  /// When it was no longer meant to run.
+  /// When the task was retired, which means that its desired state left `running`.
   package var retiredAt: Timestamp?
-  /// The revision that it was stopped for; 0 if for none.
+  /// The revision for whose rollout the task was stopped. 0 if it was not stopped for one.
   package var supersededBy: UInt64 = 0
-  /// The digest that its revision was pinned to when the task was made; empty for none.
+  /// The digest that the task's revision was pinned to when the task was created. Empty if it was not pinned yet.
   package var imageDigest = ""
-  /// The image that a rollback of its service needs; its node keeps that.
+  /// The image that a rollback of the service would need. The task's node keeps that image.
   package var rollbackImage = ""
-  /// Of its service. At shutdown, its node stops it before their tasks.
+  /// The service's `startsAfter`. When the node shuts down, it stops this task before the tasks of those services.
   package var startsAfter: [String] = []
-  /// In the cluster network, for all its attempts; with the host's network it is its node's. Nil outside that network.
+  /// The task's address in the cluster network, the same for all attempts. With host networking it is the node's
+  /// address. Nil outside the cluster network.
   package var address: IPv4Address?
-  /// Set when it is placed.
+  /// The task's volumes. The scheduler sets them when it places the task.
   package var volumes: [VolumeBinding] = []
-  /// Set when it is placed: the records of its bind mounts.
+  /// The records of the task's bind mounts. The scheduler sets them when it places the task.
   package var paths: [VolumeBinding] = []
-  /// After a restore its bindings may be outdated. Its node does not start it yet, unless it runs there already.
+  /// The task comes from a restored store, so its bindings may be outdated. Its node does not start it yet, but keeps
+  /// it if it is already running.
   package var awaitsVerification = false
-  /// For people: where the data of its slot's earlier tasks is, if it does not have that.
+  /// A note for the user on where the data of the slot's earlier tasks is, if this task does not have that data.
   package var volumeNote = ""
-  /// The data that it waits for while it is pending, or that it left behind when it was placed.
+  /// The data that the task waits for while it is pending, or that it left behind when it was placed.
   package var dataFindings: [Finding] = []
-  /// Set when it is placed, if the host name of its spec has placeholders.
+  /// The spec's host name with its placeholders filled in at placement. Empty if it has no placeholders.
   package var expandedHostname = ""
-  /// In assignments only: a proxy may have found it through the Docker API, so it serves on for a moment before it
-  /// stops.
+  /// The task keeps serving for a moment before it stops, because a proxy may have discovered it through the Docker
+  /// API. Set only in assignments, never in the store.
   package var lingers = false
-  /// The image of its successor. A rollout lets the task run until its node has that.
+  /// The image of the task's replacement. A rollout lets this task run until its node has pulled that image.
   package var nextImage: ImageRequest?
   package var control = ServiceControl()
   package var run: TaskRun?
@@ -72,21 +75,21 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
     self.spec = spec
   }
 
-  /// What says when it is ready; nil when it is as soon as it runs.
+  /// The check that decides when the task is ready. Nil if the task is ready as soon as it runs.
   package var readinessCheck: HealthCheck? { spec.readiness ?? imageCheck }
 
   package var isMeantToRun: Bool { desiredState == .running }
 
-  /// The image's own check, where it counts: as both, when the service has neither.
+  /// The image's own health check, if it applies. It serves as readiness and liveness check when the spec has neither.
   package var imageCheck: HealthCheck? {
     guard spec.readiness == nil, spec.liveness == nil, !spec.ignoresImageHealth else { return nil }
     return status.imageCheck.map { spec.imageCheckTimings?.applied(to: $0) ?? $0 }
   }
 
-  /// Whether its container was started before it had an address in the cluster network.
+  /// Whether the container is still on the node's bridge, because it started before the task had a cluster address.
   package var isOnBridge: Bool { address != nil && !status.address.isEmpty && IPv4Address(status.address) != address }
 
-  /// Its service's choice, or a name like the task's that fits `HOST_NAME_MAX`, 64 bytes.
+  /// The host name from the spec, or else one derived from the task's name that fits `HOST_NAME_MAX` (64 bytes).
   package func hostname(on node: NodeID) -> String {
     guard spec.container.hostname.isEmpty else {
       return expandedHostname.isEmpty ? spec.container.hostname : expandedHostname
@@ -105,16 +108,15 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   }
 }
 
-/// Where a task is in its life, as last reported. Within one attempt states only grow; a restart starts the next
-/// attempt.
+/// The observed state of a task. Within one attempt it only moves forward, and a restart begins the next attempt.
 package enum TaskState: UInt8, Sendable, Comparable, CaseIterable, Codable {
   /// Not placed yet; the status message says why.
   case pending = 1
-  /// Placed; the worker has not reported on it.
+  /// Placed on a node, whose worker has not reported on the task yet.
   case assigned
   /// Between two attempts (restart delay).
   case waiting
-  /// Pulling the image, making network, snapshot and container.
+  /// Pulling the image, and creating the network, the snapshot and the container.
   case preparing
   case starting
   case running
@@ -124,12 +126,12 @@ package enum TaskState: UInt8, Sendable, Comparable, CaseIterable, Codable {
   case complete
   /// Given up: the restart policy allows no further attempt.
   case failed
-  /// The image has no variant for the node's platform, however often it is tried; a node of another platform may run
-  /// it.
+  /// The image has no variant for the node's platform, so a retry cannot help. A node of another platform may be able
+  /// to run it.
   case rejected
-  /// Stopped because that was desired.
+  /// Stopped because the desired state asked for it.
   case shutdown
-  /// Its node is gone.
+  /// The managers have given the task up without its worker's confirmation, because its node is lost or removed.
   case orphaned
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
@@ -147,40 +149,40 @@ package struct TaskStatus: Hashable, Sendable {
   /// How often the worker has restarted the task's container.
   package var attempt = 0
   package var state = TaskState.pending
-  /// Why it is in this state, for people: the scheduler's words, the registry's words, the restart delay.
+  /// Why the task is in this state, for display: the scheduler's reason, a registry's error or the restart delay.
   package var message = ""
   package var since = Timestamp.epoch
   package var containerID = ""
   package var pid = 0
-  /// The container's address; empty with the host's network, or none.
+  /// The container's address. Empty with the network modes `host` and `none`.
   package var address = ""
   /// How the last attempt ended.
   package var lastExit: ExitStatus?
   package var nextAttemptAt: Timestamp?
-  /// While it runs, if it has checks.
+  /// The result of the health checks. Set only while the task is running, and only if it has checks.
   package var health: TaskHealth?
-  /// What its image asks for.
+  /// The health check that the image declares.
   package var imageCheck: HealthCheck?
-  /// What its image's tag was resolved to; empty for an image from an archive.
+  /// The digest that the image's tag resolved to. Empty for an image that was loaded from an archive.
   package var imageDigest = ""
-  /// It is out of the published ports because that was asked for.
+  /// The worker has taken the task out of its published ports, as `ClusterTask.isStandby` asks.
   package var isStandby = false
-  /// Its volumes and paths exist on its node.
+  /// The task's volumes and paths exist on its node.
   package var hasMountedVolumes = false
-  /// The paths that have an anonymous volume.
+  /// The paths in the container at which an anonymous volume is mounted.
   package var anonymousVolumes: [String] = []
-  /// Of its image: `80/tcp`.
+  /// The ports that the image exposes, such as `80/tcp`.
   package var exposedPorts: [String] = []
-  /// The answer to the task's `nextImage`.
+  /// The result of the pull that `ClusterTask.nextImage` asked for.
   package var nextImage: ImageFetch?
-  /// Its `postStart` hooks have succeeded.
+  /// The container's `postStart` hooks have succeeded.
   package var isPostStartDone = false
   package var postStartFailure = ""
-  /// What went wrong without stopping the container: at most `mostWarnings`, the oldest first.
+  /// Problems that did not stop the container: at most `mostWarnings`, the oldest first.
   package var warnings: [String] = []
-  /// It waits until its service is started.
+  /// The service has been stopped on request, and the task waits for it to be started again.
   package var isStopped = false
-  /// That its container was created under.
+  /// The `ServiceControl.generation` under which the container was created.
   package var controlGeneration: UInt64 = 0
   package var unknown = UnknownFields()
 
@@ -191,14 +193,14 @@ package struct TaskStatus: Hashable, Sendable {
     self.since = since
   }
 
-  /// Whether it runs, and is ready if that is checked.
+  /// Whether the task is running, and is ready if it has a readiness check.
   package var isUp: Bool { state == .running && health?.isReady != false }
 
-  /// Whether it is in its published ports.
+  /// Whether the task gets traffic from its published ports.
   package var isServing: Bool { isUp && !isStandby }
 
-  /// Observed state only moves forward: a report is taken when its attempt is later, or its state is later in the same
-  /// attempt, or only its details changed; nothing follows a terminal state.
+  /// Whether a report may replace this status. Observed state only moves forward, so the report must have a later
+  /// attempt, the same or a later state in this attempt, or a terminal state. Nothing replaces a terminal state.
   package func mayBeFollowed(by next: TaskStatus) -> Bool {
     if state.isTerminal { return false }
     return next.state.isTerminal || (next.attempt, next.state) >= (attempt, state)

@@ -10,7 +10,7 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
   package var key: Key
   package var op: Operator
   package var value: String
-  /// As the user wrote it, without blanks around the operator.
+  /// The constraint as the user wrote it, without the spaces around the operator.
   package let description: String
 
   /// - Throws: `invalidArgument` naming the part that is wrong and what is allowed there.
@@ -29,8 +29,8 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
     description = left + op.rawValue + right
   }
 
-  /// Whether the node may run the task. A label the node does not have is unequal to every value; a role is equal when
-  /// it is one of the node's.
+  /// Whether the node satisfies the constraint. A label that the node lacks is unequal to every value, and a role is
+  /// equal if it is one of the node's roles.
   package func matches(_ node: ClusterNode) -> Bool {
     let isEqual =
       switch key {
@@ -77,7 +77,7 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// What `uname -m` calls a machine is taken for what OCI calls it.
+  /// Maps the architecture names of `uname -m` to those of OCI.
   private static func normalised(_ architecture: String) -> String {
     switch architecture.lowercased() {
     case "x86_64", "x86-64": "amd64"

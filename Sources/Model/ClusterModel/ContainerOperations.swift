@@ -1,18 +1,18 @@
-/// What a manager asks of a task's container. None of it runs a program of the image.
+/// The calls that a manager makes on a task's container. None of them runs a program from the image.
 package protocol ContainerOperations: Sendable {
   /// Writes a tar archive of a path of a running or stopped task.
   func copy(_ source: CopySource, from task: TaskID, to write: @escaping ArchiveWriter) async throws
   /// Unpacks a tar archive in a running or stopped task, and returns when it is on disk.
   func copy(_ archive: @escaping ArchiveSource, to destination: CopyDestination, in task: TaskID) async throws
   func processes(of task: TaskID) async throws -> [TaskProcess]
-  /// Signals the first process.
+  /// Sends a signal to the container's main process.
   /// - Parameter signal: `SIGHUP`, `hup` or `1`.
   func send(signal: String, to task: TaskID) async throws
 }
 
 package struct CopySource: Sendable, Equatable {
   package var path: String
-  /// Whether a link at the path's end is copied as its target.
+  /// Whether a symbolic link at the end of the path is followed, so that its target is copied.
   package var followsLink: Bool
 
   package init(path: String, followsLink: Bool = false) {
@@ -23,9 +23,10 @@ package struct CopySource: Sendable, Equatable {
 
 package struct CopyDestination: Sendable, Equatable {
   package var path: String
-  /// The archive's only top member, which becomes `path` unless that is a directory. Nil for any archive.
+  /// The name of the archive's only top-level member, which is stored as `path` unless that is a directory. Nil if the
+  /// archive may have any members; `path` must then be a directory.
   package var sourceName: String?
-  /// The container's user owns the files, unless that is root.
+  /// Gives the files to the container's user, unless that is root. Otherwise they keep the archive's owners.
   package var chownsToUser: Bool
 
   package init(path: String, sourceName: String?, chownsToUser: Bool = false) {
@@ -36,7 +37,7 @@ package struct CopyDestination: Sendable, Equatable {
 }
 
 package struct TaskProcess: Sendable, Equatable {
-  /// On the node.
+  /// The process id as the node sees it, not the container.
   package var pid: Int32
   package var parentPID: Int32 = 0
   package var user = ""

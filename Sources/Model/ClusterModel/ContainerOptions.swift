@@ -1,12 +1,12 @@
 /// The settings of a container that few services need.
 package struct ContainerOptions: Hashable, Sendable {
   package enum PullPolicy: String, Sendable, CaseIterable {
-    /// Each revision asks the registry what its tag means.
+    /// Each new revision resolves the tag at the registry again.
     case always
     case missing, never
   }
 
-  /// Where output goes besides the task's log files.
+  /// Where a container's output goes in addition to the task's log files.
   package enum LogDriver: String, Sendable, CaseIterable, Codable { case local, journald }
 
   /// Stands for the node's own address in `extraHosts`.
@@ -14,11 +14,11 @@ package struct ContainerOptions: Hashable, Sendable {
 
   /// All capabilities and devices, and no seccomp, AppArmor or masked paths.
   package var isPrivileged = false
-  /// `KEY=VALUE`.
+  /// Kernel parameters, each as `KEY=VALUE`.
   package var sysctls: [String] = []
-  /// `NAME=ADDRESS`.
+  /// Additional entries of `/etc/hosts`, each as `NAME=ADDRESS`.
   package var extraHosts: [String] = []
-  /// For names outside the cluster, instead of the node's.
+  /// The DNS servers for names outside the cluster. They replace the node's servers.
   package var dns: [String] = []
   package var dnsSearch: [String] = []
   package var dnsOptions: [String] = []
@@ -31,7 +31,7 @@ package struct ContainerOptions: Hashable, Sendable {
   package var sharesHostIPC = false
   /// `seccomp=unconfined`, `systempaths=unconfined` or `apparmor=PROFILE`.
   package var securityOptions: [String] = []
-  /// `c 189:* rmw`.
+  /// Device cgroup rules, such as `c 189:* rmw`.
   package var deviceCgroupRules: [String] = []
   package var pullPolicy = PullPolicy.always
   /// 0 means the default.
@@ -39,19 +39,20 @@ package struct ContainerOptions: Hashable, Sendable {
   package var logMaxFiles = 0
   /// Nil means the node's default.
   package var logDriver: LogDriver?
-  /// Names its entries in the journal. Empty means the service's name.
+  /// The tag of the container's entries in journald. Empty means the service's name.
   package var logTag = ""
   /// Where the socket of the read-only Docker API is mounted.
   package var dockerAPIPaths: [String] = []
-  /// That API shows the containers of the task's node, with their logs and statistics.
+  /// The Docker API also shows the containers of the task's node, with their logs and statistics.
   package var readsDockerLogs = false
-  /// `80/tcp`, besides the image's. They only tell that API's clients where it listens.
+  /// Exposed ports in addition to the image's, such as `80/tcp`. They publish nothing, and only tell clients of the
+  /// Docker API where the container listens.
   package var exposedPorts: [String] = []
-  /// The container's own files last until its task is replaced. Otherwise each attempt starts from the image.
+  /// The container's writable layer lasts until its task is replaced. Otherwise each attempt starts from the image.
   package var keepsFiles = false
-  /// Variables of the image that are removed.
+  /// The names of the image's environment variables that are removed.
   package var unsetEnv: [String] = []
-  /// The CPU weight, relative to 1024. With 0 it follows from the reservation.
+  /// The CPU weight, relative to 1024. 0 means that the weight is derived from the CPU reservation.
   package var cpuShares = 0
   /// Memory and swap together; 0 means no swap, and -1 unlimited swap.
   package var memorySwapBytes: Int64 = 0
@@ -72,7 +73,7 @@ package struct ContainerOptions: Hashable, Sendable {
       + livePaths.map { [$0.nodeID.rawValue, $0.source, $0.target] + $0.copyTargets }
   }
 
-  /// containerd gives a container with a log driver no open input but through a terminal.
+  /// Whether the container needs a terminal. With a log driver, containerd can keep stdin open only through one.
   package var needsTerminal: Bool { hasTTY || keepsStdinOpen }
 
   package func isUnconfined(by mechanism: String) -> Bool {
@@ -80,7 +81,7 @@ package struct ContainerOptions: Hashable, Sendable {
   }
 }
 
-/// `TYPE MAJOR:MINOR ACCESS`: https://docs.kernel.org/admin-guide/cgroup-v1/devices.html
+/// A parsed rule of the form `TYPE MAJOR:MINOR ACCESS`: https://docs.kernel.org/admin-guide/cgroup-v1/devices.html
 package struct DeviceCgroupRule {
   package let type: String
   /// Nil means any.

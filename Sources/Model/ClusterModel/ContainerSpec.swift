@@ -1,4 +1,4 @@
-/// How a task's container is made. Empty fields mean "as the image says".
+/// The settings from which a task's container is created. An empty field keeps the image's value.
 package struct ContainerSpec: Hashable, Sendable {
   package var image: String
   /// Replaces the image's entrypoint (and drops its command) when given; an empty list clears it.
@@ -18,17 +18,17 @@ package struct ContainerSpec: Hashable, Sendable {
   /// Capabilities without the `CAP_` prefix, or `ALL`.
   package var capAdd: [String] = []
   package var capDrop: [String] = []
-  /// `HOST[:CONTAINER[:rwm]]`.
+  /// Host devices, each as `HOST[:CONTAINER[:rwm]]`.
   package var devices: [String] = []
   /// Runs a small init as process 1 that reaps zombies and forwards signals.
   package var initProcess = false
   package var stopSignal = ""
-  /// Between the stop signal and SIGKILL.
+  /// The time between the stop signal and SIGKILL.
   package var stopGrace: Duration = .seconds(10)
   package var ulimits: [Ulimit] = []
   /// Lets set-uid programs gain privileges (`sudo`, `ping`); off by default.
   package var allowNewPrivileges = false
-  /// Mounted read-only from memory.
+  /// Secrets as files, which are mounted read-only from memory.
   package var secrets: [SecretReference] = []
   package var configs: [SecretReference] = []
   /// Secrets as environment variables. They win over `env`.
@@ -52,16 +52,16 @@ package struct Mount: Hashable, Sendable {
   package var tmpfsSizeBytes: UInt64
   /// An empty volume is not filled from the image.
   package var noCopy = false
-  /// A bind mount's missing directory is made. If it is writable, that pins the slot.
+  /// Creates a bind mount's source directory if it is missing. A writable mount of this kind pins the slot to its node.
   package var createsSource = false
-  /// Of a bind mount, as in mount_namespaces(7); empty means `rprivate`.
+  /// A bind mount's propagation mode, as in mount_namespaces(7). Empty means `rprivate`.
   package var propagation = ""
-  /// What the mounts below a read-only bind mount are: `writable`, or `readonly` or else the task fails. Empty means
-  /// read-only where the node can do that.
+  /// How a read-only bind mount treats the mounts below it. `writable` leaves them writable, and `readonly` fails the
+  /// task if they cannot be made read-only. Empty makes them read-only where the node supports that.
   package var recursive = ""
-  /// What is mounted of a volume, if not all of it.
+  /// The part of the volume to mount. Empty means the whole volume.
   package var subpath = ""
-  /// Besides its size, as for mount(8).
+  /// The options of a tmpfs other than its size, as for mount(8).
   package var tmpfsOptions: [String] = []
   package var unknown = UnknownFields()
 

@@ -1,31 +1,31 @@
-/// The time a piece of work had is over.
+/// Thrown by `withDeadline` when the work has exceeded its time limit.
 package struct DeadlineExceeded: Error {
   package init() {}
 }
 
-/// Cancels the work when it takes longer; it must end soon then.
-/// - Throws: `DeadlineExceeded`, and what the work throws.
+/// Runs `work`, and cancels it if it exceeds `limit`. The work must return promptly once it is cancelled.
+/// - Throws: `DeadlineExceeded`, or the work's own error.
 package func withDeadline<Value: Sendable>(
   _ limit: Duration, clock: any Clock<Duration> = .continuous, _ work: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
   try await withCancellation(
     when: {
-      // The limit itself: whichever of the two is first counts.
+      // The sleep races with the work, and whichever ends first decides the result.
       try await clock.sleep(for: limit)
       return DeadlineExceeded()
     }, work)
 }
 
-/// Cancels the work as soon as there is a reason; it must end soon then.
-/// - Parameter reason: returns it once there is one; cancelled when the work is done.
-/// - Throws: the reason, and what the work throws.
+/// Runs `work`, and cancels it as soon as `reason` returns. The work must return promptly once it is cancelled.
+/// - Parameter reason: waits for a reason to cancel, and returns it as an error. It is cancelled when the work ends.
+/// - Throws: the error that `reason` returned, or the work's own error.
 package func withCancellation<Value: Sendable>(
   when reason: @escaping @Sendable () async throws -> any Error, _ work: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
   try await firstToEnd(work, { throw try await reason() })
 }
 
-/// Runs all at once until one returns or throws. Then it cancels the others, and waits for them.
+/// Runs the tasks concurrently until one returns or throws. Then it cancels the others, and waits for them to end.
 package func firstToEnd<Value: Sendable>(_ tasks: @Sendable () async throws -> Value...) async throws -> Value {
   try await withThrowingTaskGroup(of: Value.self) { group in
     for task in tasks { group.addTask(operation: task) }

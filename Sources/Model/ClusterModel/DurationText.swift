@@ -1,6 +1,6 @@
 /// Durations as users read and write them.
 package enum DurationText {
-  /// For ages and progress: the one or two largest units, `3d4h`, `5m`, `12s`.
+  /// Formats an age or an elapsed time with its one or two largest units: `3d4h`, `5m`, `12s`.
   package static func format(_ duration: Duration) -> String {
     let seconds = max(0, duration.components.seconds)
     let parts = [(seconds / 86_400, "d"), (seconds / 3600 % 24, "h"), (seconds / 60 % 60, "m"), (seconds % 60, "s")]

@@ -6,7 +6,7 @@ package struct ExitStatus: Hashable, Sendable {
     case exited, outOfMemory, couldNotStart, unhealthy, timedOut, stoppedOnRequest, lostLease, lostWithMachine
   }
 
-  /// Also the message of a task that is stopped.
+  /// The reason for the cause `stoppedOnRequest`. It is also the status message of a stopped task.
   package static let stoppedOnRequest = "stopped on request"
 
   package static let mostLastLines = 10
@@ -15,10 +15,11 @@ package struct ExitStatus: Hashable, Sendable {
   /// 128 + n after a death by signal n; -1 when the process never started.
   package var code: Int32
   package var cause: Cause
-  /// For people. Managers and clients before 0.4.0 still decide by the words in `Cause.init(legacyReason:)`.
+  /// The reason, for display. Managers and clients before 0.4.0 still parse it, so the wording that
+  /// `Cause.init(legacyReason:)` matches must not change.
   package var reason: String
   package var at: Timestamp
-  /// Of its log, when it failed.
+  /// The last lines of the container's log, if the attempt failed.
   package var lastLines: [String] = []
   package var unknown = UnknownFields()
 
@@ -29,22 +30,22 @@ package struct ExitStatus: Hashable, Sendable {
     self.at = at
   }
 
-  /// Whether the container itself, or its configuration, caused it.
+  /// Whether the container or its configuration caused the exit, and not its machine, a lost lease or a stop request.
   package var isOwnFault: Bool { ![.lostWithMachine, .stoppedOnRequest, .lostLease].contains(cause) }
 
-  /// It exited with 0 by itself.
+  /// Whether the process exited by itself with code 0.
   package var isClean: Bool { cause == .exited && code == 0 }
 }
 
 extension ExitStatus.Cause {
-  /// For reports and stored data of releases before 0.4.0, which have only the text.
+  /// Derives the cause for reports and stored data of releases before 0.4.0, which have only the reason's text.
   package init(legacyReason reason: String) {
     self =
       switch reason {
       case "stopped on request": .stoppedOnRequest
       case "stopped because its node lost the lease on its data": .lostLease
       case "lost when its machine went down": .lostWithMachine
-      // These two quote other programs, so they come before the test of the suffix.
+      // The next two reasons quote other programs and may end in any text, so they are tested before the suffix.
       case _ where reason.hasPrefix("could not start: "): .couldNotStart
       case _ where reason.hasPrefix("unhealthy"): .unhealthy
       case _ where reason.hasPrefix("timed out"): .timedOut

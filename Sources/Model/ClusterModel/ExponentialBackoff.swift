@@ -1,7 +1,7 @@
 /// The delays between retries: each is twice the one before, up to a limit.
 package struct ExponentialBackoff: Sendable, Equatable {
   private let range: ClosedRange<Duration>
-  /// What `next()` returns next.
+  /// The delay that the next call of `next()` returns.
   package private(set) var delay: Duration
 
   /// - Parameter range: from the first delay to the longest.

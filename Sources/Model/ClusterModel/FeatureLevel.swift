@@ -1,7 +1,8 @@
-/// Which features a version of Warren has, as far as other nodes must know. It keeps a cluster of mixed versions safe:
+/// The set of features that a version of Warren supports. Two rules keep a cluster of mixed versions safe:
 ///
-/// * Nothing that needs a level is stored until every manager has it. After that, a node below it cannot be a manager.
-/// * A task is placed only on a worker that has the level it needs.
+/// * An object that needs a level is stored only once every manager has that level. From then on, a node below it
+///   cannot be a manager.
+/// * A task is placed only on a worker that has the level which the task needs.
 package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package let rawValue: UInt32
 
@@ -28,7 +29,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
-  /// What the level adds, for messages.
+  /// The features that this level adds, for use in messages.
   package var features: String {
     switch self {
     case .secrets: "secrets, configs and registry logins"
@@ -60,15 +61,16 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
 }
 
 extension TaskSpec {
-  /// The level that a node needs to store or to run this.
+  /// The level that a node needs to store or to run this template.
   package var requiredFeatureLevel: FeatureLevel {
     if network != .host, ports.contains(where: \.isIPv6Only) { return .verification }
     if container.options.logDriver == .journald || container.options.readsDockerLogs { return .verification }
     if hasProxySettings { return .availability }
-    // What a file of 0.2.0 now sets, such as `keepsFiles`, needs no level: that file must deploy during an upgrade.
+    // Options that an unchanged 0.2.0 file now sets, such as `keepsFiles`, must not need a newer level: that file has
+    // to stay deployable during an upgrade.
     let hasHooks = !container.options.postStart.isEmpty || !container.options.preStop.isEmpty
     if hasHooks || imageCheckTimings != nil || networks.contains(where: { $0.address != nil }) { return .compose }
-    // An older node would take minutes to write their rules.
+    // An older node would take minutes to write the firewall rules for this many ports.
     if ports.count > 256 { return .compose }
     if container.mounts.contains(where: { !$0.recursive.isEmpty }) { return .dataRecords }
     if container.options != ContainerOptions() || isRoundRobin || !networkOf.isEmpty || !placement.spread.isEmpty
@@ -98,6 +100,6 @@ extension ServiceSpec {
 }
 
 extension ClusterNode {
-  /// Whether it gets the cluster's log. A manager that is being demoted still does.
+  /// Whether the node receives the Raft log. A manager that is being demoted still does.
   package var holdsLog: Bool { memberID != 0 || isManager }
 }

@@ -1,14 +1,14 @@
-/// One statement of a plan, or of an operation's result. Code reads the kind; the text is only shown.
+/// One statement in a deploy's plan or in an operation's result. Code decides by `kind`; the text is only displayed.
 package struct Finding: Hashable, Sendable {
   package enum Kind: UInt8, Sendable {
     case created = 1
     case updated
     case deleted
-    /// It is deleted once no task uses it.
+    /// The object will be deleted once no task uses it.
     case pruned
     case kept
     case moved
-    /// The file now calls it external.
+    /// The Compose file now declares the object as external, so it no longer belongs to the stack.
     case disowned
     case missingExternal
     case unplaceable
@@ -16,37 +16,37 @@ package struct Finding: Hashable, Sendable {
     case orphaned
     /// A directory could not be deleted from its node.
     case dataLeft
-    /// A mount gets the data that it had.
+    /// A mount keeps the data that it had.
     case dataKept
     /// A mount starts empty, or with what the image or its node has there.
     case dataNew
     /// Data stays where it is, and is no longer mounted.
     case dataLeftBehind
-    /// Data is not where its record says, or is out of reach.
+    /// Data is not where its record says, or is unreachable.
     case dataMissing
-    /// A service of another file writes to it too.
+    /// A service from another Compose file also writes to the data.
     case dataShared
-    /// A node has data that no record named, and one does now.
+    /// A node had data that no record pointed to, and a record now does.
     case dataFound
     /// A partial restore could not read this file, or only a part of it.
     case fileUnreadable
     /// Warren gives one of its own ports to the service.
     case portYielded = 30
-    /// Warren keeps the port on some node, so it is not published on all.
+    /// Warren itself holds the port on some node, so the port is not published on every node.
     case portTaken = 40
     case notBuilt
-    /// The service may be that of another project.
+    /// The deploy replaces a service that may belong to another project.
     case overwritten
-    /// Between Compose's and Swarm's.
+    /// The service changes from Compose's life cycle to Swarm's, or the reverse.
     case lifeCycleChanged
     /// In a drill, the service has passed its checks on restored data.
     case drillHealthy = 50
-    /// It has started, but it has no check or lacks its data.
+    /// In a drill, the service has started, but it has no check or lacks its data.
     case drillStarted
     case drillSkipped
-    /// What a standby covers, or why it would not help.
+    /// Says which data a standby covers, or why a standby would not help.
     case standby = 100
-    /// The ingress cannot serve one of its host names, or clients cannot trust it yet.
+    /// The ingress cannot serve one of the service's host names, or clients cannot trust its certificate yet.
     case notPublished = 140
   }
 
@@ -58,13 +58,13 @@ package struct Finding: Hashable, Sendable {
   package var kind: Kind
   package var object: ObjectName
   package var node: NodeID?
-  /// Of data that is in the user's own directory on that node.
+  /// The path of the data, if it is in the user's own directory on `node`.
   package var path = ""
-  /// `compose.yaml:3:5`, or empty.
+  /// The position in the source file, such as `compose.yaml:3:5`. Empty if there is none.
   package var position = ""
   package var text: String
 
-  /// - Parameter text: nil for the like of `network web is created`.
+  /// - Parameter text: nil for a default such as `network web is created`.
   package init(_ kind: Kind, _ object: ObjectName, on node: NodeID? = nil, text: String? = nil) {
     self.kind = kind
     self.object = object
@@ -83,22 +83,22 @@ package struct Finding: Hashable, Sendable {
     }
   }
 
-  /// Whether it says what a change means for the data of a mount.
+  /// Whether the finding says what a change means for the data of a mount.
   package var isAboutData: Bool {
     [.dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .standby].contains(kind)
   }
 
-  /// Whether it warns that a service would not run, or not as its file suggests.
+  /// Whether the finding warns that a service would not run, or would not run as its file suggests.
   package var isServiceWarning: Bool {
     [.missingExternal, .unplaceable, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged].contains(kind)
   }
 
-  /// Whether the plan's own transaction makes it true.
+  /// Whether the finding describes a change that the plan's own transaction makes.
   package var isChange: Bool { [.created, .updated, .deleted, .disowned].contains(kind) }
 }
 
 extension ClusterVolume {
-  /// `volume pgdata on node n1`, or `/srv/db on node n1`.
+  /// The data's place, for messages: `volume pgdata on node n1`, or `/srv/db on node n1`.
   package var placeText: String { (isPath ? path : "volume \(name)") + (nodeID.map { " on node \($0)" } ?? "") }
 
   package func finding(_ kind: Finding.Kind, _ text: String) -> Finding {

@@ -1,43 +1,44 @@
-/// How a worker finds out whether a task's program is well.
+/// How a worker checks whether a task's program is healthy.
 package struct HealthCheck: Hashable, Sendable {
   package enum Probe: Hashable, Sendable {
-    /// A command in the container; well when it exits with 0.
+    /// Runs a command in the container. Succeeds if the command exits with 0.
     case exec([String])
-    /// A GET; well when the status is 200…399.
+    /// Sends an HTTP GET. Succeeds if the status is 200…399.
     case http(port: UInt16, path: String)
-    /// Well when a connection is taken.
+    /// Succeeds if a TCP connection is accepted.
     case tcp(port: UInt16)
-    /// `grpc.health.v1.Health/Check` of a service, empty for the server as a whole; well when it answers `SERVING`
+    /// Calls `grpc.health.v1.Health/Check` for a service, or for the whole server if `service` is empty. Succeeds if
+    /// the answer is `SERVING`
     /// (https://github.com/grpc/grpc/blob/master/doc/health-checking.md).
     case grpc(port: UInt16, service: String)
   }
 
   package var probe: Probe
-  /// From one probe's end to the next one's begin.
+  /// The time from the end of one probe to the start of the next.
   package var interval: Duration = .seconds(10)
   /// A probe that takes longer has failed.
   package var timeout: Duration = .seconds(3)
-  /// So many failures in a row make it unwell.
+  /// The number of consecutive failures that make the task unhealthy.
   package var retries = 3
-  /// After the start, in which failures do not count before the first success.
+  /// The time after the container's start in which failures do not count, unless the check has already succeeded.
   package var startPeriod: Duration = .zero
-  /// In place of `interval` until the first success. Failures before that count once in an `interval`, so it may be
-  /// short.
+  /// Replaces `interval` until the first success. It can safely be short, because until then at most one failure is
+  /// counted per `interval`.
   package var startInterval: Duration = .seconds(1)
-  /// As a liveness check, it restarts only a container that has passed it: a first start may be importing data.
+  /// A liveness check restarts only a container that has passed it once, because a first start may be importing data.
   package var waitsForFirstSuccess = false
   package var unknown = UnknownFields()
 
   package init(_ probe: Probe) { self.probe = probe }
 }
 
-/// What one probe found.
+/// The result of one probe.
 package struct ProbeOutcome: Hashable, Sendable {
   package var isSuccess: Bool
-  /// What a person needs to understand a failure: the status and the beginning of the body, what the command wrote, why
-  /// there was no connection. One line, at most `longestOutput` bytes.
+  /// The details of a failure: the HTTP status and the start of the body, the command's output, or the connection
+  /// error. One line of at most `longestOutput` bytes.
   package var output: String
-  /// Of the container's log, when it failed.
+  /// The last lines of the container's log, if the probe failed.
   package var lastLines: [String] = []
 
   package static let longestOutput = 1024
@@ -47,7 +48,7 @@ package struct ProbeOutcome: Hashable, Sendable {
     self.output = output
   }
 
-  /// As one line of at most `longestOutput` bytes, whatever it was.
+  /// Collapses any text into one line of at most `longestOutput` bytes.
   package static func line(_ text: String) -> String {
     let words = text.unicodeScalars.prefix(longestOutput).split {
       $0.properties.isWhitespace || $0.properties.generalCategory == .control

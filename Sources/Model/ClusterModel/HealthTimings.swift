@@ -1,4 +1,4 @@
-/// Timings for an image's own check. Nil keeps the image's value.
+/// Overrides for the timings of an image's own health check. Nil keeps the image's value.
 package struct HealthTimings: Hashable, Sendable {
   package var interval: Duration?
   package var timeout: Duration?

@@ -9,7 +9,7 @@ package enum Hexadecimal {
 
   package static func text(_ number: UInt32) -> String { withUnsafeBytes(of: number.bigEndian) { text($0) } }
 
-  /// Nil when the text has anything in it but pairs of lower-case digits.
+  /// Decodes the text. Nil unless it consists only of pairs of lower-case hexadecimal digits.
   package static func bytes(_ text: some StringProtocol) -> [UInt8]? {
     let digits = text.utf8.compactMap { digit -> UInt8? in
       switch digit {

@@ -1,6 +1,6 @@
-/// `HOST:PORT` as people write it: a name or an IP address, IPv6 in brackets.
+/// A `HOST:PORT` pair. The host is a name or an IP address, and an IPv6 address is written in brackets.
 package struct HostPort: Sendable, Hashable, CustomStringConvertible {
-  /// Without brackets. Empty, for a listener, for every address of its machine.
+  /// The host without brackets. For a listener, empty means every address of the machine.
   package var host: String
   package var port: Int
 
@@ -9,8 +9,8 @@ package struct HostPort: Sendable, Hashable, CustomStringConvertible {
     self.port = port
   }
 
-  /// Nil for anything else.
-  /// - Parameter allowsNoHost: whether `:PORT` will do.
+  /// Parses `HOST:PORT`, and returns nil for any other text.
+  /// - Parameter allowsNoHost: whether `:PORT` is accepted.
   package init?(_ text: String, allowsNoHost: Bool = false) {
     guard text.utf8.count <= 300, let colon = text.lastIndex(of: ":"),
       let port = UInt16(text[text.index(after: colon)...]), port > 0

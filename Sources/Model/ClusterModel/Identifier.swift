@@ -1,4 +1,4 @@
-/// The name of one object in the cluster, typed by what it names so that a task's id cannot be passed for a node's.
+/// The id of one object in the cluster. It is typed by its entity, so that a task's id cannot be passed as a node's.
 package struct Identifier<Entity>: Hashable, Comparable, Sendable, CustomStringConvertible, ExpressibleByStringLiteral {
   package let rawValue: String
 
@@ -11,7 +11,7 @@ package struct Identifier<Entity>: Hashable, Comparable, Sendable, CustomStringC
   /// A new random identifier: 20 characters of lower-case base 32 (Crockford's alphabet), 100 bits.
   package static func random(using generator: inout some RandomNumberGenerator) -> Self {
     let alphabet = Array("0123456789abcdefghjkmnpqrstvwxyz")
-    // Ten characters of each number: one of the system's takes a system call.
+    // Each random number yields ten characters, because each draw from the system's generator is a system call.
     let characters = (0..<2).flatMap { _ in
       let bits: UInt64 = generator.next()
       return (0..<10).map { alphabet[Int(bits >> (5 * $0) & 31)] }

@@ -3,15 +3,16 @@ package struct ImageRecord: Hashable, Sendable, Identifiable {
   /// The normalised reference.
   package var id: Identifier<ImageRecord>
   package var meta = Meta()
-  /// Of its indexes and of each platform's manifest. The leader reads them from the archive; no worker is asked.
+  /// The digests of the image's indexes and of each platform's manifest. The leader reads them from the archive, and
+  /// does not rely on any worker for them.
   package var digests: Set<String>
-  /// The size of the archive's files, which limits the size of a copy.
+  /// The total size of the archive's files. It is the size limit for a copy between nodes.
   package var archiveBytes: Int64
-  /// The nodes that it was loaded on or copied to.
+  /// The nodes that the image was loaded on or copied to.
   package var nodes: Set<NodeID> = []
-  /// The name of a service that has named it; empty if none has since it was loaded.
+  /// The name of a service that has used the image. Empty if none has since the image was loaded.
   package var lastUser = ""
-  /// When the leader found that nothing names it.
+  /// When the leader found that nothing refers to the image any more.
   package var unusedSince: Timestamp?
   package var unknown = UnknownFields()
 

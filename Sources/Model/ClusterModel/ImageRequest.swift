@@ -1,6 +1,6 @@
-/// Asks a task's node to fetch the image of the task's successor.
+/// Asks a task's node to pull the image of the task's replacement in advance.
 package struct ImageRequest: Hashable, Sendable {
-  /// Tells a retry from the request that failed.
+  /// Distinguishes a retry from the earlier request that failed.
   package var requestedAt: Timestamp
   package var revision: UInt64
   package var reference: String
@@ -18,7 +18,7 @@ package struct ImageRequest: Hashable, Sendable {
 /// A node's answer to an `ImageRequest`.
 package struct ImageFetch: Hashable, Sendable {
   package var request: ImageRequest
-  /// Empty when the image is on the node.
+  /// Why the pull failed. Empty if the image is on the node.
   package var failure: String
 
   package init(_ request: ImageRequest, failure: String = "") {

@@ -1,11 +1,12 @@
-/// Permission for a new node to join, kept as a hash of its secret half.
+/// A token that lets a new node join the cluster. Only a hash of its secret half is stored.
 package struct JoinToken: Hashable, Sendable, Identifiable {
   /// SHA-256 of the token's secret half, lower-case hexadecimal.
   package var id: Identifier<JoinToken>
   package var meta = Meta()
   package var role: ClusterNode.Role
   package var expiresAt: Timestamp
-  /// When it was replaced by another and stopped to count; kept to say so to who still has it.
+  /// When a newer token replaced this one and made it invalid. The record is kept so that the cluster can give that
+  /// reason to whoever still presents the token.
   package var rotatedAt: Timestamp?
   package var unknown = UnknownFields()
 

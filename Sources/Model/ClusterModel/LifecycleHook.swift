@@ -1,11 +1,12 @@
-/// A command that runs in a container after its start or before its stop signal. Empty fields are the container's.
+/// A command that runs in a container after its start or before its stop signal. An empty field keeps the container's
+/// value.
 package struct LifecycleHook: Hashable, Sendable {
   package var command: [String]
   package var user = ""
   package var workingDirectory = ""
-  /// `KEY=VALUE`, added to the container's.
+  /// Environment variables as `KEY=VALUE`, which are added to the container's.
   package var env: [String] = []
-  /// It gets all capabilities.
+  /// The command gets all capabilities.
   package var isPrivileged = false
 
   package init(command: [String]) { self.command = command }

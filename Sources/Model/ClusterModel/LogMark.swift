@@ -1,21 +1,23 @@
-/// How far a log was read. Lines may share a time: all that a container writes at once do.
+/// A position in a log, for resuming without duplicates. A timestamp alone is not enough, because all lines that a
+/// container writes at once share one.
 package struct LogMark: Sendable, Equatable {
   package private(set) var at: Timestamp
-  /// So many lines of that time were read, or passed over.
+  /// The number of lines with the timestamp `at` that have been read or skipped.
   private var count: Int
 
-  /// - Parameter isTail: whether lines before this one were passed over, which may have its time.
+  /// - Parameter isTail: whether earlier lines were skipped. Some may have the same timestamp, so all lines with it
+  ///   then count as read.
   package init(at time: Timestamp, isTail: Bool = false) {
     at = time
     count = isTail ? .max : 1
   }
 
-  /// The next line was read.
+  /// Records that the next line has been read.
   package mutating func advance(to time: Timestamp) {
     if time != at { self = LogMark(at: time) } else if count < .max { count += 1 }
   }
 
-  /// Whether a line was read before, when those from this time on are read once more, in their order.
+  /// Whether a line has been read before. Call it once for each line, in order, when rereading the log from `at` on.
   package mutating func covers(_ time: Timestamp) -> Bool {
     if time != at { return time < at }
     if count < .max { count -= 1 }

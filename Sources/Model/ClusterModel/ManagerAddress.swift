@@ -1,9 +1,9 @@
-/// Where a worker may open its session.
+/// A manager to which a worker may open its session.
 package struct ManagerAddress: Hashable, Sendable {
   package var node: NodeID
-  /// `host:port` of its API.
+  /// The `host:port` of the manager's API.
   package var address: String
-  /// Its share of the workers beside the others'; 0 means only when no other can be reached.
+  /// The manager's relative share of the workers. 0 means that it is used only if no other manager is reachable.
   package var weight: Int
 
   package init(node: NodeID, address: String, weight: Int = 1) {

@@ -1,14 +1,14 @@
-/// Bytes of fields that a newer version of Warren wrote into an object and this one does not know: kept and written
-/// back as they are, so that managers of different versions can share one cluster.
+/// The encoded fields that a newer version of Warren wrote into an object, and that this version does not know. They
+/// are written back unchanged, so that managers of different versions can share one cluster.
 package struct UnknownFields: Hashable, Sendable {
   package var bytes: [UInt8]
   package init(_ bytes: [UInt8] = []) { self.bytes = bytes }
 }
 
-/// What every stored object carries.
+/// The metadata of every stored object.
 package struct Meta: Hashable, Sendable {
-  /// Index of the log entry that last changed the object; 0 before it is stored. A writer names the version it read;
-  /// a different one by then is a conflict.
+  /// The index of the log entry that last changed the object; 0 before it is stored. A write names the version that it
+  /// read, and fails with a conflict if the stored version differs by then.
   package var version: UInt64
   package var createdAt: Timestamp
   package var updatedAt: Timestamp

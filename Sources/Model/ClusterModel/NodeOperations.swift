@@ -1,6 +1,6 @@
-/// What a manager asks of the node a task runs on, beyond assignments: logs, exec, images, peers, usage, volumes.
+/// The calls that a manager makes to a node, apart from assignments: logs, exec, images, peers, usage and volumes.
 ///
-/// The worker implements it; on one node the manager calls it directly, across nodes it will go over the network.
+/// The worker implements them. A manager calls the worker of its own node directly, and others over the network.
 package protocol NodeOperations: VolumeOperations, ContainerOperations {
   /// Log lines of one task, oldest first; with `follow` the stream stays open until the task is gone or the reader
   /// stops.
@@ -14,34 +14,36 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations {
   func listImages() async throws -> [NodeImage]
   /// Reads an OCI layout or `docker save` archive (tar, optionally gzip or zstd).
   func loadImages(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [NodeImage]
-  /// Whether an archive may leave this layer out.
+  /// Whether the node already has this layer, so that an archive may leave it out.
   func hasLayer(_ digest: String) async throws -> Bool
-  /// An OCI layout archive of an image that was loaded on this node, not pulled. Nothing is read before the stream is.
-  /// - Throws: `notFound` when it has no such image.
+  /// Streams an OCI layout archive of an image that was loaded on this node, not pulled. The image is read only when
+  /// the stream is consumed.
+  /// - Throws: `notFound` when the node has no such image.
   func exportImage(_ reference: String) async throws -> AsyncThrowingStream<[UInt8], any Error>
-  /// - Parameter login: the cluster's, for the image's registry.
+  /// - Parameter login: the cluster's login for the image's registry.
   func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<
     PullProgress, any Error
   >
-  /// Removes images that no task of this node uses. Returns the references removed and the bytes freed: of their
-  /// content, and of what was unpacked from it.
-  /// - Parameter references: empty for all.
+  /// Removes the images that no task of this node uses.
+  /// - Parameter references: the images to consider; empty for all.
+  /// - Returns: the references removed, and the bytes freed in content and in unpacked layers.
   func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64)
 
   /// How the node reaches the other nodes of the mesh.
   func listPeers() async throws -> [MeshPeerStatus]
-  /// Tries the second ports of other nodes. A probe of the node's own mesh port makes it answer there for a while.
-  /// - Returns: those that it does not reach.
+  /// Tries to reach the second ports (see `OwnPort`) of other nodes. A probe that names this node's own mesh port makes
+  /// the node answer there for a while.
+  /// - Returns: the probes that failed.
   func probePorts(_ probes: [PortProbe]) async throws -> [PortProbe]
   /// Looks for the address on the node's LANs, which takes up to three seconds.
   func probeAddress(_ ip: IPv4Address) async throws -> AddressProbe
-  /// Of the machine, and of each running task.
+  /// The resource usage of the machine, and of each running task.
   func usage() async throws -> [ResourceUsage]
 }
 
 package struct LogQuery: Sendable, Equatable {
   package var follow: Bool
-  /// Lines from the end; nil means all.
+  /// The number of lines from the end of the log. Nil means all lines.
   package var tail: Int?
   package var since: Timestamp?
 
@@ -57,7 +59,7 @@ package struct LogLine: Sendable, Equatable {
 
   package var at: Timestamp
   package var stream: Stream
-  /// Without its line feed; any bytes.
+  /// The line without its line feed. It need not be valid UTF-8.
   package var bytes: [UInt8]
 
   package init(at: Timestamp, stream: Stream, bytes: [UInt8]) {
@@ -74,7 +76,7 @@ package struct ExecCommand: Sendable, Equatable {
   package var user = ""
   package var tty = false
   package var size: TerminalSize?
-  /// Its output is dropped, and the caller does not wait for its end.
+  /// The command's output is discarded, and the caller does not wait for it to end.
   package var isDetached = false
 
   package init(arguments: [String]) { self.arguments = arguments }
@@ -122,9 +124,9 @@ package struct PullProgress: Sendable, Equatable {
   package var message: String
   package var doneBytes: Int64
   package var totalBytes: Int64
-  /// Set on the last one.
+  /// The pulled image. Set only in the last progress message.
   package var image: NodeImage?
-  /// `message` says why a request is repeated. Known on the pulling node only.
+  /// A request to the registry is being retried, and `message` says why. Not sent beyond the pulling node.
   package var isRetry = false
 
   package init(message: String, doneBytes: Int64 = 0, totalBytes: Int64 = 0, image: NodeImage? = nil) {

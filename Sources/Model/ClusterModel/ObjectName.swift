@@ -1,4 +1,4 @@
-/// Names a service or something that services use, as files and commands do.
+/// The kind and name of a service or of an object that services use, as files and commands refer to it.
 package struct ObjectName: Hashable, Comparable, Sendable, CustomStringConvertible {
   /// The raw values are those of `warren.v1.ObjectKind`.
   package enum Kind: UInt8, Sendable {
@@ -21,7 +21,7 @@ package struct ObjectName: Hashable, Comparable, Sendable, CustomStringConvertib
     self.init(kind == .config ? Kind.config : Kind.secret, name)
   }
 
-  /// Nil unless it is a secret or a config.
+  /// Nil unless the object is a secret or a config.
   package var secretKind: ClusterSecret.Kind? {
     switch kind {
     case .secret: .secret
@@ -30,7 +30,7 @@ package struct ObjectName: Hashable, Comparable, Sendable, CustomStringConvertib
     }
   }
 
-  /// The cluster compares names without regard to case.
+  /// The name in lower case, for comparisons: the cluster ignores case in names.
   package var lowercased: ObjectName { ObjectName(kind, name.lowercased()) }
 
   package var description: String { "\(kind) \(name)" }

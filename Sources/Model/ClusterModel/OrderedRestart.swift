@@ -1,5 +1,5 @@
 /// A restart of a node's daemon that the cluster has ordered. The leader waits for such a node, up to `limit`, before
-/// it counts the node's silence. It is stored because the restarting node may be the leader.
+/// it counts missed heartbeats. The order is stored, because the restarting node may be the leader itself.
 package struct OrderedRestart: Hashable, Sendable {
   package enum Reason: Sendable {
     /// The order ends when a daemon of the new role opens a session.
@@ -8,7 +8,7 @@ package struct OrderedRestart: Hashable, Sendable {
     case upgrade
   }
 
-  /// Enough for a busy machine. It also delays a failover if the node dies during its restart.
+  /// Long enough for a busy machine. The cost is that a failover is delayed too if the node dies during its restart.
   package static let limit = Duration.seconds(120)
 
   package var reason: Reason
@@ -23,7 +23,8 @@ package struct OrderedRestart: Hashable, Sendable {
 }
 
 extension ClusterNode {
-  /// Zero without an ordered restart. The limit also holds if the deadline came from a clock that is ahead.
+  /// How much longer the leader waits for the node; zero without an ordered restart. The result never exceeds
+  /// `OrderedRestart.limit`, even if the deadline came from a clock that was ahead.
   package func restartTimeLeft(at now: Timestamp) -> Duration {
     guard let orderedRestart else { return .zero }
     return min(max(orderedRestart.deadline - now, .zero), OrderedRestart.limit)

@@ -1,4 +1,5 @@
-/// The outcome of a request that carried an id, kept so that a retry is answered and not executed again.
+/// The outcome of a request that carried an id. It is kept so that a retry gets the same answer, and is not executed
+/// again.
 package struct RequestRecord: Hashable, Sendable, Identifiable {
   package var id: Identifier<RequestRecord>
   package var meta = Meta()

@@ -1,4 +1,5 @@
-/// What a task or a machine uses, as the kernel counts it. Totals count from the start of the container or machine.
+/// The resource usage of a task or a machine, as the kernel counts it. Totals count from the start of the container or
+/// machine.
 package struct ResourceUsage: Sendable, Equatable {
   package struct Owner: Sendable, Equatable {
     package var task: TaskID
@@ -17,7 +18,7 @@ package struct ResourceUsage: Sendable, Equatable {
   package var at = Timestamp.epoch
   package var cpuSeconds = 0.0
   package var memoryBytes: Int64 = 0
-  /// 0 when there is none.
+  /// 0 means no limit.
   package var memoryLimitBytes: Int64 = 0
   package var networkReceivedBytes: Int64 = 0
   package var networkSentBytes: Int64 = 0

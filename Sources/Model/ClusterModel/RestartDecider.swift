@@ -1,21 +1,21 @@
-/// Decides what happens to a task after one attempt at running it ended.
+/// Decides whether a task is restarted after an attempt has ended, and after what delay.
 ///
-/// A value the worker keeps in its journal beside the task, so that a restart of Warren neither forgets the back-off
-/// nor grants new attempts. The delay starts at the policy's, doubles with each restart up to a minute, and starts over
-/// once an attempt ran for a minute.
+/// The worker keeps this value in its journal with the task, so that a restart of Warren neither resets the backoff nor
+/// grants new attempts. The delay starts at the policy's `delay`, doubles with each restart up to a minute, and is
+/// reset once an attempt has run for a minute.
 package struct RestartDecider: Hashable, Sendable, Codable {
   package enum Outcome: Hashable, Sendable {
     /// The container's process ended; 0 is success.
     case exited(code: Int32)
-    /// It never ran: the image could not be pulled, the container not be made. Counts as a failure.
+    /// The process never ran, because the image pull or the container's creation failed. Counts as a failure.
     case couldNotStart
-    /// It went down with its machine, for which it is not to blame: neither a failure nor a restart that counts.
+    /// The container went down with its machine. That is no failure, and the restart does not count towards any limit.
     case lostWithItsMachine
   }
 
   package enum Decision: Hashable, Sendable {
     case restart(after: Duration)
-    /// The task ends in `state` (`complete` or `failed`); `reason` is for people.
+    /// The task ends in `state` (`complete` or `failed`). `reason` is for display.
     case giveUp(state: TaskState, reason: String)
   }
 
@@ -24,10 +24,10 @@ package struct RestartDecider: Hashable, Sendable, Codable {
 
   /// Restarts in a row without a healthy attempt between them: the exponent of the back-off.
   private var step = 0
-  /// When restarts were granted, plus the delays since, oldest first, as nanoseconds since the epoch; kept only for a
-  /// policy that counts them within a window.
+  /// The times of recent restarts in nanoseconds since the epoch, oldest first, each shifted forward by the restart
+  /// delays since. Kept only if the policy counts restarts within a window.
   private var recent: [Int64] = []
-  /// Restarts granted in all.
+  /// The total number of restarts granted.
   private var granted = 0
 
   package init() {}
@@ -54,7 +54,7 @@ package struct RestartDecider: Hashable, Sendable, Codable {
     step = min(step + 1, 64)
     granted += 1
     if policy.maxAttempts > 0, policy.window > .zero {
-      // The delay does not count towards the window: it doubles, and would outgrow any window.
+      // Delays do not count towards the window: they double, and would soon push every restart out of any window.
       recent = (recent + [now.nanosecondsSinceEpoch]).map {
         (Timestamp(nanosecondsSinceEpoch: $0) + delay).nanosecondsSinceEpoch
       }
@@ -62,8 +62,8 @@ package struct RestartDecider: Hashable, Sendable, Codable {
     return .restart(after: delay)
   }
 
-  /// How many granted restarts still count; forgets those older than the window. A clock that was set back makes none
-  /// of them older.
+  /// The number of restarts that count towards `maxAttempts`. Forgets those that are older than the window. Setting the
+  /// clock back makes no restart expire.
   private mutating func restartsCounted(_ window: Duration, now: Timestamp) -> Int {
     guard window > .zero else { return granted }
     recent.removeAll { now - Timestamp(nanosecondsSinceEpoch: $0) > window }

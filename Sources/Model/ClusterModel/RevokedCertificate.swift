@@ -1,10 +1,10 @@
-/// A certificate that counts no more though it has not run out.
+/// A certificate that was revoked before its expiry.
 package struct RevokedCertificate: Hashable, Sendable {
-  /// Its serial number, lower-case hexadecimal.
+  /// The serial number in lower-case hexadecimal.
   package var serial: String
-  /// Whose it was, for people.
+  /// The certificate's owner, for display.
   package var subject: String
-  /// When it would run out; the entry is of no use after that.
+  /// When the certificate expires. The entry is not needed after that.
   package var expiresAt: Timestamp
   package var unknown = UnknownFields()
 

@@ -1,42 +1,42 @@
-/// The last change of a service's template: how its slots come, or came, from one revision to another. Whichever
-/// manager leads advances it by what is in the store, so that it goes on after any other has ended.
+/// The progress of the latest change of a service's template, from one revision to another. The leader advances it from
+/// stored state alone, so a rollout continues after a change of leader.
 package struct Rollout: Hashable, Sendable {
   package enum Kind: UInt8, Sendable { case update = 1, rollback }
   package enum State: UInt8, Sendable {
     case running = 1, paused, completed
-    /// As far as it goes until somebody promotes it.
+    /// A canary or blue-green rollout has gone as far as it can until a user promotes it.
     case staged
-    /// Blue-green: the new tasks serve, the old ones are kept aside.
+    /// Blue-green only: the new tasks serve, and the old ones are kept idle.
     case promoted
   }
 
   package var kind: Kind
   package var state = State.running
-  /// The policy's when it began; a rollback is always rolling.
+  /// The policy's strategy at the start of the rollout. A rollback is always rolling.
   package var strategy = UpdatePolicy.Strategy.rolling
-  /// The last revision that was rolled out to its end, or was the service's first, or that a rollback was on its way
-  /// to.
+  /// The revision that a rollback returns to: the last one that was rolled out completely, or the service's first, or
+  /// the target of a rollback that this rollout interrupted.
   package var from: UInt64
   package var to: UInt64
   package var startedAt: Timestamp
   package var endedAt: Timestamp?
-  /// Why it is paused, or why it is a rollback; for people.
+  /// Why the rollout is paused or staged, or why it is a rollback. For display.
   package var message = ""
-  /// A failure paused it, not a person. The next deploy of its stack resumes it.
+  /// A failure paused the rollout, and not a user. The next deploy of the service's stack resumes it.
   package var isPausedByFailure = false
-  /// A failed update began this rollback, not a person.
+  /// A failed update started this rollback, and not a user.
   package var isRolledBackByFailure = false
-  /// It moves tasks, and changes no template. `from` is still that of the rollout before it.
+  /// The rollout moves tasks between nodes, and changes no template. `from` stays that of the previous rollout.
   package var isRebalance = false
-  /// How many new tasks have failed, since it was last resumed.
+  /// The number of new tasks that have failed since the rollout began or was last resumed.
   package var failures = 0
-  /// Those that were counted, since it began.
+  /// Every task that has been counted as failed since the rollout began, oldest first.
   package var failedTasks: [TaskID] = []
-  /// Of the log of the task that failed last.
+  /// The last log lines of the task that failed last.
   package var lastLines: [String] = []
-  /// Of a canary, so far.
+  /// The number of times that a canary has been promoted.
   package var promotions = 0
-  /// Of a blue-green rollout.
+  /// When a blue-green rollout was promoted.
   package var promotedAt: Timestamp?
   package var unknown = UnknownFields()
 
@@ -47,16 +47,16 @@ package struct Rollout: Hashable, Sendable {
     startedAt = time
   }
 
-  /// Failed tasks that hold nothing up, because the policy allows for them. Those of before it was last resumed are
-  /// none: their slots try again.
+  /// The failed tasks that do not block the rollout, because the policy tolerates them. Tasks that failed before the
+  /// last resume are not included: their slots are tried again.
   package var toleratedTasks: [TaskID] { Array(failedTasks.suffix(failures)) }
 
   package var isOver: Bool { state == .completed }
 
   package var isBlueGreen: Bool { if case .blueGreen = strategy { true } else { false } }
 
-  /// How many slots it may bring to its revision before it has to be promoted; nil for all.
-  /// - Parameter total: of all slots.
+  /// The number of slots that a canary may update before its next promotion. Nil means all slots.
+  /// - Parameter total: the number of slots of the service.
   package func share(of total: Int) -> Int? {
     guard case .canary(let weights) = strategy, promotions < weights.count else { return nil }
     let share = max(1, (total * weights[promotions] + 99) / 100)
@@ -64,11 +64,11 @@ package struct Rollout: Hashable, Sendable {
   }
 }
 
-/// A template that a service has had, and may have again.
+/// An earlier template of a service, to which the service can return.
 package struct ServiceRevision: Hashable, Sendable {
   package var number: UInt64
   package var task: TaskSpec
-  /// When it became the service's.
+  /// When the template became the service's current one.
   package var madeAt: Timestamp
   package var unknown = UnknownFields()
 

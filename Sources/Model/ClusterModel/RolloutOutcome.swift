@@ -1,14 +1,14 @@
 /// The outcome of a rollout that a client waits for.
 package struct RolloutOutcome {
-  /// A rollback has taken its place.
+  /// A rollback has replaced the awaited update.
   package let isUndone: Bool
-  /// Why waiting longer cannot help, and what to do.
+  /// Why waiting longer cannot help, and what to do. Nil while the rollout can still succeed, or has.
   package private(set) var failure: String?
 
   /// - Parameter wayBack: the command that undoes the whole deploy, if there is one.
   package init(of awaited: Rollout, current: Rollout, service name: String, wayBack: String? = nil) {
     isUndone = awaited.kind == .update && current.kind == .rollback && current.from == awaited.to
-    // The leader moves a start time back that is ahead of its own clock.
+    // `<=` and not `==`, because a leader moves a start time back if it is ahead of its own clock.
     let isSame = current.to == awaited.to && current.startedAt <= awaited.startedAt
     let paused = "\(name) is paused; \(current.message); resume with 'warren service resume \(name)'"
     if !isUndone, !isSame {
@@ -26,6 +26,6 @@ package struct RolloutOutcome {
 }
 
 extension Rollout {
-  /// The task that `lastLines` are from.
+  /// The name of the task that `lastLines` are from. A failure's `message` begins with it.
   package var failedTaskName: String { String(message.prefix { $0 != " " }) }
 }

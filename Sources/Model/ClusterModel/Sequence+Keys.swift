@@ -1,12 +1,12 @@
 extension Sequence {
   @inlinable package func sorted(on key: (Element) -> some Comparable) -> [Element] { sorted { key($0) < key($1) } }
 
-  /// The first element of each key.
+  /// A dictionary by key. If several elements have the same key, the first is kept.
   @inlinable package func indexed<Key: Hashable>(by key: (Element) -> Key) -> [Key: Element] {
     Dictionary(map { (key($0), $0) }) { first, _ in first }
   }
 
-  /// The first element of each key, in their order.
+  /// The elements in their original order, without those whose key has occurred before.
   package func distinct<Key: Hashable>(by key: (Element) -> Key) -> [Element] {
     var seen: Set<Key> = []
     return filter { seen.insert(key($0)).inserted }

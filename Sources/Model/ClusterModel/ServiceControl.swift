@@ -1,14 +1,14 @@
-/// What `stop`, `start` and `restart` have asked of a service's containers. Its tasks stay, with their image, address,
-/// logs and files.
+/// The state that `stop`, `start` and `restart` have requested for a service's containers. These commands keep the
+/// tasks, with their image, address, logs and files.
 package struct ServiceControl: Hashable, Sendable {
   package enum Action: Sendable { case stop, start, restart, kill }
 
   package var isStopped = false
-  /// Grows with each stop and restart. A container of another generation has to stop.
+  /// Incremented by each stop and restart. A container that was created under another generation has to stop.
   package var generation: UInt64 = 0
-  /// Of that stop, in place of the service's own.
+  /// The grace period of the latest stop or restart. Nil means the service's own.
   package var grace: Duration?
-  /// That stop is a SIGKILL.
+  /// The latest stop uses SIGKILL.
   package var kills = false
 
   package init() {}
@@ -22,13 +22,13 @@ extension ClusterService {
       control.generation += 1
       control.grace = grace
     }
-    // There is no order to keep.
+    // A kill ignores the start order, and a service that has never started has no order to keep.
     if waitsToStart || action == .kill { appliedControl = control }
   }
 }
 
 extension TaskStatus {
-  /// Whether its node has done what `control` asks.
+  /// Whether the task's node has carried out `control`.
   package func follows(_ control: ServiceControl) -> Bool {
     state.isTerminal || (control.isStopped ? isStopped : !isStopped && controlGeneration == control.generation)
   }

@@ -1,20 +1,20 @@
 extension ServiceSpec {
-  /// The stack that a service, network, volume, secret or config belongs to. The name is Swarm's.
+  /// The label with the stack that a service, network, volume, secret or config belongs to. Swarm uses the same label.
   package static let stackLabel = "com.docker.stack.namespace"
-  /// The `name` of the Compose file that `warren apply` made a service from.
+  /// The label with the `name` of the Compose file from which `warren apply` created a service.
   package static let projectLabel = "com.docker.compose.project"
-  /// On a service, its `container_name`; on the container of a run, its `--name`.
+  /// The label with a service's `container_name`, or with the `--name` of a run's container.
   package static let containerNameLabel = "io.warren.container-name"
-  /// Those that Warren sets.
+  /// The service labels that Warren itself sets.
   package static let ownLabels: Set = [stackLabel, projectLabel, containerNameLabel]
 
   package var containerName: String? { labels[Self.containerNameLabel] }
 
-  /// The stack that it belongs to.
+  /// The stack that the service belongs to, if any.
   package var stack: String? { labels[Self.stackLabel].flatMap { $0.isEmpty ? nil : $0 } }
 
-  /// Fills in `{{index .Service.Labels "KEY"}}`. Tasks do not carry their service's labels, so this is done before it
-  /// is stored.
+  /// Fills in `{{index .Service.Labels "KEY"}}`. Tasks do not carry their service's labels, so this is done before the
+  /// spec is stored.
   package mutating func expandLabelTemplates() {
     func expand(_ text: String) -> String {
       guard text.utf8.contains(UInt8(ascii: "{")) else { return text }
@@ -32,7 +32,7 @@ extension ServiceSpec {
 }
 
 extension TaskSpec {
-  /// Equal for two templates that differ only in order or spelling.
+  /// The template in canonical form, which is equal for two templates that differ only in order or spelling.
   package var meaning: TaskSpec {
     var task = self
     var container = container

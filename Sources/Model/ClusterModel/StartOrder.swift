@@ -1,11 +1,12 @@
-/// Which services wait for which before they start for the first time. Names are compared without regard to case.
+/// The dependency graph of `startsAfter`: which services wait for which before their first start. Names are compared
+/// ignoring case.
 package enum StartOrder {
   package static let mostNames = 64
 
-  /// How one service comes to wait for another.
+  /// Finds a chain of dependencies by which `start` waits for `goal`.
   ///
-  /// - Parameter startsAfter: what a service starts after; empty for one that does not exist.
-  /// - Returns: the names from `start` to `goal`; nil when it does not wait for it.
+  /// - Parameter startsAfter: returns a service's direct dependencies; empty for a service that does not exist.
+  /// - Returns: the names from `start` to `goal`, or nil if there is no such chain.
   package static func path(from start: String, to goal: String, _ startsAfter: (String) -> [String]) -> [String]? {
     var seen: Set<String> = []
     var paths = [[start]]
@@ -18,7 +19,7 @@ package enum StartOrder {
     return nil
   }
 
-  /// - Throws: `invalidArgument` when services would wait for one another for ever, naming them.
+  /// - Throws: `invalidArgument` if `start` is part of a dependency cycle. The message names the services in it.
   package static func refuseCycle(from start: String, _ startsAfter: (String) -> [String]) throws(WarrenError) {
     guard let cycle = path(from: start, to: start, startsAfter) else { return }
     throw .invalid(

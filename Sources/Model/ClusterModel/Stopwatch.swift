@@ -1,4 +1,5 @@
-/// The time since it was made, by a given clock. `any Clock` has no instants that can be stored.
+/// Measures the time since its creation on a given clock. It exists because the instants of `any Clock` cannot be
+/// stored.
 package struct Stopwatch: Sendable {
   private let read: @Sendable () -> Duration
 

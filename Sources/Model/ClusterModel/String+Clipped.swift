@@ -1,5 +1,5 @@
 extension String {
-  /// At most so many bytes of whole characters, with an ellipsis in place of what is missing.
+  /// The string cut to at most `limit` bytes, at a character boundary, and ending in an ellipsis if anything was cut.
   package func clipped(toBytes limit: Int) -> String {
     if utf8.count <= limit { return self }
     var text = ""
@@ -12,6 +12,6 @@ extension String {
 }
 
 extension String {
-  /// For a message of another program that becomes part of a longer one.
+  /// The string without a final full stop, for embedding another program's message in a longer one.
   package var withoutFullStop: String { hasSuffix(".") ? String(dropLast()) : self }
 }

@@ -1,4 +1,4 @@
-/// What the checks of a running task have found.
+/// The combined result of a running task's health checks.
 package struct TaskHealth: Hashable, Sendable {
   package enum State: UInt8, Sendable {
     /// Some check has not succeeded yet.
@@ -8,11 +8,11 @@ package struct TaskHealth: Hashable, Sendable {
   }
 
   package var state: State
-  /// Whether it counts as up and is in its published ports.
+  /// Whether the task counts as up, and may get traffic from its published ports.
   package var isReady: Bool
-  /// Of the probe that failed last; empty when all is well.
+  /// The output of the last failed probe. Empty while the task is healthy.
   package var output: String
-  /// Of its log, when it became unhealthy.
+  /// The last lines of the container's log at the time when it became unhealthy.
   package var lastLines: [String] = []
   package var unknown = UnknownFields()
 

@@ -1,6 +1,6 @@
 extension TaskSpec {
-  /// All texts together: close to the encoded size of a large spec, for keeping proposals and messages within their
-  /// bounds.
+  /// The total size of the spec's strings, which is close to the encoded size of a large spec. It is used to keep Raft
+  /// proposals and messages within their limits.
   package var approximateBytes: Int {
     var size =
       unknown.bytes.count + container.unknown.bytes.count + container.image.utf8.count + container.user.utf8.count

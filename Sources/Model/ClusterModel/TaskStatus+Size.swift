@@ -1,5 +1,5 @@
 extension TaskStatus {
-  /// All texts together, as `TaskSpec.approximateBytes`.
+  /// The total size of the status's strings, like `TaskSpec.approximateBytes`.
   package var approximateBytes: Int {
     var size =
       unknown.bytes.count + message.utf8.count + containerID.utf8.count + address.utf8.count

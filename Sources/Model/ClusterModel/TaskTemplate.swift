@@ -1,10 +1,10 @@
-/// Swarm's placeholders, such as `{{.Task.Slot}}`. Any other `{{...}}` stays as text.
+/// Expands Swarm's placeholders, such as `{{.Task.Slot}}`. Any other `{{...}}` stays as text.
 ///
 /// https://docs.docker.com/engine/swarm/services/#create-services-using-templates
 package struct TaskTemplate {
   private var values: [String: String]
 
-  /// What is known before there is a task.
+  /// A template with only the values that are known before a task exists.
   package init(service id: ServiceID, name: String, slot: Int) {
     values = [".Service.ID": id.rawValue, ".Service.Name": name]
     if slot > 0 { values[".Task.Slot"] = "\(slot)" }
@@ -23,7 +23,7 @@ package struct TaskTemplate {
     values.merge(more) { $1 }
   }
 
-  /// For checking what a text can become.
+  /// A template with dummy values, for validating what a text will expand to.
   static var sample: TaskTemplate {
     let task = ClusterTask(
       id: "x", serviceID: "x", serviceName: "x", slot: 1, revision: 1,
@@ -36,7 +36,7 @@ package struct TaskTemplate {
     return text.replacing(/\{\{ *(\.[A-Za-z.]+) *\}\}/) { values[String($0.1)] ?? String($0.0) }
   }
 
-  /// Nil when a placeholder is left.
+  /// The expanded text, or nil if a placeholder remains in it.
   package func resolve(_ text: String) -> String? {
     let expanded = expand(text)
     return expanded.utf8.contains(UInt8(ascii: "{")) ? nil : expanded

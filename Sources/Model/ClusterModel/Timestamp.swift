@@ -1,5 +1,5 @@
-/// A moment in UTC with nanosecond resolution. Read from a clock at the edge and passed in; nothing in this target
-/// reads one.
+/// A point in time in UTC, with nanosecond resolution. Callers read the clock and pass the value in; nothing in this
+/// target reads the wall clock.
 package struct Timestamp: Hashable, Comparable, Sendable {
   package var nanosecondsSinceEpoch: Int64
 

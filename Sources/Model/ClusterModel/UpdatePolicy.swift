@@ -1,51 +1,52 @@
-/// How the tasks of a service are replaced when their template changes. A slot is replaced when its new task has been
-/// up for `monitor`.
+/// How a service's tasks are replaced when their template changes. A slot counts as updated once its new task has
+/// proved itself, which means that the task is up after running for `monitor`.
 package struct UpdatePolicy: Hashable, Sendable {
   package enum Order: UInt8, Sendable {
-    /// The old task goes when the new one has proved itself: for a while there are two.
+    /// The old task stops once the new one has proved itself, so both run for a while.
     case startFirst = 1
-    /// The new task is made when the old one has stopped.
+    /// The new task is created once the old one has stopped.
     case stopFirst
   }
 
   package enum FailureAction: UInt8, Sendable { case pause = 1, rollback, proceed }
 
   package enum Parallelism: Hashable, Sendable {
-    /// 0 means all of them.
+    /// A number of slots. 0 means all slots.
     case slots(Int)
-    /// Of all slots, rounded down, but one at least.
+    /// A percentage of all slots, rounded down, but at least one slot.
     case percent(Int)
   }
 
   /// How the tasks of the new revision take over.
   package enum Strategy: Hashable, Sendable {
-    /// Slot by slot.
+    /// Replaces the tasks slot by slot.
     case rolling
-    /// All of them start beside the old ones and serve when they are promoted; the old ones are kept aside for so long
-    /// then.
+    /// Starts all new tasks beside the old ones, and gives them the traffic when the rollout is promoted. The old tasks
+    /// then stay idle for `keep`.
     case blueGreen(keep: Duration)
-    /// Slot by slot up to a share of all slots in percent; each promotion leads to the next share, the last one to all.
+    /// Replaces tasks slot by slot up to the first weight, a percentage of all slots. Each promotion continues to the
+    /// next weight, and the last promotion to all slots.
     case canary(weights: [Int])
   }
 
   package var strategy = Strategy.rolling
   /// How many slots are replaced at the same time.
   package var parallelism = Parallelism.slots(1)
-  /// Between the end of one replacement and the begin of the next.
+  /// The pause between the end of one replacement and the start of the next.
   package var delay: Duration = .zero
   /// Nil means start-first where that is possible: see `ServiceSpec.order(of:)`.
   package var order: Order?
-  /// How long a new task has to stay up before it is taken for good. A task that ends, or cannot be started, before
-  /// that has failed.
+  /// How long a new task has to run before it has proved itself. A task that ends before that, or cannot be started,
+  /// has failed.
   package var monitor: Duration = .seconds(5)
   package var failureAction = FailureAction.pause
-  /// Which part of the slots may fail without consequences: 0 none, 1 all.
+  /// The fraction of the slots that may fail before `failureAction` applies, from 0 (none) to 1 (all).
   package var maxFailureRatio = 0.0
   package var unknown = UnknownFields()
 
   package init() {}
 
-  /// - Parameter total: of all slots.
+  /// - Parameter total: the number of slots of the service.
   package func slotsAtOnce(of total: Int) -> Int {
     switch parallelism {
     case .slots(0): total
@@ -56,10 +57,11 @@ package struct UpdatePolicy: Hashable, Sendable {
 }
 
 extension ServiceSpec {
-  /// In which order the two tasks of a slot run, and, when that was not asked for, why.
+  /// The order in which a slot's old and new task run. If stop-first is forced and not set by the policy, `reason` says
+  /// why.
   /// - Parameters:
-  ///   - old: what the tasks before were made from, where that is known.
-  ///   - anonymousVolume: a path at which they have one.
+  ///   - old: the templates of the tasks that are replaced, if known.
+  ///   - anonymousVolume: a path at which those tasks have an anonymous volume.
   package func order(of policy: UpdatePolicy, replacing old: [TaskSpec] = [], anonymousVolume: String? = nil) -> (
     order: UpdatePolicy.Order, reason: String?
   ) {
@@ -71,7 +73,7 @@ extension ServiceSpec {
     if let mount = task.container.mounts.first(where: { $0.isShared }) {
       return (.stopFirst, "two tasks of a slot would write to \(mount.target) at once")
     }
-    // Where all of them start beside the old ones, room for that was asked for.
+    // Blue-green runs all new tasks beside the old ones by definition, so the remaining reasons do not apply to it.
     if case .blueGreen = policy.strategy { return (.startFirst, nil) }
     if let anonymousVolume { return (.stopFirst, "two tasks of a slot would write to \(anonymousVolume) at once") }
     if mode == .global, task.reservations != Resources() {

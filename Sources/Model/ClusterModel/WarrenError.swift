@@ -1,23 +1,24 @@
 /// The one error type that crosses targets. It maps 1:1 to a gRPC status and to an exit code of the command line.
 package struct WarrenError: Error, Sendable, CustomStringConvertible {
-  /// What kind of failure this is; decides the gRPC status and the exit code.
+  /// The kind of failure. It decides the gRPC status and the exit code.
   package enum Code: String, Sendable, CaseIterable {
     case invalidArgument, notFound, alreadyExists, conflict, permissionDenied, unauthenticated, unavailable,
       deadlineExceeded
     case resourceExhausted, failedPrecondition, unimplemented, cancelled, dataLoss, internalError
   }
 
-  /// What programs tell errors of one code apart by, where they act on the difference.
+  /// A machine-readable detail that distinguishes errors of one code, where a program has to act on the difference.
   package enum Reason: String, Sendable {
     /// The caller's node was removed from the cluster.
     case nodeRemoved
-    /// The caller's node is a manager, but not the member of Raft any more that it was.
+    /// The caller's node is still a manager, but its Raft member id has been replaced.
     case memberReplaced
-    /// The call is a retry: what it asks for was done the first time, and its object has been deleted since.
+    /// The call is a retry. The first attempt succeeded, and the object that it created or changed has since been
+    /// deleted.
     case deletedSince
-    /// The cluster has certainly not taken in the machine that wanted to join.
+    /// The cluster has definitely not admitted the machine that tried to join.
     case notTakenIn
-    /// The manager passed the call on to a leader that leads no more; it can be asked again at once.
+    /// The manager forwarded the call to a node that is no longer the leader. The call can be retried at once.
     case leaderChanged
     /// A manager lacks the feature level that the call needs.
     case managersTooOld
@@ -26,7 +27,7 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
   }
 
   package var code: Code
-  /// For the person at night: what happened, to which object, and (at the end) what to do next.
+  /// The text for the operator: what happened, to which object, and, at the end, what to do next.
   package var message: String
   package var cause: (any Error)?
   package var reason: Reason?
@@ -38,7 +39,7 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     self.reason = reason
   }
 
-  /// What to tell a person about any error.
+  /// The text to show a user for an error of any type.
   package static func message(of error: any Error) -> String { (error as? WarrenError)?.message ?? "\(error)" }
 
   package var description: String {
@@ -47,9 +48,9 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
   }
 }
 
-/// Runs a call whose object may be gone already.
+/// Runs a call whose object may already have been deleted.
 ///
-/// - Returns: nil when it throws `notFound`.
+/// - Returns: nil if the call throws `notFound`.
 package func unlessMissing<Result: Sendable>(_ body: () async throws -> Result) async throws -> Result? {
   do {
     return try await body()

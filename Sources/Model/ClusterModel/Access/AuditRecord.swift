@@ -1,27 +1,27 @@
-/// One line of the audit log. Its time is that of its creation.
+/// One entry of the audit log. The entry's time is `meta.createdAt`.
 package struct AuditRecord: Hashable, Sendable, Identifiable {
   package enum Result: UInt8, Sendable, CaseIterable {
     case ok = 1
-    /// The call still runs, or its manager stopped meanwhile.
+    /// The call is still running, or its manager stopped before the call ended.
     case started
     case failed, denied
   }
 
-  /// How many are kept, without the refusals.
+  /// The maximum number of records kept, not counting denied calls.
   package static let mostKept = 5000
-  /// Refusals have a limit of their own, so that a caller without rights cannot flush the other records.
+  /// Denied calls have a separate limit, so that a caller without rights cannot push the other records out of the log.
   package static let mostRefusals = 1000
 
   package let id: Identifier<AuditRecord>
   package var meta = Meta()
-  /// A context's name, `USER@NODE` on a socket, or `node/NAME`.
+  /// The name of the calling context, `USER@NODE` for a call over the local socket, or `node/NAME`.
   package var caller: String
-  /// Of the caller's context.
+  /// The serial number of the calling context's certificate.
   package var serial = ""
   package var action: String
   package var object = ""
   package var stacks: [String] = []
-  /// Of `exec` and `run`. It may hold a password, so it stays out of the manager's log.
+  /// The command line of an `exec` or a `run`. It may contain a password, so it is never written to the manager's log.
   package var command = ""
   package var result = Result.ok
   /// Why the call was denied, or the code of its error.

@@ -1,4 +1,4 @@
-/// A context that the cluster has issued. Its id is the serial number of its certificate.
+/// A context (a named client credential) that the cluster has issued. The id is its certificate's serial number.
 package struct IssuedContext: Hashable, Sendable, Identifiable {
   package enum Role: UInt8, Sendable, CaseIterable {
     case admin = 1
@@ -9,11 +9,11 @@ package struct IssuedContext: Hashable, Sendable, Identifiable {
   package var meta = Meta()
   package var name: String
   package var role: Role
-  /// Those that a deployer may change.
+  /// The stacks that a deployer may change.
   package var stacks: [String] = []
-  /// As `AuditRecord.caller`. Empty if an earlier release issued it.
+  /// The caller that issued the context, in the format of `AuditRecord.caller`. Empty if an earlier release issued it.
   package var issuer = ""
-  /// The context that issued it, that one's issuer, and so on.
+  /// The chain of issuers: the context that issued this one, then that context's issuer, and so on.
   package var ancestors: [Identifier<IssuedContext>] = []
   package var expiresAt: Timestamp
   package var lastUsedAt: Timestamp?

@@ -1,12 +1,12 @@
 /// The latest message about one condition for one receiver.
 package struct AlertNotice: Hashable, Sendable {
   package var condition: Condition
-  /// Set if the message is the recovery.
+  /// When the condition ended. Set only if the message reports the recovery.
   package var endedAt: Timestamp?
   package var isDelivered = false
-  /// Of a condition that flaps: how long it must stay away before its recovery is sent. Zero for others.
+  /// How long a flapping condition must stay away before its recovery is sent. Zero if the condition does not flap.
   package var flapHold = Duration.zero
-  /// When it was first due, or last repeated. Nil if Warren 0.3.0 stored it.
+  /// When the message first became due, or was last repeated. Nil if Warren 0.3.0 stored the notice.
   package var raisedAt: Timestamp?
   /// The condition has ended only because its subject is gone.
   package var isWithdrawn = false

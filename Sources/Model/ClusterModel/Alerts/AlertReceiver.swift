@@ -13,7 +13,7 @@ package struct AlertReceiver: Hashable, Sendable, Identifiable {
   package var sealedURL: [UInt8] = []
   /// The part of the URL that may be shown.
   package var redactedURL = ""
-  /// What was sent or is due, so that the next leader neither repeats nor loses it.
+  /// The messages that were sent or are due. They are stored so that the next leader neither repeats nor loses one.
   package var notices: [AlertNotice] = []
   /// Nil if the last delivery succeeded.
   package var failure: DeliveryFailure?

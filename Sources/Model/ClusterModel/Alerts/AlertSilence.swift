@@ -1,4 +1,4 @@
-/// Planned work: new conditions of the subject are not sent meanwhile.
+/// A maintenance window: new conditions of the subject are not sent until it ends.
 package struct AlertSilence: Hashable, Sendable {
   package var subject: ConditionSubject
   package var until: Timestamp

@@ -1,29 +1,30 @@
-/// Something that is wrong now. Code reads the kind; the texts are only shown.
+/// Something that is wrong in the cluster now. Code decides by `kind`; the texts are only displayed.
 package struct Condition: Hashable, Sendable, Identifiable {
   package enum Severity: UInt8, Sendable, CaseIterable { case warning = 1, critical }
 
-  /// Equal for as long as it is the same incident, even if the kind changes.
+  /// Stays the same for the whole incident, even if `kind` changes.
   package var id: String
-  /// Such as `crash-loop`. It is text, so that a version can store and show kinds that it does not know.
+  /// For example `crash-loop`. A string and not an enum, so that an older version can store and show newer kinds.
   package var kind: String
   package var severity: Severity
   package var subject: ConditionSubject
   package var since: Timestamp
-  /// It names the subject. Alerts send it, so it never quotes the output of a container or another program.
+  /// A description that names the subject. Alerts send it, so it never quotes the output of a container or another
+  /// program.
   package var summary: String
   package var nextStep: String
-  /// May quote such output. Only administrators see it, unless `sendsDetail` is set.
+  /// Further details, which may quote a program's output. Only administrators see them, unless `sendsDetail` is set.
   package var detail = ""
-  /// The detail has no output of a container, so alerts give it as the reason.
+  /// Whether alerts include `detail` as the reason. Set only if `detail` contains no container output.
   package var sendsDetail = false
-  /// Where the fault is.
+  /// The nodes that have the fault.
   package var nodes: [NodeID] = []
-  /// What it affects.
+  /// The services that the condition affects.
   package var services: [String] = []
   package var stacks: [String] = []
   package var isSilenced = false
 
-  /// - Parameter incident: shared by kinds that are stages of one incident. The default is the kind.
+  /// - Parameter incident: a name shared by the kinds that are stages of one incident. Defaults to `kind`.
   package init(
     _ kind: String, _ severity: Severity, _ subject: ConditionSubject, incident: String? = nil, since: Timestamp,
     summary: String, nextStep: String

@@ -1,6 +1,6 @@
-/// What a condition or a silence is about.
+/// The object that a condition or a silence is about.
 package struct ConditionSubject: Hashable, Sendable, CustomStringConvertible {
-  /// The noun of its commands, such as `node`.
+  /// The object's noun on the command line, such as `node`.
   package var kind: String
   package var name: String
 

@@ -1,4 +1,4 @@
-/// An exported context, kept to warn before it expires.
+/// An exported context, recorded so that the cluster can warn before its certificate expires.
 package struct ContextRecord: Hashable, Sendable {
   package var name: String
   package var serial: String

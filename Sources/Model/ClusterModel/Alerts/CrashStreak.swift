@@ -1,4 +1,5 @@
-/// A task's recent crashes, by the managers' clock. `TaskStatus.attempt` cannot tell a loop from one crash a month.
+/// A task's recent consecutive crashes, timed by the managers' clock. `TaskStatus.attempt` alone cannot distinguish a
+/// crash loop from one crash a month.
 package struct CrashStreak: Hashable, Sendable {
   /// A crash after a run of this length starts a new streak.
   package static let window = Duration.seconds(600)
@@ -19,7 +20,8 @@ extension ClusterTask {
   func crashes(after report: TaskStatus, at now: Timestamp) -> CrashStreak? {
     guard report.attempt > status.attempt, let exit = report.lastExit else { return crashes }
     let ran = runningSince.map { max(.zero, now - $0) } ?? .zero
-    // Some programs do their work, exit with 0 and rely on the restart. One that its check stops may exit with 0 too.
+    // Some programs do their work, exit with 0 and rely on being restarted, which is no crash. The exit code alone does
+    // not show that: a container that is stopped by its liveness check may exit with 0 too.
     let hasFinished = exit.isClean && ran >= .seconds(10)
     guard exit.isOwnFault, !hasFinished else { return nil }
     var streak = CrashStreak(since: now)

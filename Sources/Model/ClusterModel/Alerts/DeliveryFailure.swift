@@ -1,10 +1,10 @@
-/// Consecutive failed requests to a receiver.
+/// Consecutive failed requests to an alert receiver.
 package struct DeliveryFailure: Hashable, Sendable {
   package var count = 0
   package var since: Timestamp
   package var lastAt: Timestamp
   package var retryAt: Timestamp
-  /// It contains neither the URL nor the response body.
+  /// Why the last request failed. Contains neither the URL nor the response body.
   package var reason = ""
 
   package init(since: Timestamp) {

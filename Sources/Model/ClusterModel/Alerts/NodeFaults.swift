@@ -1,14 +1,15 @@
-/// What only a node itself can see. It has no measurements, so it does not change while the node is healthy.
+/// The faults that only the node itself can detect. The value holds no measurements, so it stays unchanged, and causes
+/// no writes, while the node is healthy.
 package struct NodeFaults: Hashable, Sendable {
   package static let mostPeers = 32
   package static let mostDockerCopies = 32
 
-  /// The file system of its data directory or of its volumes is nearly full.
+  /// The file system of the node's data directory or of its volumes is nearly full.
   package var isDiskLow = false
-  /// Set only when that is soon.
+  /// When the node's certificate expires. Set only if the expiry is near.
   package var certificateExpiresAt: Timestamp?
   package var unreachablePeers: [NodeID] = []
-  /// Its own WireGuard device does not work.
+  /// The node's own WireGuard device does not work.
   package var isMeshDown = false
   /// A firewall that Warren cannot open drops the packets of containers.
   package var isFirewallClosed = false

@@ -1,17 +1,18 @@
-/// A repository with the credentials that open it, in clear.
+/// A backup repository and the unencrypted credentials that open it.
 package struct BackupAccess: Hashable, Sendable, CustomStringConvertible {
   package var repository: String
   package var password: String
   package var environment: [String: String] = [:]
-  /// A private key for SFTP; empty for the node's own.
+  /// A private key for SFTP. Empty means that the node's own key is used.
   package var sshKey = ""
-  /// In the format of `known_hosts`; empty for the node's own.
+  /// Host keys in the format of `known_hosts`. Empty means that the node's own file is used.
   package var knownHosts = ""
-  /// In PEM; empty for the node's own authorities.
+  /// Root certificates in PEM. Empty means that the node's own trust store is used.
   package var caCertificates = ""
 
   private static let s3Keys = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"]
-  /// Others, such as `RESTIC_PASSWORD_COMMAND` or `LD_PRELOAD`, would run a program as root on every node.
+  /// An allowlist, because variables such as `RESTIC_PASSWORD_COMMAND` or `LD_PRELOAD` would run a program as root on
+  /// every node.
   private static let allowedVariables =
     s3Keys + [
       "AWS_SESSION_TOKEN", "AWS_DEFAULT_REGION", "AWS_REGION", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY",
@@ -26,7 +27,7 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible {
   /// Keeps the credentials out of logs.
   package var description: String { repository }
 
-  /// - Throws: `invalidArgument`, which repeats no credential.
+  /// - Throws: `invalidArgument`. The message never quotes a credential.
   package func validate() throws(WarrenError) {
     let location = try RepositoryLocation(repository)
     if password.isEmpty || password.hasNUL || password.utf8.count > 4096 {
@@ -35,7 +36,7 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible {
         "make one with 'openssl rand -base64 32'")
     }
     if let name = environment.keys.sorted().first(where: { !Self.allowedVariables.contains($0) }) {
-      // A stray line of the file may be a key.
+      // A stray line of the file may be a secret key, so the name is quoted only if it looks like a variable's.
       let shown = name.wholeMatch(of: /[A-Za-z]+(_[A-Za-z0-9]+)+|[A-Z]{1,10}/) == nil ? "a variable" : name.quoted
       throw .invalid(
         "\(shown) is not allowed in the env file", "restic runs as root on every node",
@@ -44,7 +45,7 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible {
     if environment.values.contains(where: { $0.hasNUL || $0.utf8.count > 8192 }) {
       throw .invalid("the env file is not valid", "a value has a NUL byte or more than 8192 bytes", "correct it")
     }
-    // Without keys, restic would ask the cloud's metadata service for the machine's own.
+    // Without keys, restic would ask the cloud's metadata service for the machine's own credentials.
     if location == .s3, let missing = Self.s3Keys.first(where: { environment[$0, default: ""].isEmpty }) {
       throw .invalid("\(repository) needs keys", "\(missing) is not set", "set it in the file of --env-file")
     }

@@ -2,19 +2,19 @@
 package struct BackupDestination: Hashable, Sendable, Identifiable {
   package var id: Identifier<BackupDestination>
   package var meta = Meta()
-  /// Unique without regard to case.
+  /// Unique in the cluster, ignoring case.
   package var name: String
   /// See `RepositoryLocation`.
   package var repository: String
   package var schedule = JobSchedule("0 3 * * *")
   /// See `BackupRetention`.
   package var keep = "7d,4w,6m"
-  /// Covers only this stack's data; empty for all data.
+  /// The only stack whose data is backed up here. Empty means all data.
   package var stack = ""
   package var maxFreeze = Duration.seconds(5)
-  /// The time in which the automatic checks read all data; zero for none.
+  /// The period within which the automatic checks read all data once. Zero turns that off.
   package var verifyEvery = defaultVerifyEvery
-  /// A cron expression in the time zone of `schedule`; empty for none.
+  /// When restore drills run, as a cron expression in the time zone of `schedule`. Empty means never.
   package var drillSchedule = ""
   /// In bytes per second, for each node; 0 for no limit. Restores are not limited.
   package var bandwidth: Int64 = 0
@@ -30,6 +30,6 @@ package struct BackupDestination: Hashable, Sendable, Identifiable {
     self.repository = repository
   }
 
-  /// A REST server is usually append-only, so that no node can delete backups.
+  /// False for a REST server, which is usually append-only so that no node can delete backups.
   package var isPrunedAutomatically: Bool { !repository.hasPrefix("rest:") }
 }

@@ -1,8 +1,8 @@
-/// What a manager asks of a node about backups. Needs `FeatureLevel.safeguards`.
+/// The backup calls that a manager makes to a node. They need `FeatureLevel.safeguards`.
 package protocol BackupOperations: Sendable {
   /// Throws unless the node can open the repository of volumes and write to it.
   func probeRepository(_ access: BackupAccess) async throws
-  /// Backs up the plan's items now. The node goes on if the stream is dropped.
+  /// Backs up the plan's items now. The backup continues even if the caller drops the stream.
   func runBackup(_ plan: BackupPlan) async throws -> AsyncThrowingStream<BackupProgress, any Error>
   /// Used only when the leader or the node is below `FeatureLevel.verification`.
   func backupRecords() async throws -> [BackupRecord]
@@ -13,13 +13,13 @@ extension VolumeOperations {
 }
 
 package struct BackupProgress: Hashable, Sendable {
-  /// Of the volume.
+  /// The name of the volume.
   package var name: String
-  /// For people: `copying`.
+  /// The current step, for display, such as `copying`.
   package var step: String
   package var doneBytes: Int64 = 0
   package var totalBytes: Int64 = 0
-  /// Set on the last one of each volume.
+  /// Set only in the last progress message of each volume.
   package var result: BackupRecord?
 
   package init(_ name: String, step: String) {

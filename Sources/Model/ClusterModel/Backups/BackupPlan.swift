@@ -1,12 +1,12 @@
-/// All that one node needs to make its backups to one destination, also with no manager in reach.
+/// Everything that one node needs to make its backups to one destination, even when no manager is reachable.
 package struct BackupPlan: Hashable, Sendable, Identifiable {
   package struct Item: Hashable, Sendable {
     package var volume: ClusterVolume
     package var policy: BackupPolicy
     package var stack = ""
-    /// The service in which the command runs; empty for any that writes to the volume.
+    /// The service in which the backup command runs. Empty means any service that writes to the volume.
     package var service = ""
-    /// Items with the same group are copied at one moment.
+    /// Items with the same group are saved from one point-in-time copy.
     package var group = ""
 
     package init(_ volume: ClusterVolume, policy: BackupPolicy) {
@@ -16,13 +16,13 @@ package struct BackupPlan: Hashable, Sendable, Identifiable {
   }
 
   package var destination: BackupDestination
-  /// With the nodes' password.
+  /// Access with the nodes' password, which opens only the repository of volumes.
   package var access: BackupAccess
   package var cluster: ClusterID
   /// See `BackupSnapshot.generation`.
   package var generation = ""
   package var items: [Item] = []
-  /// No file is taken for unchanged, so that all data which the repository has lost is saved again.
+  /// Reads every file even if it looks unchanged, so that all data which the repository has lost is saved again.
   package var rereadsAll = false
 
   package init(destination: BackupDestination, access: BackupAccess, cluster: ClusterID) {

@@ -2,11 +2,11 @@
 package struct BackupPolicy: Hashable, Sendable {
   package enum Method: UInt8, Sendable, CaseIterable {
     case off = 1
-    /// From a point-in-time copy.
+    /// Saves a point-in-time copy of the files.
     case copy
-    /// From the files as they are, without a freeze.
+    /// Saves the files while they are in use, without freezing their writers.
     case live
-    /// The output of a command, in place of the files.
+    /// Saves the output of a command, such as a database dump, instead of the files.
     case command
   }
 
@@ -14,9 +14,9 @@ package struct BackupPolicy: Hashable, Sendable {
 
   package var method: Method
   package var command: [String]
-  /// The user's check of restored data, which a drill runs. Empty for none.
+  /// The user's command that checks restored data during a drill. Empty if there is none.
   package var verify: [String] = []
-  /// Only `verify` is stated, so the method is that of the next policy in line.
+  /// The policy sets only `verify`. Its `method` is ignored, and the next policy in order of precedence decides.
   package var isVerifyOnly = false
 
   package init(_ method: Method, command: [String] = []) {
@@ -28,7 +28,7 @@ package struct BackupPolicy: Hashable, Sendable {
     self.init(.command, command: shellCommand.allSatisfy(\.isWhitespace) ? [] : ["/bin/sh", "-c", shellCommand])
   }
 
-  /// Nil if it does not decide how the data is backed up.
+  /// This policy, or nil if it sets only `verify` and so does not decide how the data is backed up.
   package var ifItHasMethod: BackupPolicy? { isVerifyOnly ? nil : self }
 
   package func validate() throws(WarrenError) {

@@ -1,6 +1,6 @@
-/// The latest attempt and the latest success of one subject at one destination.
+/// The latest attempt and the latest success of one subject, such as a volume, at one backup destination.
 package struct BackupRecord: Hashable, Sendable, Identifiable {
-  /// The subjects besides volumes. The leader does this work.
+  /// This constant and the next ones name the subjects other than volumes. The leader does their work.
   package static let state = "cluster state"
   package static let pruning = "pruning"
   package static let check = "check"
@@ -9,31 +9,31 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
 
   package var meta = Meta()
   package var destinationID: BackupDestination.ID
-  /// A volume's id, one of the constants above, or a prefix with the name of an image or a stack.
+  /// A volume's id, one of the constants above, or one of the prefixes followed by the name of an image or a stack.
   package var subject: String
   package var attemptedAt: Timestamp?
-  /// The other fields but `attemptedAt` still describe the attempt before.
+  /// An attempt is in progress. All fields except `attemptedAt` still describe the previous attempt.
   package var isRunning = false
-  /// Empty after a success.
+  /// Why the latest attempt failed. Empty after a success.
   package var error = ""
   /// The attempt left a snapshot that lacks files.
   package var isIncomplete = false
-  /// Since the last success.
+  /// The number of failed attempts since the last success.
   package var failures = 0
 
-  // Of the last success.
+  // These fields describe the last success.
   package var succeededAt: Timestamp?
   package var snapshotID = ""
   package var sizeBytes: Int64 = 0
   package var frozenFor = Duration.zero
-  /// The repository is on the file system of the data.
+  /// The repository is on the same file system as the data.
   package var sharesDisk = false
   /// Something that the owner should know although the attempt succeeded.
   package var warning = ""
-  /// Set while the volume's backups are empty: the time of its last backup that had data.
+  /// The time of the volume's last backup that had data. Set only while its backups are empty.
   package var lastDataAt: Timestamp?
 
-  // Only of the subject `check`.
+  // These fields are set only for the subject `check`.
   package var progress: CheckProgress?
   package var damage: BackupDamage?
   package var unknown = UnknownFields()

@@ -4,40 +4,41 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
     case copy, live, dump, state, image
   }
 
-  /// restic's.
+  /// The id that restic gave the snapshot.
   package var id = ""
-  /// The moment that the data is of, by its node's clock.
+  /// The point in time that the data shows, by its node's clock.
   package var time: Timestamp
   /// `ClusterVolume.backupName`, or `cluster`.
   package var name: String
-  /// The name of its only top-level entry: a directory or a file.
+  /// The name of the snapshot's only top-level entry, which is a directory or a file.
   package var top = ""
   package var kind: Kind
   package var cluster: ClusterID
-  /// Tells a restored cluster from the original, which has the same id and may still run.
+  /// Distinguishes a restored cluster from the original, which has the same cluster id and may still be running.
   package var generation = ""
   /// Enough of the volume's record to create it again: id, name, node, path, origin, owner, labels and users.
   package var volume: ClusterVolume?
   package var stack = ""
-  /// The same for the volumes that were copied together.
+  /// An id shared by the snapshots of volumes that were copied at the same moment.
   package var moment = ""
-  /// How many those were.
+  /// The number of volumes that share `moment`.
   package var members = 1
-  /// It has at most directories.
+  /// The snapshot contains nothing but directories.
   package var isEmpty = false
-  /// The room that its files took on their disk, which is less than their size if they are sparse. Nil before 0.5.0.
+  /// The disk space that the files took, which is less than their size if they are sparse. Nil before Warren 0.5.0.
   package var allocatedBytes: Int64?
   /// Some files could not be read.
   package var isIncomplete = false
-  /// restic has made it from another snapshot. Its repair does so to cut lost data out of files.
+  /// restic derived the snapshot from another one, as its repair does to cut lost data out of files.
   package var isRewritten = false
-  /// When a repair last failed to heal it. Nil unless it is marked as damaged.
+  /// When a repair last failed to heal the snapshot. Nil unless the snapshot is marked as damaged.
   package var markedDamagedAt: Timestamp?
-  /// The volume's `epochStart`, or zero. Nil if Warren 0.3.0 made it.
+  /// The volume's `epochStart` at the time of the backup, or zero if it had none. Nil if Warren 0.3.0 made the
+  /// snapshot.
   package var epochStart: Timestamp?
-  /// Its node made it after another had taken over the volume. See `[BackupSnapshot].markingSuperseded`.
+  /// The snapshot was made after another node had taken over the volume. See `[BackupSnapshot].markingSuperseded`.
   package var isSuperseded = false
-  /// Of the state: the short ids of the snapshots of the images that it needs.
+  /// For a snapshot of the cluster's state: the short ids of the image snapshots that it needs.
   package var images: [String] = []
 
   package init(name: String, kind: Kind, cluster: ClusterID, time: Timestamp) {
@@ -54,12 +55,13 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
 }
 
 extension ClusterVolume {
-  /// Its name, made unique in the cluster: an absolute path is written `NODE:PATH`.
+  /// The volume's name, made unique in the cluster: an absolute path is written as `NODE:PATH`.
   package var backupName: String { name == path ? "\(nodeID?.rawValue ?? ""):\(path)" : name }
 }
 
 extension [BackupSnapshot] {
-  /// Nil unless the snapshot is empty. Then it is the time of the last one of the same data that was not, if any.
+  /// For an empty snapshot, the time of the last earlier snapshot of the same volume that had data. Nil if there is
+  /// none, or if `snapshot` is not empty.
   package func lastData(before snapshot: BackupSnapshot) -> Timestamp? {
     guard snapshot.isEmpty else { return nil }
     let earlier = filter { !$0.isEmpty && $0.time < snapshot.time && $0.cluster == snapshot.cluster }

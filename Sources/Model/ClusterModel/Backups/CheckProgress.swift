@@ -1,4 +1,4 @@
-/// How far the checks of a destination have come in reading all of its data.
+/// The progress of a destination's checks, which read all of its data in several parts.
 package struct CheckProgress: Hashable, Sendable {
   /// The number of parts that the data is divided into.
   package var parts = 1
@@ -9,7 +9,7 @@ package struct CheckProgress: Hashable, Sendable {
   package init() {}
 }
 
-/// Data of a destination was found unreadable. That holds until all of its data has been read without an error.
+/// Records that a destination had unreadable data. It stays until all of the data has been read without an error.
 package struct BackupDamage: Hashable, Sendable {
   package var foundAt: Timestamp
   package var text: String

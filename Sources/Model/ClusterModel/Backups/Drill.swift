@@ -1,6 +1,6 @@
 /// A test of a stack's backup: the data is restored, and an isolated copy of the stack is started on it.
 package struct Drill: Hashable, Sendable {
-  /// On the objects of the copy, with the name of its stack.
+  /// The label on the objects of the test copy. Its value is the name of the copy's stack.
   package static let label = "io.warren.drill"
 
   /// The name of the destination.
@@ -10,16 +10,16 @@ package struct Drill: Hashable, Sendable {
 
   package init(destination: String) { self.destination = destination }
 
-  /// The name of the stack that is the copy.
+  /// The stack name of the test copy that this operation creates.
   package static func stack(of operation: OperationID) -> String { "drill-\(operation.rawValue.prefix(6))" }
 
-  /// The copy that an object with these labels belongs to.
+  /// The test copy's stack that an object with these labels belongs to. Nil if the object is not part of a drill.
   package static func stack(labelled labels: [String: String]) -> String? {
     labels[label].flatMap { $0 == labels[ServiceSpec.stackLabel] ? $0 : nil }
   }
 }
 
 extension ClusterOperation {
-  /// Of a drill: some of the stack's backups were not under a service that has a check.
+  /// Whether this drill left some of the stack's backups untested, because no service with a check used them.
   package var hasUntestedData: Bool { findings.contains { $0.kind == .drillSkipped && $0.object.kind == .volume } }
 }

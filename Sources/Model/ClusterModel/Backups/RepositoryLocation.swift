@@ -5,7 +5,7 @@ package enum RepositoryLocation: Hashable, Sendable {
   case s3
   case rest
 
-  /// - Throws: `invalidArgument`. It does not repeat the text, which may contain a password.
+  /// - Throws: `invalidArgument`. The message does not quote `text`, which may contain a password.
   package init(_ text: String) throws(WarrenError) {
     let isPrintable = text.utf8.count <= 1024 && text.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7f }
     guard isPrintable, let location = Self.parse(text) else {
@@ -17,7 +17,7 @@ package enum RepositoryLocation: Hashable, Sendable {
     self = location
   }
 
-  /// Users and hosts become arguments of ssh, so they have no spaces or quotes, and no dash at the start.
+  /// Users and hosts become arguments of ssh, so they may contain no spaces or quotes, and may not begin with a dash.
   private static func parse(_ text: String) -> Self? {
     if text.hasPrefix("/") { return text.isCleanAbsolutePath && text.normalisedPath != "/" ? .directory(text) : nil }
     let url = #/sftp://(?:(\w[\w.-]*)@)?(\w[\w.-]*|\[[0-9A-Fa-f:]+\])(?::([0-9]+))?/[^?#]+/#

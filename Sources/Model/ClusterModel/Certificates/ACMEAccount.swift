@@ -1,11 +1,11 @@
-/// The cluster's key at ACME servers. There is at most one.
+/// The cluster's account at ACME servers. A cluster has at most one.
 package struct ACMEAccount: Hashable, Sendable, Identifiable {
   /// An order that still counts towards a server's rate limits.
   package struct Order: Hashable, Sendable {
     package var names: [String]
     package var server: String
     package var startedAt: Timestamp
-    /// Of the certificate. Nil if the order failed, or its result is unknown.
+    /// The lifetime of the issued certificate. Nil if the order failed, or if its result is unknown.
     package var lifetime: Duration?
 
     package init(names: [String], server: String, startedAt: Timestamp) {
@@ -19,9 +19,9 @@ package struct ACMEAccount: Hashable, Sendable, Identifiable {
   package var meta = Meta()
   package var email = ""
   package var sealedKey: [UInt8] = []
-  /// Of the public key (RFC 7638).
+  /// The thumbprint of the public key (RFC 7638).
   package var thumbprint = ""
-  /// Kept here, so that deleting a certificate does not reset its limits.
+  /// Recent orders. They are kept with the account, so that deleting a certificate does not reset its rate limits.
   package var orders: [Order] = []
   package var unknown = UnknownFields()
 

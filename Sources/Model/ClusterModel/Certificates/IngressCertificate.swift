@@ -1,11 +1,11 @@
 /// A certificate for the ingress's proxies, and the state of its orders.
 package struct IngressCertificate: Hashable, Sendable, Identifiable {
   package enum Source: UInt8, Sendable, CaseIterable {
-    /// Ordered for as long as a service publishes its name.
+    /// Ordered automatically for as long as a service publishes the name.
     case automatic = 1
-    /// By `certificate add`: ordered until it is deleted.
+    /// Created by `certificate add`, and renewed until it is deleted.
     case added
-    /// Never ordered.
+    /// Supplied by the user, and never ordered or renewed.
     case imported
   }
 
@@ -16,13 +16,13 @@ package struct IngressCertificate: Hashable, Sendable, Identifiable {
   package var source: Source
   /// Nil for the HTTP challenge.
   package var dns: DNSChallenge?
-  /// It is served until an order replaces it.
+  /// The current certificate, which is served until a new order replaces it.
   package var issued: IssuedCertificate?
   /// Nil if the last order succeeded.
   package var failure: OrderFailure?
-  /// Stored before an order starts, and cleared with its result.
+  /// Set before an order starts, and cleared when its result is stored.
   package var isOrdering = false
-  /// A user asked for an order now.
+  /// A user has asked for an immediate order.
   package var isRequested = false
   package var unknown = UnknownFields()
 

@@ -1,19 +1,19 @@
-/// A certificate chain, its sealed key, and what its first certificate says.
+/// A certificate chain, its sealed key, and the fields of its leaf certificate.
 package struct IssuedCertificate: Hashable, Sendable {
-  /// PEM, the server's certificate first.
+  /// The chain in PEM, with the leaf certificate first.
   package var chain = ""
   package var sealedKey: [UInt8] = []
   package var names: [String] = []
   package var notBefore = Timestamp.epoch
   package var notAfter = Timestamp.epoch
   package var issuer = ""
-  /// Hexadecimal.
+  /// The serial number in hexadecimal.
   package var serial = ""
-  /// The ACME directory that it came from; empty if it was imported.
+  /// The ACME directory that issued the certificate. Empty if it was imported.
   package var server = ""
-  /// By the leader's clock.
+  /// When the certificate was stored, by the leader's clock.
   package var storedAt = Timestamp.epoch
-  /// When its server wants it renewed (RFC 9773); nil if it does not say.
+  /// The renewal time that the ACME server suggests (RFC 9773). Nil if the server suggests none.
   package var renewAt: Timestamp?
 
   package init() {}

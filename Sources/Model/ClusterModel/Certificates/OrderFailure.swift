@@ -1,15 +1,16 @@
-/// The orders of a certificate that have failed in a row.
+/// The consecutive failed orders of a certificate.
 package struct OrderFailure: Hashable, Sendable {
-  /// Of the last one, such as `dns`. It is text, so that a version can store causes that it does not know.
+  /// The cause of the last failure, such as `dns`. A string, so that an older version can store newer causes.
   package var cause = ""
-  /// What lego said, without credentials.
+  /// lego's error output, with credentials removed.
   package var detail = ""
   package var count = 0
   package var since: Timestamp
   package var lastAt = Timestamp.epoch
-  /// A digest of the settings and the secret's version that the last one used. Others end the backoff.
+  /// A digest of the settings and the secret's version that the last order used. The backoff ends when they change.
   package var inputs = ""
-  /// Where its names pointed before the order; empty for nowhere, and nil if that is not known.
+  /// The addresses that the certificate's names resolved to before the order. Empty if they resolved to nothing, and
+  /// nil if the lookup failed.
   package var addresses: String?
 
   package init(since: Timestamp) { self.since = since }

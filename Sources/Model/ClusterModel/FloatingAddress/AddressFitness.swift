@@ -1,15 +1,17 @@
-/// Decides whether a node is a good place for the ingress's clients (docs/design/network.md). Pure.
+/// Decides whether a node is fit to hold the floating address and serve the ingress's clients. It has no I/O and no
+/// clock. See docs/design/network.md.
 ///
-/// An unfit node does not drop the floating address. It lowers its VRRP priority, so it loses the address only to a
-/// node that is fit.
+/// A node becomes unfit when, for `settlingTime`, it has lost a service and most of its peers. Without a session to a
+/// manager, at least two peers must be silent. An unfit node does not drop the address. It lowers its VRRP priority, so
+/// it loses the address only to a node that is fit.
 package struct AddressFitness: Sendable {
-  /// What a node knows without any manager.
+  /// The node's connectivity, which it can observe without any manager.
   package struct Reach: Equatable, Sendable {
     package var hasSession: Bool
-    /// The other nodes that run tasks which it may have to reach.
+    /// The number of other nodes that run tasks which this node may have to reach.
     package var peers: Int
     package var silentPeers: Int
-    /// Those that have a task which serves, as far as it was told, but none that it can use.
+    /// The number of services that have a serving task according to the managers, but none that this node can use.
     package var lostServices: Int
 
     package init(hasSession: Bool = true, peers: Int = 0, silentPeers: Int = 0, lostServices: Int = 0) {
@@ -20,11 +22,12 @@ package struct AddressFitness: Sendable {
     }
   }
 
-  /// A verdict counts for so long. A daemon that restarts renews it in time; one that is stopped or hung does not.
+  /// How long a verdict of "fit" stays valid. A restarting daemon renews it in time; a stopped or hung one does not.
   package static let lifetime = Duration.seconds(15)
-  /// The mesh may find a relay within this time.
+  /// How long a node must be impaired before it is unfit. The mesh may find a relay within this time.
   package static let settlingTime = Duration.seconds(6)
-  /// Added to a node's rank. A fit node beats an unfit holder, and a holder beats a node that is as fit as it is.
+  /// The weights are added to a node's rank to give its VRRP priority. A fit node beats an unfit holder, and the holder
+  /// beats any node that is equally fit.
   package static let fitWeight = 100
   package static let holderWeight = 50
   package static let highestRank = 45
@@ -35,13 +38,13 @@ package struct AddressFitness: Sendable {
 
   package init() {}
 
-  /// The rest of the cluster may be carrying on without this node. With one peer there is no majority that could.
+  /// Whether the rest of the cluster may be carrying on without this node. A single peer is no majority that could.
   package var isCutOff: Bool { !reach.hasSession && reach.silentPeers >= 2 && isInMinority }
 
-  /// Whether it gives way to another holder that it does not hear, but that answers ARP.
+  /// Whether the node gives up the address to a second holder whose VRRP it does not hear, but which answers ARP.
   package var yieldsToOtherHolder: Bool { !isFit || isCutOff }
 
-  /// Without this test, the death of one node would make all others unfit, one after the other.
+  /// Whether most peers are silent. Without this test, one node's death would make all others unfit, one after another.
   private var isInMinority: Bool { reach.silentPeers * 2 > reach.peers }
 
   package mutating func observe(_ reach: Reach, at now: Duration) {

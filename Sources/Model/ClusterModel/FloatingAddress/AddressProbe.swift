@@ -1,12 +1,12 @@
-/// What a node finds out about an address that is to become the floating address.
+/// The result of a node's probe of an address that is about to become the floating address.
 package struct AddressProbe: Hashable, Sendable {
-  /// The node's LAN that contains it.
+  /// The node's LAN that contains the address. Nil if none does.
   package var subnet: IPv4Subnet?
-  /// The MAC address that answers ARP for it; empty when none does.
+  /// The MAC address that answers ARP requests for the address. Empty if none does.
   package var answeredBy = ""
-  /// It is one of the node's own addresses.
+  /// The address is one of the node's own.
   package var isLocal = false
-  /// The node still holds it as this cluster's floating address.
+  /// The node still holds the address as this cluster's floating address.
   package var isHeld = false
   package var hasKeepalived = false
 

@@ -1,4 +1,4 @@
-/// An address on a LAN that one node with a ready ingress proxy holds at a time.
+/// A virtual IP address on a LAN. At any time, one node with a ready ingress proxy holds it.
 package struct FloatingAddress: Hashable, Sendable {
   package var ip: IPv4Address
   /// The LAN, as the nodes reported it when the address was set.

@@ -2,9 +2,9 @@
 package struct HTTPSName: Hashable, Sendable, CustomStringConvertible {
   package static let mostPerService = 100
 
-  /// As `HostName.normalized` returns it.
+  /// The host name, in the form that `HostName.normalized` returns.
   package var host: String
-  /// Where the container serves plain HTTP; 0 for the port that is evident.
+  /// The port on which the container serves plain HTTP. 0 means that the ingress infers the port.
   package var port: UInt16
 
   package init(host: String, port: UInt16 = 0) {
@@ -28,18 +28,19 @@ package struct HTTPSName: Hashable, Sendable, CustomStringConvertible {
 
   package var description: String { port == 0 ? host : "\(host):\(port)" }
 
-  /// The rule of its Traefik router.
+  /// The rule of the name's Traefik router.
   package var rule: String {
     guard HostName.isWildcard(host) else { return "Host(`\(host)`)" }
     return "HostRegexp(`^[^.]+\(host.dropFirst().replacing(".", with: "[.]"))$`)"
   }
 
-  /// Below the priorities of labels, which may take a path of the host. A wildcard comes last.
+  /// The router's priority. It is below that of routers from labels, so that those can take over a path of the host. A
+  /// wildcard has the lowest priority.
   package var priority: Int { HostName.isWildcard(host) ? -2 : -1 }
 }
 
 extension ServiceSpec {
-  /// Its `https` and its `http`.
+  /// All host names of the service: `https` followed by `http`.
   package var publishedNames: [HTTPSName] { https + http }
 
   func validateHTTPS() throws(WarrenError) {

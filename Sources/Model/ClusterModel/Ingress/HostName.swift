@@ -1,7 +1,7 @@
 /// DNS names for routes and certificates.
 package enum HostName {
-  /// The name in lower case and without a final dot. It has only letters, digits, hyphens and dots, after an
-  /// optional `*.`, so it is safe in a Traefik rule and as a program's argument.
+  /// Returns the name in lower case and without a final dot. The result has only letters, digits, hyphens and dots,
+  /// after an optional `*.`, so it is safe in a Traefik rule and as a program's argument.
   /// - Throws: `invalidArgument`.
   package static func normalized(_ text: String) throws(WarrenError) -> String {
     let what = "host name \(text.quoted) is not valid"
@@ -25,12 +25,13 @@ package enum HostName {
 
   package static func isWildcard(_ name: String) -> Bool { name.hasPrefix("*.") }
 
-  /// No public authority issues for these: RFC 6761, RFC 6762 with its appendix G, RFC 8375, and ICANN's `internal`.
+  /// The domains for which no public certificate authority issues: RFC 6761, RFC 6762 with its appendix G, RFC 8375,
+  /// and ICANN's `internal`.
   package static let privateDomains = [
     "corp", "home", "home.arpa", "internal", "intranet", "lan", "local", "localdomain", "localhost", "private",
   ]
 
-  /// - Parameter name: normalized.
+  /// - Parameter name: a name that `normalized` has returned.
   package static func isPrivate(_ name: String) -> Bool {
     !name.contains(".") || privateDomains.contains { name.hasSuffix(".\($0)") }
   }

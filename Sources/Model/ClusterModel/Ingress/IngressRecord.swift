@@ -1,11 +1,12 @@
-/// One entry of what a node needs for its ingress proxy. Nodes without a proxy get none.
+/// One item of the state that a node needs for its ingress proxy. Nodes without a proxy get none.
 package enum IngressRecord: Hashable, Sendable, Identifiable {
   case route(IngressRoute)
   case certificate(ProxyCertificate)
   /// The thumbprint of the ACME account's key (RFC 7638), with which the node answers challenges.
   case account(thumbprint: String)
   case address(AddressPlan)
-  /// Other nodes may run the proxy too, so a load balancer has a choice.
+  /// Present if other nodes may run the proxy too. A load balancer then has a choice, so the proxy's health URL also
+  /// reports the node's fitness.
   case peers
 
   package var id: String {
@@ -24,14 +25,14 @@ package struct IngressRoute: Hashable, Sendable, Identifiable {
   package var id: ServiceID
   package var name: String
   package var virtualIP: IPv4Address
-  /// Port 0 means that the port is not known, and the proxy answers 503.
+  /// The names served over HTTPS. Port 0 means that the container's port is unknown, and the proxy answers 503.
   package var hosts: [HTTPSName] = []
-  /// Served on port 80.
+  /// The names served on port 80.
   package var plainHosts: [HTTPSName] = []
   package var usesGRPC = false
-  /// Port 80 serves the requests that a trusted proxy has received over HTTPS.
+  /// A trusted proxy is in front of the ingress, so port 80 also serves the requests that it received over HTTPS.
   package var isBehindProxy = false
-  /// Its Traefik labels, adapted to the ingress.
+  /// The service's Traefik labels, adapted to the ingress.
   package var labels: [String: String] = [:]
 
   package init(id: ServiceID, name: String, virtualIP: IPv4Address) {

@@ -8,10 +8,12 @@ package struct IngressSettings: Hashable, Sendable {
   package var acmeServer = defaultACMEServer
   /// The root certificates of a private ACME server, as PEM; empty for the system's.
   package var acmeCA = ""
-  /// The proxy's image and constraints at the last `enable`. Its service may have been updated since.
+  /// The proxy's image and constraints as of the last `ingress enable`. The proxy's service may have been updated
+  /// since.
   package var image = IngressProxy.defaultImage
   package var constraints: [String] = []
-  /// Networks whose requests may set a client's address and scheme. The proxy's arguments hold them.
+  /// The networks whose requests may set the client's address and scheme in forwarded headers. They are passed to the
+  /// proxy in its arguments.
   package var trustedProxies: [String] = []
   package var address: FloatingAddress?
   package var unknown = UnknownFields()

@@ -1,12 +1,13 @@
-/// Signs the ingress's certificates for private names. It has nothing to do with the authority of the nodes.
+/// The certificate authority that signs the ingress's certificates for private names. It is separate from the authority
+/// that signs the nodes' certificates.
 package struct PrivateAuthority: Hashable, Sendable {
-  /// In place of an ACME server's URL.
+  /// The value that stands for this authority where an ACME server's URL is expected.
   package static let server = "cluster"
 
-  /// PEM.
+  /// The root certificate in PEM.
   package var certificate: String
   package var sealedKey: [UInt8]
-  /// The names without a domain that the certificate permits.
+  /// The names without a domain that the root certificate permits.
   package var singleLabels: [String]
 
   package init(certificate: String, sealedKey: [UInt8], singleLabels: [String]) {

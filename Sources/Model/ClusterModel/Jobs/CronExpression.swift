@@ -6,7 +6,7 @@ package struct CronExpression: Equatable, Sendable {
   private let months: Set<Int>
   /// Sunday is 0.
   private let weekdays: Set<Int>
-  /// As in cron, one of the two day fields is enough when neither begins with `*`.
+  /// As in cron, a date has to match only one of the two day fields if neither begins with `*`.
   private let takesEitherDay: Bool
 
   private static let shorthands = [
@@ -15,7 +15,7 @@ package struct CronExpression: Equatable, Sendable {
   ]
   private static let longestMonths = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
 
-  /// - Throws: `invalidArgument`, also for a date that never comes.
+  /// - Throws: `invalidArgument`, also for a date that never occurs, such as 30 February.
   package init(_ text: String) throws(WarrenError) {
     let what = "schedule \(text.quoted) is not valid"
     if text.utf8.count > 512 { throw .invalid(what, "it is longer than 512 bytes", "use ranges and steps") }
@@ -48,7 +48,7 @@ package struct CronExpression: Equatable, Sendable {
 private struct Field {
   let name: String
   let range: ClosedRange<Int>
-  /// Of its values, from the lowest.
+  /// The names of the field's values, starting with the lowest.
   var names: [Substring] = []
 
   static let minute = Field(name: "minute", range: 0...59)
@@ -69,7 +69,7 @@ private struct Field {
           what, "\(String(item).quoted) is no \(name)",
           "use \(range.lowerBound) to \(range.upperBound), *, a list, or a range that begins with its lower end")
       }
-      // `*/90` would not mean every 90 minutes.
+      // A step beyond the field's range is refused, because `*/90` would not mean every 90 minutes.
       guard let step = parts.count == 2 ? Int(parts[1]) : 1, (1...range.count).contains(step) else {
         throw .invalid(what, "the step of \(String(item).quoted) does not fit the \(name)", "use 1 to \(range.count)")
       }

@@ -4,14 +4,14 @@ package struct JobSchedule: Hashable, Sendable {
   package var expression: String
   /// An IANA name; empty means UTC.
   package var timeZone = ""
-  /// Of each run, from the start of its process; zero means none.
+  /// The time limit of each run, counted from the start of its process. Zero means no limit.
   package var timeout = Duration.zero
 
   package init(_ expression: String) { self.expression = expression }
 }
 
 extension ServiceSpec {
-  /// The managers check the time zone, because theirs is the database that counts.
+  /// Does not check the time zone. The managers do that, because their time zone database is the one that is used.
   func validateSchedule() throws(WarrenError) {
     guard let schedule else { return }
     _ = try CronExpression(schedule.expression)

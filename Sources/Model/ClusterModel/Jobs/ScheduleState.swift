@@ -1,13 +1,14 @@
-/// How far a job is in its schedule. It is stored in one transaction with each run, so no leader repeats a time.
+/// A job's position in its schedule. It is stored in the same transaction as each run, so that no leader runs a
+/// scheduled time twice.
 package struct ScheduleState: Hashable, Sendable {
   /// Nil while the job is stopped.
   package var nextRunAt: Timestamp?
-  /// The expression and time zone that `nextRunAt` is from.
+  /// The expression and time zone from which `nextRunAt` was computed.
   package var basis = ""
-  /// When the schedule took effect. No earlier time is run, whatever a clock says after a boot.
+  /// When the schedule took effect. No earlier time is run, even if a clock is wrong after a boot.
   package var since = Timestamp.epoch
-  /// Sorted and disjoint. They contain every time that has been run. The latest time alone would not do: after a clock
-  /// was years ahead, the job would wait for years.
+  /// Sorted, disjoint ranges that contain every scheduled time which has been run. Keeping only the latest time would
+  /// not do: after a clock had been years ahead, the job would wait for years.
   package var used: [ClosedRange<Timestamp>] = []
 
   package init() {}

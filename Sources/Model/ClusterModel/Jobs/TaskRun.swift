@@ -1,16 +1,16 @@
-/// Marks a task that runs once, fills no slot and gets none of its service's traffic. Its `slot` only says whose data
-/// it has.
+/// Marks a task as a run: it starts at most once, fills no slot, and gets none of its service's traffic. Its `slot`
+/// says only which slot's data it mounts.
 package struct TaskRun: Hashable, Sendable {
-  /// A run of a scheduled job. Otherwise it is a one-off command.
+  /// Whether this is a run of a scheduled job. Otherwise it is a one-off command.
   package var isJob = false
-  /// Nil if it was started by hand.
+  /// The scheduled time that the run belongs to. Nil if it was started manually.
   package var scheduledAt: Timestamp?
-  /// Its process waits for a client, and is stopped when that is gone.
+  /// The process starts only once a client has attached, and is stopped when that client disconnects.
   package var isAttached = false
   package var isRemovedAfterwards = false
-  /// Zero means none.
+  /// The run's time limit. Zero means no limit.
   package var timeout = Duration.zero
-  /// Where it goes unless its data is elsewhere.
+  /// The node on which the run is placed, unless its data is elsewhere.
   package var preferredNode: NodeID?
 
   package init() {}
@@ -19,14 +19,14 @@ package struct TaskRun: Hashable, Sendable {
 extension ClusterTask {
   package var isOneOff: Bool { run?.isJob == false }
 
-  /// The level that a node needs to store or to run it.
+  /// The level that a node needs to store or to run this task.
   package var requiredFeatureLevel: FeatureLevel { run == nil ? spec.requiredFeatureLevel : .commands }
 
-  /// Whose its anonymous volumes are. As under Compose a one-off command has its own, so that a second server never
-  /// opens the files of the first.
+  /// The name that owns the task's anonymous volumes. As in Compose, a one-off command has its own volumes, so that a
+  /// second database server never opens the files of the first.
   package var volumeOwnerName: String { isOneOff ? displayName : serviceName }
 
-  /// A pending run of the service's template.
+  /// Creates a pending run from the service's template.
   package init(id: TaskID, _ run: TaskRun, of service: ClusterService, at now: Timestamp) {
     self.init(
       id: id, serviceID: service.id, serviceName: service.spec.name, slot: service.spec.mode == .global ? 0 : 1,
@@ -46,7 +46,7 @@ extension ClusterTask {
     if run.isJob {
       self.run?.timeout = service.spec.schedule?.timeout ?? .zero
     } else {
-      // The node of its data need not have room for the service twice.
+      // A one-off command reserves nothing, because the node with its data may not have room for the service twice.
       spec.reservations = Resources()
       spec.container.options.postStart = []
       spec.container.options.preStop = []

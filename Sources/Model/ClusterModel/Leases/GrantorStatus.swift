@@ -1,11 +1,11 @@
-/// What a grantor knows about the lease of one standby group, by its own monotonic clock.
+/// A grantor's view of the lease of one standby group, timed by the grantor's own monotonic clock.
 package struct GrantorStatus: Hashable, Sendable {
-  /// Until its last grant has certainly run out.
+  /// The time until the grantor's last grant has certainly expired.
   package var remaining: Duration
-  /// Since the primary last asked; since the grantor started, if it has not.
+  /// The time since the primary last asked for the lease, or since the grantor started if it never has.
   package var silence: Duration
   package var hasHeardPrimary: Bool
-  /// The promotion for which it has stopped granting. That is on disk, so it holds after a restart.
+  /// The promotion for which the grantor has stopped granting. Set only once that is on disk, and survives a restart.
   package var revokedFor: OperationID?
 
   package init(remaining: Duration, silence: Duration, hasHeardPrimary: Bool, revokedFor: OperationID?) {

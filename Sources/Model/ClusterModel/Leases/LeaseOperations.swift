@@ -1,4 +1,4 @@
-/// What the leader asks the grantor on a standby's node.
+/// The call that the leader makes to the lease grantor on a standby's node.
 package protocol LeaseOperations: Sendable {
   func grantorStatus(ofGroup group: String) async throws -> GrantorStatus
 }

@@ -1,6 +1,6 @@
 extension ClusterNetwork {
-  /// The address of published ports that name none. It is Docker's driver option, kept as a label for the stacks that
-  /// join the network later.
+  /// The label with the default host address of published ports. It is the name of Docker's driver option, and is
+  /// stored as a label so that it also applies to stacks that join the network later.
   package static let hostAddressLabel = "com.docker.network.bridge.host_binding_ipv4"
 }
 

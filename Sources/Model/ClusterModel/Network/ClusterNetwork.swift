@@ -1,17 +1,17 @@
-/// A set of services that may reach and resolve each other. It is not a subnet: a task has one address, in however many
-/// networks it is.
+/// A set of services that may reach and resolve each other. It is not a subnet: a task has one address, however many
+/// networks it is in.
 package struct ClusterNetwork: Hashable, Sendable, Identifiable {
-  /// Holds every service that names no network. It is not stored.
+  /// The network of every service that names none. It is not stored.
   package static let `default` = ClusterNetwork(id: "default", name: "default")
 
   package var id: Identifier<ClusterNetwork>
   package var meta = Meta()
-  /// Unique without regard to case.
+  /// Unique in the cluster, ignoring case.
   package var name: String
   package var labels: [String: String] = [:]
-  /// A task that is in internal networks only reaches nothing outside the cluster.
+  /// A task whose networks are all internal cannot reach anything outside the cluster.
   package var isInternal = false
-  /// Grows whenever a service joins, which makes a concurrent deletion start over.
+  /// Incremented whenever a service joins, so that a concurrent deletion conflicts and is retried.
   package var bindings: UInt64 = 0
   package var unknown = UnknownFields()
 
@@ -37,7 +37,7 @@ package struct NetworkAttachment: Hashable, Sendable, Codable {
 }
 
 extension TaskSpec {
-  /// The networks that its tasks are in, by lower-case name, each with all aliases that hold there.
+  /// The networks that the tasks are in, with lower-case names, and each with all aliases that apply there.
   package var memberships: [NetworkAttachment] {
     if network == .none { return [] }
     return (networks.isEmpty ? [NetworkAttachment(name: ClusterNetwork.default.name)] : networks).map {
@@ -45,11 +45,11 @@ extension TaskSpec {
     }
   }
 
-  /// Whether it would lose a setting on a node's bridge.
+  /// Whether the template has settings that work only in the cluster network, and not on a node's local bridge.
   package var needsClusterNetwork: Bool {
     !networks.isEmpty || !networkAliases.isEmpty || ports.contains(where: \.isMesh)
   }
 
-  /// The addresses that its task has beside the one from the cluster's range, in the order of its networks.
+  /// The fixed addresses that the task has in addition to its cluster address, in the order of its networks.
   package var fixedAddresses: [IPv4Address] { networks.compactMap(\.address) }
 }

@@ -1,7 +1,8 @@
-/// The addresses of a cluster's network. Seven eighths are /24 blocks for nodes and their tasks, one sixteenth is
-/// virtual IPs, and one sixteenth is the relays' lanes.
+/// The address range of the cluster network. Seven eighths are /24 blocks for nodes and their tasks, one sixteenth is
+/// virtual IPs, and one sixteenth is lanes. A lane is the subnet through which one relay forwards mesh traffic.
 package struct ClusterRange: Hashable, Sendable, CustomStringConvertible {
-  /// Tried in this order. The last is reserved for benchmarks (RFC 2544), so few sites use it.
+  /// The default ranges, in the order in which they are tried. The last is reserved for benchmarks (RFC 2544), so few
+  /// sites use it.
   package static let defaults = ["10.72.0.0/13", "10.200.0.0/13", "10.168.0.0/13", "198.18.0.0/15"].compactMap {
     try? ClusterRange($0)
   }
@@ -9,7 +10,7 @@ package struct ClusterRange: Hashable, Sendable, CustomStringConvertible {
 
   package let subnet: IPv4Subnet
 
-  /// - Throws: `invalidArgument` for text that is no subnet, or one that tasks cannot use.
+  /// - Throws: `invalidArgument` if the text is not a subnet, or is one that tasks cannot use.
   package init(_ text: String) throws(WarrenError) {
     let what = "cluster range \(text.quoted) is not valid"
     guard let subnet = try? IPv4Subnet(text), (8...20).contains(subnet.prefixLength) else {
@@ -26,7 +27,8 @@ package struct ClusterRange: Hashable, Sendable, CustomStringConvertible {
 
   package var description: String { subnet.description }
 
-  /// Block 0 is left out: its place in a lane would be the lane's network address.
+  /// The blocks that nodes can get. Block 0 is left out, because its address in a lane would be the lane's network
+  /// address.
   package var blocks: [IPv4Subnet] {
     (1..<subnet.count / 256 / 8 * 7).map { IPv4Subnet(address: subnet[$0 * 256], prefixLength: 24) }
   }
@@ -38,12 +40,12 @@ package struct ClusterRange: Hashable, Sendable, CustomStringConvertible {
     IPv4Subnet(address: lanes[(number - 1) * lanes.count / 16], prefixLength: lanes.prefixLength + 4)
   }
 
-  /// The address that the node with this first block has in a relay's lane.
+  /// A node's address in a relay's lane, which follows from the node's first block.
   package func address(of block: IPv4Subnet, inLane number: Int) -> IPv4Address {
     lane(number)[Int(block.network.rawValue &- subnet.network.rawValue) / 256]
   }
 
-  /// The parts that these nodes have been given: their blocks, and the lanes of the relays among them.
+  /// The subnets that these nodes have been given: their blocks, and the lanes of the relays among them.
   package func subnets(of peers: some Sequence<MeshPeer>) -> Set<IPv4Subnet> {
     Set(peers.flatMap { peer in peer.blocks + (peer.relayLane.map { [lane($0)] } ?? []) })
   }

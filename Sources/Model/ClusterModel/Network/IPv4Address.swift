@@ -4,7 +4,7 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
 
   package init(rawValue: UInt32) { self.rawValue = rawValue }
 
-  /// Nil for anything but `a.b.c.d`.
+  /// Parses `a.b.c.d`, and returns nil for any other text.
   package init?(_ text: some StringProtocol) {
     let parts = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     let bytes = parts.compactMap { UInt8(String(decoding: $0, as: UTF8.self)) }
@@ -12,7 +12,7 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
     self.init(bytes: bytes)
   }
 
-  /// - Parameter bytes: four, in network order.
+  /// - Parameter bytes: four bytes in network order.
   package init(bytes: some Sequence<UInt8>) { rawValue = bytes.reduce(0) { $0 << 8 | UInt32($1) } }
 
   /// In network order.

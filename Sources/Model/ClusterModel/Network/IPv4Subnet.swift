@@ -16,7 +16,7 @@ package struct IPv4Subnet: Hashable, Sendable, CustomStringConvertible {
     self.init(address: address, prefixLength: length)
   }
 
-  /// The subnet of this size that the address is in.
+  /// The subnet with this prefix length that contains the address.
   package init(address: IPv4Address, prefixLength: Int) {
     self.prefixLength = prefixLength
     network = IPv4Address(rawValue: prefixLength == 0 ? 0 : address.rawValue & (~0 << UInt32(32 - prefixLength)))

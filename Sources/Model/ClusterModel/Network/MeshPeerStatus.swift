@@ -2,7 +2,7 @@
 package struct MeshPeerStatus: Hashable, Sendable {
   package enum Path: UInt8, Sendable, CaseIterable {
     case direct = 1, relayed, unreachable
-    /// The two have nothing to exchange, so the path is not probed.
+    /// The two nodes have no traffic to exchange, so the path is not probed.
     case idle
   }
 

@@ -2,7 +2,7 @@
 package enum NetworkRecord: Hashable, Sendable, Identifiable {
   case range(ClusterRange)
   case peer(MeshPeer)
-  /// By lower-case name.
+  /// The lower-case name of a network that is internal.
   case internalNetwork(String)
   case service(ServiceRecord)
   case endpoint(TaskEndpoint)
@@ -17,7 +17,7 @@ package enum NetworkRecord: Hashable, Sendable, Identifiable {
     }
   }
 
-  /// Whether a node with tasks in these networks needs it.
+  /// Whether a node with tasks in these networks needs the record.
   package func isVisible(in networks: Set<String>) -> Bool {
     switch self {
     case .range, .peer: true
@@ -33,13 +33,13 @@ package struct MeshPeer: Hashable, Sendable, Identifiable {
   package var id: NodeID
   package var publicKey: [UInt8]
   package var port: UInt16
-  /// Its IP addresses, and the host that it advertises as a manager.
+  /// The node's IP addresses, preceded by the host that it advertises if it is a manager.
   package var hosts: [String]
   package var firstBlock: IPv4Subnet
   package var blocks: [IPv4Subnet]
   package var relayLane: Int?
 
-  /// Nil without a block.
+  /// Returns nil if `blocks` is empty.
   package init?(id: NodeID, publicKey: [UInt8], port: UInt16, hosts: [String], blocks: [IPv4Subnet], relayLane: Int?) {
     guard let first = blocks.first else { return nil }
     (self.id, self.publicKey, self.port, self.hosts) = (id, publicKey, port, hosts)
@@ -66,7 +66,7 @@ package struct ServiceRecord: Hashable, Sendable, Identifiable {
   package var name: String
   package var virtualIP: IPv4Address
   package var networks: [NetworkAttachment]
-  /// Its names resolve to its ready tasks.
+  /// The service's names resolve to its ready tasks, and not to its virtual IP.
   package var isRoundRobin = false
 
   package init(id: ServiceID, name: String, virtualIP: IPv4Address, networks: [NetworkAttachment]) {
@@ -77,7 +77,7 @@ package struct ServiceRecord: Hashable, Sendable, Identifiable {
     guard let address = service.virtualIP else { return nil }
     self.init(id: service.id, name: service.spec.name, virtualIP: address, networks: service.spec.task.memberships)
     isRoundRobin = service.spec.task.isRoundRobin
-    // Another service may have been given them already.
+    // The fixed addresses of a service that is being deleted may already have been given to another service.
     for index in networks.indices where service.deleting { networks[index].address = nil }
   }
 }
@@ -86,7 +86,7 @@ package struct ServiceRecord: Hashable, Sendable, Identifiable {
 package struct TaskEndpoint: Hashable, Sendable, Identifiable {
   package enum State: UInt8, Sendable {
     case notReady = 1, serving, stopping
-    /// Its container is from before the cluster network. The next one will have the address.
+    /// The container was started before the cluster network was on. The task's next container will have the address.
     case onBridge
   }
 
@@ -98,16 +98,18 @@ package struct TaskEndpoint: Hashable, Sendable, Identifiable {
   package var hostname = ""
   package var networks: [String] = []
   package var meshPorts: [PublishedPort] = []
-  /// It asks servers of its own for names outside the cluster.
+  /// The task has its own DNS servers for names outside the cluster.
   package var hasOwnDNS = false
-  /// As the managers last heard.
+  /// The task's state as last reported to the managers.
   package var state = State.notReady
-  /// Its own names resolve to itself, and its service's name leads to it while no task is ready.
+  /// The task belongs to a stack. Its own names then resolve to its own address, and its service's name leads to it
+  /// while no task is ready.
   package var isInStack = false
-  /// As the managers last heard. Like `isStandby` it is set in a stack only, which spares other tasks the updates.
+  /// Whether the task was running at its last report. Like `isStandby`, it is set only for a task of a stack, so that
+  /// other tasks cause no updates when it changes.
   package var isRunning = false
   package var isStandby = false
-  /// The first of its fixed addresses, which its container sees as its own.
+  /// The task's first fixed address, which its container sees as its own.
   package var fixedAddress: IPv4Address?
 
   package init(id: TaskID, service: ServiceID, node: NodeID, address: IPv4Address) {
@@ -127,7 +129,8 @@ package struct TaskEndpoint: Hashable, Sendable, Identifiable {
     isStandby = isInStack && task.isStandby
     fixedAddress = task.spec.fixedAddresses.first
     guard task.run != nil else { return }
-    // As a service of its own it is behind no name and no virtual IP, also on nodes that know nothing of runs.
+    // A run gets a service id of its own, which keeps it out of its service's DNS name and virtual IP, even on older
+    // nodes that do not know runs.
     service = ServiceID(task.id.rawValue)
     if !task.spec.container.hostname.isEmpty { hostname = task.id.rawValue }
   }

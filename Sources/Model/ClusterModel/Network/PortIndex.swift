@@ -11,7 +11,7 @@ package struct PortIndex: Sendable {
     if port.hostPort != 0 { ports[port.hostPort, default: []].append(port) }
   }
 
-  /// The first port that cannot be published on one node with this one.
+  /// The first port in the index that cannot be published on the same node as `port`.
   package func conflict(with port: PublishedPort) -> PublishedPort? {
     ports[port.hostPort]?.first(where: port.conflicts)
   }

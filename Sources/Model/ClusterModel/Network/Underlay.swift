@@ -1,18 +1,19 @@
-/// How a node is attached to the networks around it, as it reports.
+/// A node's report on the physical networks that the mesh runs over.
 package struct Underlay: Hashable, Sendable {
   package static let defaultPort: UInt16 = 51820
   package static let maximumAddresses = 16
   package static let maximumRoutes = 64
   package static let maximumRemoteHosts = 32
 
-  /// WireGuard's: 32 bytes.
+  /// The node's WireGuard public key, 32 bytes.
   package var publicKey: [UInt8]
   package var port: UInt16
-  /// IPv4 and IPv6 addresses of its interfaces.
+  /// The IPv4 and IPv6 addresses of the node's interfaces.
   package var addresses: [String] = []
-  /// The cluster's range avoids them.
+  /// The subnets that the node has routes to. The cluster's range is chosen to avoid them.
   package var routes: [IPv4Subnet] = []
-  /// DNS servers and connected peers behind the default gateway. The cluster does not hand out their addresses.
+  /// The DNS servers and connected peers that the node reaches through its default gateway. The cluster avoids handing
+  /// out their addresses.
   package var remoteHosts: [IPv4Address] = []
   /// Set when a firewall admits containers on the bridge but would drop those of the cluster network.
   package var firewallProblem = ""
@@ -28,7 +29,7 @@ extension ClusterNode {
   /// The label that makes a worker a relay (`true`), or keeps a manager from being one (`false`).
   package static let relayLabel = "mesh.relay"
 
-  /// Why it cannot be given a block of this range; nil when it can.
+  /// Why the node cannot be given a block of this range, or nil if it can.
   package func obstacle(to range: ClusterRange) -> String? {
     guard description.featureLevel >= .networks, let underlay = description.underlay else {
       return "its version of Warren has no cluster network; upgrade it"

@@ -1,20 +1,20 @@
 extension ClusterOperation {
-  /// What an operation does, and how far it is.
+  /// The work that an operation does, with its parameters and its current stage.
   package enum Work: Hashable, Sendable {
-    /// Without a node, the leader chooses one.
+    /// If `to` is nil, the leader chooses the node.
     case moveVolume(to: NodeID?, Step = .waiting)
     case drainNode(grace: Duration, Step = .waiting)
-    /// Keeps the volume's users stopped while clients read it.
+    /// Keeps the volume's services stopped while clients read the volume.
     case exportVolume(Step = .waiting)
-    /// Without a disposal, the stack's volumes stay.
+    /// If `volumes` is nil, the stack's volumes are kept.
     case deleteStack(services: [ServiceID], volumes: ClusterVolume.Disposal?, StackStage = .waiting)
     /// The resources are networks, secrets and configs.
     case pruneStack(services: [ServiceID], resources: [ObjectName], StackStage = .waiting)
     case restoreBackup(RestoreRequest, RestoredPaths = RestoredPaths(), Step = .waiting)
     case failOver(FailoverRequest, Step = .waiting)
-    /// The archive and its options stay with the client's call, so the next leader can only undo it.
+    /// Only the client's call has the archive and its options, so a new leader can undo an import but not finish it.
     case importVolume(Step = .waiting)
-    /// The transaction that starts it removes the record, so it only cleans up.
+    /// The transaction that starts the operation has already removed the record, so only the cleanup remains.
     case deleteVolume
     case undeleteVolume(UndeleteRequest, UndeleteStage = .waiting)
     case drill(Drill, Step = .waiting)
@@ -27,12 +27,12 @@ extension ClusterOperation {
     case importVolume, deleteVolume, undeleteVolume, drill
   }
 
-  /// The stages of work that stops tasks and copies data. Other work has some of them, under the same numbers.
+  /// The stages of work that stops tasks and copies data. The other stage types are subsets with the same raw values.
   package enum Step: UInt8, Sendable {
     case waiting = 1
     case stopping
     case copying
-    /// Its effect is committed and cannot be cancelled.
+    /// The operation's effect is committed, so it can no longer be cancelled.
     case cleaningUp
   }
 
@@ -48,9 +48,9 @@ extension ClusterOperation {
   }
 
   package struct RestoredPaths: Hashable, Sendable {
-    /// Their files are being fetched or replaced. They are undone unless the restore commits.
+    /// The paths whose files are being fetched or replaced. These changes are undone unless the restore commits.
     package var staged: [DataLocation]
-    /// Their replaced files are still to go to the trash.
+    /// The paths that have been switched, and whose old files still have to go to the trash.
     package var switched: [DataLocation]
 
     package init(staged: [DataLocation] = [], switched: [DataLocation] = []) {
@@ -75,7 +75,7 @@ extension ClusterOperation {
     }
   }
 
-  /// The stage of any kind of work. Setting one that the kind lacks changes nothing.
+  /// The current stage, for any kind of work. Setting a stage that this kind does not have changes nothing.
   package var step: Step {
     get {
       switch work {
@@ -111,9 +111,9 @@ extension ClusterOperation {
   package var failover: FailoverRequest? { if case .failOver(let request, _) = work { request } else { nil } }
   package var drill: Drill? { if case .drill(let drill, _) = work { drill } else { nil } }
 
-  /// A failover without the primary. Its copies cannot be made again, so they outlast its attempts.
+  /// Whether this is a failover without the primary. Its copies cannot be made again, so they are kept across attempts.
   package var isPromotion: Bool { failover?.isSwitchover == false }
 
-  /// The call that starts it waits for its end, and answers with its result.
+  /// Whether the RPC that starts the operation waits for its end, and returns its result.
   package var isAwaited: Bool { [.importVolume, .deleteVolume, .undeleteVolume].contains(kind) }
 }

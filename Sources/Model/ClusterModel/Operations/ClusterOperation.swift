@@ -1,4 +1,5 @@
-/// Work of several steps that the leader carries out. It holds all that the next leader needs to finish or undo it.
+/// Work of several steps that the leader carries out. The record holds everything that the next leader needs to finish
+/// or undo it.
 package struct ClusterOperation: Hashable, Sendable, Identifiable {
   package enum State: UInt8, Sendable {
     case running = 1
@@ -23,18 +24,18 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
   package var id: OperationID
   package var meta = Meta()
   package var work: Work
-  /// The name of its volume, node or stack.
+  /// The name of the volume, node or stack that the operation works on.
   package var subject: String
   package var state = State.running
-  /// What it has done and left so far.
+  /// The results so far: what the operation has done, and what it has left behind.
   package var findings: [Finding] = []
   package var failure: Failure?
 
-  /// Of the current or last copy.
+  /// The target node of the current or last copy.
   package var targetNode: NodeID?
   /// The names of the volumes of the current or last copy.
   package var volumes: [String] = []
-  /// How often that copy has been begun.
+  /// The number of times that copy has been started.
   package var attempts = 0
   /// Directories that are being written. A transaction that is still in flight may switch a volume to one.
   package var copies: [DataLocation] = []
@@ -50,7 +51,7 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
 
   package var isFinished: Bool { state != .running && state != .cancelling }
 
-  /// `move of volume pgdata`.
+  /// The operation's name in messages, such as `move of volume pgdata`.
   package var title: String {
     switch kind {
     case .moveVolume: "move of volume \(subject)"
@@ -67,7 +68,7 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
     }
   }
 
-  /// - Throws: why it failed, or that it was cancelled.
+  /// - Throws: the operation's failure, or `cancelled` if it was cancelled.
   package func requireSuccess() throws(WarrenError) {
     if let failure { throw failure.error }
     if state == .cancelled { throw WarrenError(.cancelled, cancellationText) }

@@ -4,7 +4,7 @@ package struct DataLocation: Hashable, Sendable {
   package var dataID: String
   /// The volume's name, for messages.
   package var volume: String
-  /// What its node keeps of its record, if it goes to the trash.
+  /// The part of the volume's record that the node keeps with the directory. Set if the directory goes to the trash.
   package var trashed: VolumeCopy?
 
   package init(node: NodeID, dataID: String, volume: String) {
@@ -15,10 +15,10 @@ package struct DataLocation: Hashable, Sendable {
 }
 
 extension ClusterVolume {
-  /// Nil until it has a node.
+  /// Nil until the volume has a node.
   package var location: DataLocation? { nodeID.map { DataLocation(node: $0, dataID: dataID, volume: name) } }
 
-  /// Where the copy that its lock names is written.
+  /// The directory on `node` into which the volume's `transfer` writes. Nil without a transfer.
   package func copyLocation(on node: NodeID) -> DataLocation? {
     transfer.map { DataLocation(node: node, dataID: $0.dataID, volume: name) }
   }

@@ -1,14 +1,14 @@
-/// What a failover may do. It fails rather than do anything else.
+/// The limits within which a failover must stay. The failover fails rather than exceed them.
 package struct FailoverRequest: Hashable, Sendable {
   /// The id of the standby group.
   package var group: String
-  /// The epoch that it ends.
+  /// The epoch that the failover ends.
   package var epoch: UInt64
   /// The promoted copy must have all writes up to this time. Nil for a switchover, which may lose none.
   package var dataTime: Timestamp?
-  /// The leader has started it, not a command.
+  /// The leader started the failover by itself, and not on a user's command.
   package var isAutomatic = false
-  /// The names of the members that have not been copied yet, and start empty.
+  /// The names of the group's volumes that have not been copied yet, and therefore start empty.
   package var emptyVolumes: [String] = []
 
   package init(group: String, epoch: UInt64, dataTime: Timestamp? = nil) {

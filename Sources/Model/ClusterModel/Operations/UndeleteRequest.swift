@@ -1,8 +1,8 @@
-/// Which directory leaves the trash, and what it may replace.
+/// The directory to bring back from the trash, and whether it may replace an existing volume.
 package struct UndeleteRequest: Hashable, Sendable {
   package var node: NodeID
   package var copy: VolumeCopy
-  /// Nil for the name that it had.
+  /// Nil keeps the name that the volume had.
   package var newName: String?
   package var replaces: Bool
   /// The volume that has the name now has no files, so it is replaced without a refusal or a note.

@@ -1,6 +1,6 @@
 extension ClusterNode {
-  /// The ports that it would yield.
-  /// - Parameter isMixed: see `hasNodeWithoutSecondPorts`.
+  /// The own ports that the node would give up to a task that publishes them.
+  /// - Parameter isMixed: the cluster's `hasNodeWithoutSecondPorts`.
   package func yieldablePorts(isMixed: Bool) -> [OwnPort] {
     guard isWorker else { return [] }
     return description.ownPorts.filter { !isMixed || !$0.isClusterPort || $0.isYielded }
@@ -16,10 +16,10 @@ extension ClusterNode {
 }
 
 extension Sequence<ClusterNode> {
-  /// An older node never tries a second port, so it would lose a peer that yields.
+  /// Whether some node is too old to try second ports. Such a node would lose contact with a peer that yields a port.
   package var hasNodeWithoutSecondPorts: Bool { contains { $0.description.featureLevel < .compose } }
 
-  /// A node that runs tasks, and on which Warren holds this port and would not yield it.
+  /// The first worker on which Warren itself holds this port and would not yield it.
   package func keeper(of port: PublishedPort) -> ClusterNode? {
     let isMixed = hasNodeWithoutSecondPorts
     return first { $0.keeps(port, isMixed: isMixed) }

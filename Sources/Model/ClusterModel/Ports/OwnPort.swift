@@ -1,4 +1,5 @@
-/// A default port of Warren, which its node yields to a task that publishes it. Warren uses the second port meanwhile.
+/// One of Warren's own default ports. A node yields it to a task that publishes the same port, and listens on
+/// `secondPort` for as long as the task needs it.
 package struct OwnPort: Hashable, Sendable, Codable {
   package enum Use: UInt8, Sendable, CaseIterable, Codable {
     case api = 1
@@ -24,8 +25,8 @@ package struct OwnPort: Hashable, Sendable, Codable {
     self.secondPort = secondPort
   }
 
-  /// Each further daemon on a host takes the next mesh port, and has the next second port.
-  /// Nil for a port that the mesh does not choose by itself.
+  /// Each additional daemon on a host takes the next mesh port, and with it the next second port. Returns nil for a
+  /// port outside the range that the mesh chooses from by itself.
   package init?(meshPort: UInt16) {
     guard (Self.mesh.port..<Self.mesh.port + 100).contains(meshPort) else { return nil }
     self.init(.mesh, port: meshPort, secondPort: Self.mesh.secondPort + (meshPort - Self.mesh.port))
@@ -33,10 +34,10 @@ package struct OwnPort: Hashable, Sendable, Codable {
 
   package var transport: PublishedPort.TransportProtocol { use == .mesh ? .udp : .tcp }
 
-  /// Whether other nodes connect to it, and so have to reach the second port.
+  /// Whether other nodes connect to this port, and therefore must be able to reach the second port too.
   package var isClusterPort: Bool { use != .metrics }
 
-  /// For messages.
+  /// The port's purpose, for use in messages.
   package var purpose: String {
     switch use {
     case .api: "the API"

@@ -1,8 +1,8 @@
-/// The network namespace from which a node's relay connects to published ports on behalf of IPv6 clients.
+/// The network namespace from which a node's IPv6 relay connects to published ports on behalf of IPv6 clients.
 ///
-/// Its connections reach the node over a link, like those of IPv4 clients, so the node's forward rules apply to both.
+/// These connections reach the node over a link, like those of IPv4 clients, so the node's forward rules apply to both.
 package struct RelayNetwork: Hashable, Sendable {
-  /// The destination of these connections. No interface has it, so it leads to published ports and to nothing else.
+  /// The destination of the relayed connections. No interface has this address, so it leads only to published ports.
   package static let gateway = IPv4Address(bytes: [169, 254, 46, 2])
   /// The destination for clients at `::1`, which are relayed outside the namespace and count as loopback clients.
   package static let loopbackTarget = "127.0.46.1"
@@ -12,7 +12,7 @@ package struct RelayNetwork: Hashable, Sendable {
 
   package init(bridge: String) { self.bridge = bridge }
 
-  /// Nil for the file of a daemon before 0.5.0, which has no header.
+  /// Parses the header of the relay's port file. Returns nil for a file from before 0.5.0, which has no header.
   package init?(file: String) {
     guard file.hasPrefix(Self.headerPrefix) else { return nil }
     bridge = String(file.dropFirst(Self.headerPrefix.count).prefix { $0 != "\n" })
@@ -24,14 +24,16 @@ package struct RelayNetwork: Hashable, Sendable {
   package var namespace: String { "\(bridge).ipv6" }
   package var namespacePath: String { "/run/netns/\(namespace)" }
 
-  /// The addresses that stand for IPv6 clients. They are in the reserved 240.0.0.0/4 (RFC 1112), because applications
-  /// trust private addresses. A second daemon on the machine needs another route, so the subnet follows the bridge.
+  /// The IPv4 source addresses that stand for IPv6 clients. They are in the reserved 240.0.0.0/4 (RFC 1112) and not in
+  /// a private range, because applications trust private addresses. The subnet depends on the bridge's name, because a
+  /// second daemon on the machine needs its own route.
   package var clients: IPv4Subnet {
     let first = bridge == "warren0" ? 240 : 241 + UInt8(bridge.stableHash % 14)
     return IPv4Subnet(address: IPv4Address(bytes: [first, 0, 0, 0]), prefixLength: 8)
   }
 
-  /// The same on every node, and for all addresses of a /64, since one client can choose among those to evade a ban.
+  /// The source address that stands for a client. It is the same on every node, and for a whole /64, because one client
+  /// can choose any address in its /64 to evade a ban.
   /// - Parameter client: the 16 bytes of an IPv6 address.
   package func source(for client: [UInt8]) -> IPv4Address {
     let prefix = client.prefix(8).map { "\($0)" }.joined(separator: ".")

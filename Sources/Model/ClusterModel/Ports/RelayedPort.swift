@@ -1,14 +1,15 @@
-/// A published port as the node's relay serves it on IPv6: a line of the file that the daemon writes for it.
+/// A published port that the node's relay serves on IPv6. It is one line of the file that the daemon writes for the
+/// relay.
 package struct RelayedPort: Hashable, Sendable, CustomStringConvertible {
   /// `::` for every address.
   package let address: String
   package let port: UInt16
   package let isUDP: Bool
-  /// Its task learns the client's address from a PROXY header.
+  /// The relay sends a PROXY header, from which the task learns the client's address.
   package let sendsHeader: Bool
 
-  /// Nil for a port that serves only IPv4.
-  /// - Parameter task: nil if it runs on another node.
+  /// Returns nil for a port that serves only IPv4.
+  /// - Parameter task: the task behind the port; nil if it runs on another node.
   package init?(_ published: PublishedPort, of task: ClusterTask?) {
     guard published.servesIPv6 else { return nil }
     address = published.isIPv6Only ? published.hostIP : "::"

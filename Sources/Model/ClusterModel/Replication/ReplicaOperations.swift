@@ -1,15 +1,16 @@
-/// What a manager asks of a node about standbys and moves. See docs/design/copies.md.
+/// The calls that a manager makes to a node for standbys and moves. See docs/design/copies.md.
 package protocol ReplicaOperations: Sendable {
-  /// One for each plan that the node has, as either side. It does not wait for a running copy.
+  /// One status for each standby plan that the node has, as primary or as standby. Does not wait for a running copy.
   func listReplicas() async throws -> [ReplicaStatus]
 
-  /// On the primary. When it returns, the other node has on its disk a copy that was begun after the call.
-  /// - Throws: `unavailable` when the other node does not answer, and `unimplemented` when one of the two lacks rsync.
+  /// Called on the primary. When it returns, the standby's node has a copy on disk that was begun after the call.
+  /// - Throws: `unavailable` when that node does not answer, and `unimplemented` when either node lacks rsync.
   func syncReplica(_ sync: ReplicaSync, report: @escaping FetchReport) async throws
 
-  /// On the standby's node. Turns the replica into volume directories. It can be repeated while the plan exists.
-  /// - Returns: the replica that was promoted.
-  /// - Throws: `failedPrecondition` without a whole replica of that epoch and that data.
+  /// Called on the standby's node. Turns the standby copy into volume directories. It is idempotent while the plan
+  /// exists.
+  /// - Returns: the copy that was promoted.
+  /// - Throws: `failedPrecondition` if the node has no complete copy of that epoch and that data.
   func promoteReplica(_ promotion: ReplicaPromotion) async throws -> Replica
 }
 
@@ -21,10 +22,10 @@ package struct ReplicaSync: Hashable, Sendable {
   package var group: String
   /// The nodes wait a few seconds for a plan of at least this generation.
   package var generation: UInt64
-  /// Waits until no container writes to the data, so the replica is exact. Otherwise the sync only shortens a final
-  /// one, and what it sends may not be fit for promotion.
+  /// A final sync waits until no container writes to the data, so its copy is exact. Any other sync only shortens the
+  /// final one, and its copy may not be fit for promotion.
   package var isFinal: Bool
-  /// Compares all files, and repairs those that differ. The primary's `ReplicaStatus` then names them.
+  /// Compares all files, and repairs those that differ. The primary's `ReplicaStatus` then lists the differences.
   package var verifies = false
 
   package init(group: String, generation: UInt64, isFinal: Bool) {
@@ -36,9 +37,9 @@ package struct ReplicaSync: Hashable, Sendable {
 
 package struct ReplicaPromotion: Hashable, Sendable {
   package var group: String
-  /// The epoch that ends.
+  /// The epoch that the promotion ends.
   package var epoch: UInt64
-  /// By the data id on the primary: the record of the new directory, with a new data id.
+  /// The record of each new directory, which has a new data id. The keys are the data ids on the primary.
   package var volumes: [String: VolumeCopy]
 
   package init(group: String, epoch: UInt64, volumes: [String: VolumeCopy]) {

@@ -1,4 +1,4 @@
-/// What one node knows about the copies of one group.
+/// One node's report on the copying of one standby group.
 package struct ReplicaStatus: Hashable, Sendable {
   package struct Progress: Hashable, Sendable {
     package var doneBytes: Int64
@@ -11,19 +11,19 @@ package struct ReplicaStatus: Hashable, Sendable {
   }
 
   package var group: String
-  /// From the standby's node, once it has a whole copy.
+  /// Reported by the standby's node, once it has a complete copy.
   package var replica: Replica?
-  /// From the primary: why the last copy failed, on either node. Empty after a success.
+  /// Reported by the primary: why the last copy failed, on either node. Empty after a success.
   package var problem = ""
-  /// From the primary, while it sends.
+  /// Reported by the primary while it is sending.
   package var progress: Progress?
-  /// From the primary: for how long the last copy froze the writers.
+  /// Reported by the primary: how long the last copy froze the writers.
   package var frozenFor = Duration.zero
-  /// From the primary: the problem is a lack of disk space, on either node.
+  /// Reported by the primary: `problem` is a lack of disk space, on either node.
   package var isOutOfRoom = false
-  /// From the primary.
+  /// Reported by the primary.
   package var verification = ReplicaVerification()
-  /// From either node: the data whose file system is read-only or has shut down.
+  /// Reported by either node: the data whose file system is read-only or has shut down.
   package var unwritableDataIDs: Set<String> = []
 
   package init(group: String) { self.group = group }

@@ -1,14 +1,14 @@
-/// What a manager asks of a node during a restore. Needs `FeatureLevel.safeguards`.
+/// The calls that a manager makes to a node during a restore. They need `FeatureLevel.safeguards`.
 package protocol RestoreOperations: Sendable {
-  /// Writes a snapshot beside the live data, and verifies it. It is on the disk when this returns.
+  /// Writes a snapshot beside the live data, and verifies it. The files are on disk when this returns.
   /// - Returns: the paths that a partial fetch could not read, relative to the snapshot's top entry.
   func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws -> [String]
   /// - Parameter id: the `dataID` that the path's snapshot was fetched with.
-  /// - Returns: after `finish`, where the replaced files are, for people. Otherwise empty.
+  /// - Returns: for `finish`, a text that tells the user where the replaced files are. Empty for the other steps.
   func switchPath(_ id: String, _ step: PathSwitchStep) async throws -> String
 }
 
-/// `doneBytes` is an estimate.
+/// A progress callback. `doneBytes` is an estimate.
 package typealias FetchReport = @Sendable (_ doneBytes: Int64, _ totalBytes: Int64) async throws -> Void
 
 package struct SnapshotFetch: Hashable, Sendable {
@@ -17,15 +17,15 @@ package struct SnapshotFetch: Hashable, Sendable {
 
   package var access: BackupAccess
   package var snapshot: BackupSnapshot
-  /// The directory to make. With a `path`, the files are staged beside that path.
+  /// The directory to create. If it has a `path`, the files are staged beside that path.
   package var volume: VolumeCopy
-  /// The name that a snapshot of one file gets in a volume. Empty refuses such a snapshot.
+  /// The file name that a snapshot of a single file gets in the volume. If it is empty, such a snapshot is refused.
   package var fileName = ""
   /// Fails if the path has content.
   package var requiresEmptyPath = false
-  /// For a drill: it takes only spare room, and a directory gets the `fileName` too.
+  /// Set for a drill. The fetch uses only spare disk space, and `fileName` also applies to a snapshot of a directory.
   package var isScratch = false
-  /// Damage does not fail the fetch. Needs `FeatureLevel.resilience`.
+  /// Unreadable data does not fail the fetch. Needs `FeatureLevel.resilience`.
   package var isPartial = false
 
   package init(_ snapshot: BackupSnapshot, from access: BackupAccess, into volume: VolumeCopy) {
@@ -35,7 +35,7 @@ package struct SnapshotFetch: Hashable, Sendable {
   }
 }
 
-/// `undo` and `finish` can be repeated, and continue after a crash.
+/// A step in replacing a path's files with restored ones. `undo` and `finish` are idempotent, and resume after a crash.
 package enum PathSwitchStep: UInt8, Sendable {
   /// Puts the staged files in place, and keeps the replaced ones.
   case install = 1

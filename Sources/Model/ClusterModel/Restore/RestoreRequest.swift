@@ -1,29 +1,29 @@
-/// What `backup restore` is to bring back.
+/// The data that `backup restore` is to bring back, and its options.
 package struct RestoreRequest: Hashable, Sendable {
   package enum Scope: UInt8, Sendable, CaseIterable {
     case volume = 1
     case stack
-    /// Every record with the hold `lost`.
+    /// Every volume and path whose `hold` is `lost`.
     case lost
   }
 
   package var scope: Scope
-  /// Of the volume or the stack.
+  /// The name of the volume or the stack.
   package var name: String
   /// The name of a destination; empty for all.
   package var destination = ""
-  /// Later snapshots are ignored.
+  /// Snapshots after this time are ignored.
   package var at: Timestamp?
-  /// Makes a new volume, and replaces nothing.
+  /// If set, the restore creates a new volume with this name, and replaces nothing.
   package var newName = ""
   package var node: NodeID?
-  /// Leaves out the other data that the volume's services write to.
+  /// Restores only this volume, without the other data that its services write to.
   package var isAlone = false
   /// See `BackupSnapshot.isRewritten`.
   package var acceptsRewritten = false
-  /// Takes what can be read of a damaged snapshot.
+  /// Restores the readable part of a damaged snapshot.
   package var isPartial = false
-  /// The confirmed plan: the node for each snapshot's id. Empty lets the leader choose.
+  /// The plan that the user confirmed: the target node for each snapshot id. Empty lets the leader choose.
   package var choices: [String: NodeID] = [:]
 
   package init(_ scope: Scope, name: String = "") {
@@ -31,7 +31,7 @@ package struct RestoreRequest: Hashable, Sendable {
     self.name = name
   }
 
-  /// `stack shop`.
+  /// The subject for messages, such as `stack shop`.
   package var subject: String { scope == .lost ? "lost data" : "\(scope) \(newName.isEmpty ? name : newName)" }
 
   package func validate() throws(WarrenError) {
@@ -47,7 +47,8 @@ package struct RestoreRequest: Hashable, Sendable {
 }
 
 extension BackupSnapshot {
-  /// Lists show whole seconds, and `--at` with a listed time must find that snapshot.
+  /// Whether the snapshot is complete, and not later than `limit`. A limit in whole seconds includes that whole second,
+  /// because lists show whole seconds and `--at` with a listed time must find that snapshot.
   package func isUsable(at limit: Timestamp?) -> Bool {
     guard let limit else { return !isIncomplete }
     let isWholeSecond = limit.nanosecondsSinceEpoch.isMultiple(of: 1_000_000_000)

@@ -6,7 +6,7 @@ package struct ClusterSecret: Hashable, Sendable, Identifiable {
     case secret = 1
     /// Like a secret, but larger, and administrators may read it back.
     case config
-    /// Its name is the registry's host, and its value the password.
+    /// A registry login. The name is the registry's host, and the value is the password.
     case registry
 
     package var noun: String { self == .registry ? "registry login" : self == .config ? "config" : "secret" }
@@ -23,20 +23,20 @@ package struct ClusterSecret: Hashable, Sendable, Identifiable {
   package var id: SecretID
   package var meta = Meta()
   package var kind: Kind
-  /// Unique within its kind, without regard to case.
+  /// Unique within its kind, ignoring case.
   package var name: String
   package var labels: [String: String] = [:]
   /// The current version, counted from 1.
   package var version: UInt64 = 1
-  /// The highest version that it had, once a stack's rollback has returned to a lower one; else 0.
+  /// The highest version that the secret has had, once a stack's rollback has returned to a lower one. Otherwise 0.
   package var highestVersion: UInt64 = 0
   package var versionCreatedAt = Timestamp.epoch
-  /// `--no-offline`: workers never write it to disk.
+  /// Set by `--no-offline`: workers never write the value to disk.
   package var isMemoryOnly = false
-  /// Of a registry login.
+  /// The user name of a registry login.
   package var username = ""
-  /// Grows whenever a service starts to use the secret. That write makes a concurrent update or deletion start over,
-  /// which would otherwise miss the service.
+  /// Incremented whenever a service starts to use the secret, so that a concurrent update or deletion conflicts and is
+  /// retried. It would otherwise miss that service.
   package var bindings: UInt64 = 0
   package var unknown = UnknownFields()
 
@@ -46,7 +46,7 @@ package struct ClusterSecret: Hashable, Sendable, Identifiable {
     self.name = name
   }
 
-  /// A number is never used again, because workers keep values by their ids.
+  /// A version number is never reused, because workers cache values by their ids.
   package var nextVersion: UInt64 { max(version, highestVersion) + 1 }
 
   package var currentValue: SecretValue.ID { SecretValue.id(of: id, version: version) }

@@ -1,10 +1,10 @@
-/// One version of a secret as a worker gets it: in clear. Printing or dumping it shows no value.
+/// One version of a secret as a worker receives it, unencrypted. Printing or dumping it does not show the value.
 package struct NodeSecret: Hashable, Sendable, Identifiable, CustomReflectable {
   package var id: SecretValue.ID
   package var kind: ClusterSecret.Kind
   package var name: String
   package var isMemoryOnly = false
-  /// Of a registry login.
+  /// The user name of a registry login.
   package var username = ""
   /// Nil for a memory-only secret that was read back from the journal.
   package var data: [UInt8]?
@@ -24,7 +24,7 @@ package struct NodeSecret: Hashable, Sendable, Identifiable, CustomReflectable {
   package var customMirror: Mirror { Mirror(self, children: ["id": id, "name": name]) }
 }
 
-/// Printing or dumping it shows no password.
+/// The credentials for a registry. Printing or dumping them does not show the password.
 package struct RegistryLogin: Hashable, Sendable, CustomReflectable {
   package var username: String
   package var password: String

@@ -1,5 +1,5 @@
-/// A container's use of a secret or a config. It names a value and never holds one: specs are shown to users, and are
-/// copied into the worker's journal and containerd's metadata.
+/// A container's use of a secret or a config. It refers to a value and never holds one, because specs are shown to
+/// users, and are copied into the worker's journal and containerd's metadata.
 package struct SecretReference: Hashable, Sendable {
   /// How the container gets the value.
   package enum Use: Sendable, CaseIterable {
@@ -14,11 +14,11 @@ package struct SecretReference: Hashable, Sendable {
   package var uid: UInt32 = 0
   package var gid: UInt32 = 0
   package var mode: UInt32
-  /// The file belongs to the container's user, not to `uid`. Only the node can resolve a user's name.
+  /// The file is owned by the container's user instead of `uid`. A flag, because only the node can resolve a user name.
   package var isOwnedByUser = false
-  /// Set by the manager. A template that has its versions pinned can be rolled back with its values.
+  /// Set by the manager, together with `version`. Pinning them lets a rollback restore a template with its old values.
   package var secretID = SecretID("")
-  /// 0 until it is pinned.
+  /// 0 until the reference is pinned.
   package var version: UInt64 = 0
   package var unknown = UnknownFields()
 
@@ -31,7 +31,7 @@ package struct SecretReference: Hashable, Sendable {
   package var isPinned: Bool { version != 0 }
   package var valueID: SecretValue.ID { SecretValue.id(of: secretID, version: version) }
 
-  /// Refers to the secret's current version.
+  /// Pins the reference to the secret's current version.
   package mutating func pin(to secret: ClusterSecret) {
     (name, secretID, version) = (secret.name, secret.id, secret.version)
   }

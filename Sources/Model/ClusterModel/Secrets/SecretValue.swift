@@ -5,7 +5,7 @@ package struct SecretValue: Hashable, Sendable, Identifiable {
   package let secret: SecretID
   package let version: UInt64
   package var sealedData: [UInt8]
-  /// Whether the value can be that of an environment variable. Recorded here so that no check needs to unseal it.
+  /// Whether the value is valid for an environment variable. It is recorded here so that no check has to unseal it.
   package var fitsEnvironment = false
   package var unknown = UnknownFields()
 

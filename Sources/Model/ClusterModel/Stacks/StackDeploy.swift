@@ -1,32 +1,32 @@
-/// What a stack consisted of after one deploy. It never changes. It is stored apart from its stack, so that a log entry
-/// holds one deploy and not the whole history.
+/// An immutable record of a stack's contents after one deploy. It is stored separately from its stack, so that a log
+/// entry holds one deploy and not the whole history.
 package struct StackDeploy: Hashable, Sendable, Identifiable {
   package let id: Identifier<StackDeploy>
   package var meta = Meta()
   package let stack: String
   package let number: UInt64
-  /// Where a rollback from it leads.
+  /// The deploy that a rollback from this one returns to.
   package var previous: UInt64?
-  /// The deploy that it returned to, if it is a rollback.
+  /// The deploy that this one returned to, if this one is a rollback.
   package var restores: UInt64?
-  /// It was read from labels, not deployed.
+  /// The record was derived from the labels of existing objects, and not from a deploy.
   package var isAdopted = false
-  /// As `AuditRecord.caller`; empty if it is not known.
+  /// The caller that deployed, in the format of `AuditRecord.caller`. Empty if unknown.
   package var caller = ""
-  /// What differs from the deploy before.
+  /// The objects that differ from the previous deploy.
   package var changes: [ObjectName] = []
-  /// By service name.
+  /// The image of each service, by service name.
   package var images: [String: String] = [:]
-  /// Without the versions of secrets: those of its own are in `secrets`, and external ones are not rolled back.
-  /// Empty if they take more than `mostSpecBytes`.
+  /// The services' specs, without the versions of secrets: the stack's own are in `secrets`, and external ones are not
+  /// rolled back. Empty if the specs take more than `mostSpecBytes`.
   package var services: [ServiceSpec] = []
-  /// The members that its services use.
+  /// `networks`, `secrets` and `volumes` list the stack's members that its services use.
   package var networks: [ClusterNetwork] = []
   package var secrets: [ClusterSecret] = []
   package var volumes: [String] = []
   package var unknown = UnknownFields()
 
-  /// The same log entry has to hold the services themselves, and their secrets.
+  /// The size limit of `services`. The same log entry also has to hold the services themselves, and their secrets.
   package static let mostSpecBytes = 384 << 10
 
   package init(stack: String, number: UInt64) {
@@ -37,10 +37,10 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
 
   package static func id(of stack: String, number: UInt64) -> ID { ID("\(stack)/\(number)") }
 
-  /// The deploy that first had its content.
+  /// The number of the deploy that first had this content.
   package var origin: UInt64 { restores ?? number }
 
-  /// The services, secrets and configs that differ, or that only one of the two has. Sorted.
+  /// The services, secrets and configs that differ between the two deploys, or that only one of them has. Sorted.
   package func differences(from other: StackDeploy) -> [ObjectName] {
     let images = Set(images.keys).union(other.images.keys).filter { self.images[$0] != other.images[$0] }
     let specs = Set(services).symmetricDifference(other.services).map(\.name)

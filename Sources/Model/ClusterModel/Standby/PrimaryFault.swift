@@ -1,4 +1,4 @@
-/// Why the node with the data of a standby group cannot serve it, although its daemon is heard.
+/// Why the primary of a standby group cannot serve its data, although its daemon still sends heartbeats.
 package struct PrimaryFault: Hashable, Sendable {
   package enum Kind: UInt8, Sendable {
     case disk = 1
@@ -14,9 +14,11 @@ package struct PrimaryFault: Hashable, Sendable {
     self.since = since
   }
 
-  /// How long it has to last before an automatic failover gives up writes for it. A file system stays read-only until
-  /// it is repaired. Containers outlive a restart of containerd, and a mesh path is reported only after it has failed
-  /// for a while.
+  /// How long the fault must last before an automatic failover, which loses writes, may begin.
+  ///
+  /// A disk fault needs no wait, because a file system stays read-only until it is repaired. A runtime fault needs the
+  /// longest, because containers outlive a restart of containerd. A mesh fault is reported only after the path has
+  /// already been down for a while.
   package var grace: Duration {
     switch kind {
     case .disk: .zero
@@ -25,7 +27,7 @@ package struct PrimaryFault: Hashable, Sendable {
     }
   }
 
-  /// Follows the name of the node.
+  /// The fault as a predicate that follows the node's name in a message.
   package var text: String {
     switch kind {
     case .disk: "cannot write to the data's file system"

@@ -1,4 +1,4 @@
-/// Volumes and paths that are copied at one moment to one node, and fail over together.
+/// Volumes and paths that are copied to one standby node as of the same moment, and that fail over together.
 package struct StandbyGroup: Hashable, Sendable, Identifiable {
   /// The committed intent to promote the standby. No lease is granted while it is set.
   package struct Promotion: Hashable, Sendable {
@@ -26,29 +26,29 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   package var meta = Meta()
   /// The data id of each volume on the primary.
   package var members: [VolumeID: String] = [:]
-  /// In effect: the strictest of its volumes' policies, but `manual` while a writer cannot be fenced.
+  /// The effective policy: the strictest of the volumes' policies, but `manual` while a writer cannot be fenced.
   package var policy = StandbyPolicy()
   package var primary: NodeID
-  /// Nil while no node can take it.
+  /// Nil while no node can hold the standby.
   package var standbyNode: NodeID?
-  /// Grows when another node becomes the primary.
+  /// Incremented when another node becomes the primary.
   package var epoch: UInt64 = 1
-  /// Grows with each change of the nodes, the members, their data ids or the failover mode.
+  /// Incremented with each change of the nodes, the members, their data ids or the failover mode.
   package var generation: UInt64 = 1
-  /// The key with which its two nodes authenticate each other.
+  /// The key with which the primary and the standby's node authenticate each other.
   package var sealedKey: [UInt8] = []
   package var promotion: Promotion?
   package var lastFailover: Failover?
-  /// Set if it exists only to carry the data of this move.
+  /// Set if the group is temporary, and exists only to transfer the data of this move operation.
   package var move: ClusterOperation.ID?
-  /// The node that had the standby before. It keeps its copy until `standbyNode` has a whole one.
+  /// The node that had the standby before. It keeps its copy until `standbyNode` has a complete one.
   package var formerStandby: NodeID?
-  /// The data ids before the primary changed. A node that still has that data starts its replica from it.
+  /// The data ids from before the primary changed. A node that still has that data seeds its standby copy from it.
   package var formerMembers: [VolumeID: String] = [:]
-  /// The first generation after the writers were healthy; nil until then. An earlier copy may show a database that is
-  /// only half created, on which it never starts.
+  /// The first generation that began after the writers were healthy; nil until then. An earlier copy may hold a
+  /// half-initialized database, which would never start.
   package var readyGeneration: UInt64? = 0
-  /// It became ready while its writers did not run. They may yet have to create their data.
+  /// The group became ready while its writers were not running, so they may still have to create their data.
   package var isReadyAtRest = false
   package var fault: PrimaryFault?
   package var unknown = UnknownFields()
@@ -60,7 +60,7 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
 
   package var volumeIDs: [VolumeID] { members.keys.sorted() }
 
-  /// Whether the copy has all of the group's present data.
+  /// Whether the copy is of the current epoch, and covers all of the group's current data.
   package func isWhole(_ replica: Replica) -> Bool {
     replica.epoch == epoch && replica.dataIDs.isSuperset(of: members.values)
   }

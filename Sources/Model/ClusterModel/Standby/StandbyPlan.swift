@@ -1,7 +1,7 @@
-/// All that the two nodes of a standby group need to copy its data and renew its lease, also without managers.
+/// Everything that the two nodes of a standby group need to copy its data and renew its lease, even without managers.
 package struct StandbyPlan: Hashable, Sendable, Identifiable {
   package var group: StandbyGroup
-  /// The records of its members, sorted by id.
+  /// The records of the group's members, sorted by id.
   package var volumes: [ClusterVolume]
   package var key: [UInt8]
 
@@ -18,6 +18,6 @@ package struct StandbyPlan: Hashable, Sendable, Identifiable {
   package var epoch: UInt64 { group.epoch }
   package var generation: UInt64 { group.generation }
   package var isPromoting: Bool { group.promotion != nil }
-  /// The plan of a move: it has no lease, and copies only on request.
+  /// Whether the plan belongs to a move. Such a plan has no lease, and copies only on request.
   package var isTemporary: Bool { group.move != nil }
 }

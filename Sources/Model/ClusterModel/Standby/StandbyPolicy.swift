@@ -5,11 +5,11 @@ package struct StandbyPolicy: Hashable, Sendable {
     case auto
   }
 
-  /// Nil for any node where the volume's services may run.
+  /// The node for the standby. Nil means any node on which the volume's services may run.
   package var node: NodeID?
   package var interval = Duration.seconds(60)
   package var failover = Failover.manual
-  /// An older standby is not promoted unattended.
+  /// The maximum age of a standby copy that is promoted automatically.
   package var maxLoss = Duration.seconds(15 * 60)
   package var maxFreeze = Duration.seconds(5)
   /// In bytes per second; nil for no limit.

@@ -1,8 +1,8 @@
 extension ClusterNode {
-  /// Of what a node says of its machine and its addresses, together.
+  /// The size limit, in bytes, of a node's description and addresses together.
   private static let longestDescription = 4096
 
-  /// Checks what a node says of itself before it is stored.
+  /// Checks what a node reports about itself before it is stored.
   /// - Throws: `invalidArgument` naming the value that is wrong.
   package func validate() throws(WarrenError) {
     try Self.validate(id: id)
@@ -22,7 +22,7 @@ extension ClusterNode {
     }
   }
 
-  /// A node id is a host name, or like one: it appears in lists, file names and container labels.
+  /// A node id must look like a host name, because it appears in lists, file names and container labels.
   package static func validate(id: NodeID) throws(WarrenError) {
     let text = id.rawValue
     let what = "node id \(text.quoted) is not valid"

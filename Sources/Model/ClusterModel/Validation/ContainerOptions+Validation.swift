@@ -7,7 +7,7 @@ extension ContainerOptions {
       guard let bad = values.first(where: { !isValid($0) }) else { return }
       throw WarrenError(.invalidArgument, "\(what) \(bad.quoted) is not valid; \(remedy)")
     }
-    // They are written into files, a word or a line each.
+    // These values are written into files such as `/etc/hosts`, so they must not contain spaces or control characters.
     let isWord = { (text: String) in
       (1...255).contains(text.utf8.count) && text.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7f }
     }

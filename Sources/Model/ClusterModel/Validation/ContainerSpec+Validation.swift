@@ -35,7 +35,7 @@ extension ContainerSpec {
 
   private func validateEnvironment() throws(WarrenError) {
     for entry in env {
-      // Values may be secret: only the key is ever repeated.
+      // Values may be secret, so error messages quote only the key.
       guard let separator = entry.firstIndex(of: "=") else {
         throw .invalid("environment entry \(entry.quoted) is not valid", "it has no =", "write it as KEY=VALUE")
       }

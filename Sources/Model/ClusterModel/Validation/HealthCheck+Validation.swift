@@ -2,7 +2,7 @@ extension HealthCheck {
   package static let longestTime: Duration = .seconds(24 * 3600)
   private static let mostCommandBytes = 64 << 10
 
-  /// - Parameter role: which of a service's checks it is, for the message.
+  /// - Parameter role: the check's name in error messages, such as `readiness`.
   /// - Throws: `invalidArgument` naming the value that is wrong.
   package func validate(_ role: String) throws(WarrenError) {
     try validateProbe(role)

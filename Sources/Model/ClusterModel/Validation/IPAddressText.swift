@@ -1,11 +1,10 @@
-/// The syntax of IP addresses: for checking input before anything parses it for real, and for limits that count who
-/// comes from where.
+/// The textual form of IP addresses: validation of input, and grouping of addresses for limits on each source.
 package enum IPAddressText {
   package static func isValid(_ text: String) -> Bool { isIPv4(text) || isIPv6(text) }
 
-  /// What limits for each source count as one: an IPv4 address, also when an IPv6 socket has taken it
-  /// (`::ffff:10.0.0.1`), or the first 64 bits of an IPv6 address, since who has one has all that begin like it.
-  /// - Parameter address: as the kernel writes it. Any other text is its own source.
+  /// The key under which a limit for each source counts this address. For IPv4 that is the address, also if it is
+  /// IPv4-mapped (`::ffff:10.0.0.1`). For IPv6 it is the /64, because one host can use every address in its /64.
+  /// - Parameter address: an address as the kernel formats it. Any other text is returned unchanged.
   package static func source(of address: String) -> String {
     let parts = address.fields(separator: ":")
     guard parts.count > 2, let last = parts.last else { return address }

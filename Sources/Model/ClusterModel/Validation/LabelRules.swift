@@ -1,8 +1,8 @@
-/// What labels of services, containers and nodes may look like.
+/// The validation rules for labels.
 package enum LabelRules {
   package static let mostLabels = 256
   package static let longestKey = 128
-  /// Key and value together: containerd refuses more.
+  /// The size limit of a key and its value together. containerd refuses longer labels.
   package static let longestPair = 4096
   /// Warren's own labels on containers begin with this.
   package static let reservedPrefix = "warren."
@@ -42,7 +42,8 @@ package enum LabelRules {
     }
   }
 
-  /// Other labels are only stored and shown, and Compose files have keys such as `tls.domains[0].main`.
+  /// The rules for labels that are not on nodes or containers. They are looser, because such labels are only stored and
+  /// shown, and Compose files have keys such as `tls.domains[0].main`.
   private static func validateFreeText(_ key: String, _ value: String, _ what: String) throws(WarrenError) {
     guard (1...512).contains(key.utf8.count),
       key.utf8.allSatisfy({ $0 > 0x20 && $0 != 0x7f && $0 != UInt8(ascii: "=") })

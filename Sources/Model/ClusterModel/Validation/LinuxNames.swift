@@ -1,6 +1,6 @@
 /// Names the Linux kernel gives to capabilities, resource limits and signals.
 package enum LinuxNames {
-  /// capabilities(7), without `CAP_`.
+  /// The names in capabilities(7), without `CAP_`.
   package static let capabilities: Set<String> = [
     "AUDIT_CONTROL", "AUDIT_READ", "AUDIT_WRITE", "BLOCK_SUSPEND", "BPF", "CHECKPOINT_RESTORE", "CHOWN", "DAC_OVERRIDE",
     "DAC_READ_SEARCH",
@@ -12,13 +12,13 @@ package enum LinuxNames {
     "SYS_TTY_CONFIG", "WAKE_ALARM",
   ]
 
-  /// setrlimit(2), lower case and without `RLIMIT_`.
+  /// The names in setrlimit(2), in lower case and without `RLIMIT_`.
   package static let ulimits: Set<String> = [
     "as", "core", "cpu", "data", "fsize", "locks", "memlock", "msgqueue", "nice", "nofile", "nproc", "rss", "rtprio",
     "rttime", "sigpending", "stack",
   ]
 
-  /// signal(7), without `SIG`.
+  /// The names in signal(7), without `SIG`.
   private static let signals: Set<String> = [
     "ABRT", "ALRM", "BUS", "CHLD", "CLD", "CONT", "FPE", "HUP", "ILL", "INT", "IO", "IOT", "KILL", "PIPE", "POLL",
     "PROF", "PWR", "QUIT", "SEGV",
@@ -26,13 +26,13 @@ package enum LinuxNames {
     "XFSZ", "RTMIN", "RTMAX",
   ]
 
-  /// With or without `CAP_`, in any case; `ALL` stands for every one.
+  /// Accepts a name in any case, with or without `CAP_`, and `ALL` for every capability.
   package static func isCapability(_ name: String) -> Bool {
     let upper = name.uppercased()
     return upper == "ALL" || capabilities.contains(upper.hasPrefix("CAP_") ? String(upper.dropFirst(4)) : upper)
   }
 
-  /// A name with or without `SIG`, in any case; `SIGRTMIN+3`, `SIGRTMAX-1`; or a number.
+  /// Accepts a name in any case, with or without `SIG`, a form such as `SIGRTMIN+3` or `SIGRTMAX-1`, or a number.
   package static func isSignal(_ name: String) -> Bool {
     if let number = Int(name) { return (1...64).contains(number) }
     let upper = name.uppercased()

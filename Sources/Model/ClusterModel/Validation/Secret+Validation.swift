@@ -1,7 +1,7 @@
 extension ClusterSecret.Kind {
   private static let longestName = 128
 
-  /// For secrets and configs, whose names are also file names.
+  /// Validates the name of a secret or a config, which is also used as a file name.
   package func validate(name: String) throws(WarrenError) {
     if name.isName(upTo: Self.longestName) { return }
     throw WarrenError(

@@ -2,8 +2,8 @@ extension ServiceSpec {
   /// The prefix of Warren's own labels.
   package static let ownLabelPrefix = "io.warren."
 
-  /// Refuses a container label that nodes take for Warren's own: that of another stack, or of a drill.
-  /// - Parameter previous: the container's labels until now, which may stay.
+  /// Refuses container labels that nodes would mistake for Warren's own, such as that of another stack or of a drill.
+  /// - Parameter previous: the container's existing labels, which are allowed to stay.
   package func refuseOwnContainerLabels(besides previous: [String: String] = [:]) throws(WarrenError) {
     for (key, value) in task.container.labels.sorted(by: <) where previous[key] != value {
       if key == Self.stackLabel, value == labels[key] { continue }

@@ -1,6 +1,6 @@
 extension ServiceSpec {
   package static let mostReplicas = 10_000
-  /// All texts of a spec together; keeps a transaction with many tasks, and a worker's assignment, small.
+  /// The size limit of all strings in a spec. It keeps a transaction with many tasks, and a worker's assignment, small.
   package static let mostBytes = 256 * 1024
 
   /// Checks everything that can be wrong with a spec before it is stored.
@@ -64,7 +64,7 @@ extension ServiceSpec {
     }
   }
 
-  /// Things that are allowed but will surprise; for people, one sentence each.
+  /// Warnings about settings that are valid but may surprise the user, one sentence each.
   package var notes: [String] {
     var notes: [String] = []
     if case .replicated(let replicas) = mode, replicas > 1, task.network == .host, let port = task.ports.first {
@@ -89,7 +89,7 @@ extension ServiceSpec {
 }
 
 extension PublishedPort {
-  /// `8080/tcp` or `127.0.0.1:8080/tcp`: the host's side, for people.
+  /// The host's side of the port, for display: `8080/tcp` or `127.0.0.1:8080/tcp`.
   package var displayText: String {
     let address = hostIP.isEmpty ? "" : hostIP.contains(":") ? "[\(hostIP)]:" : "\(hostIP):"
     return "\(address)\(hostPort)/\(transport)"

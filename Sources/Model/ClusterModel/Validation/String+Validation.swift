@@ -1,5 +1,5 @@
 extension String {
-  /// In double quotes, with control characters escaped and long text cut, fit for an error message.
+  /// The string as it appears in an error message: in double quotes, with control characters escaped, and cut if long.
   package var quoted: String {
     let limit = 80
     var text = ""
@@ -7,7 +7,7 @@ extension String {
     return "\"\(text)\(unicodeScalars.count > limit ? "…" : "")\""
   }
 
-  /// Without blanks and tabs at both ends.
+  /// The string without leading and trailing spaces and tabs.
   var trimmedBlanks: String {
     let isBlank: (Character) -> Bool = { $0 == " " || $0 == "\t" }
     return String(drop(while: isBlank).reversed().drop(while: isBlank).reversed())
@@ -20,7 +20,7 @@ extension String {
     unicodeScalars.first { !$0.isASCIIAlphanumeric && !punctuation.unicodeScalars.contains($0) }.map(String.init)
   }
 
-  /// Whether it has only letters, digits and `punctuation`, and begins with a letter or digit.
+  /// Whether the string has only letters, digits and `punctuation`, and begins with a letter or digit.
   package func isName(upTo length: Int, allowing punctuation: String = "._-") -> Bool {
     utf8.count <= length && unicodeScalars.first?.isASCIIAlphanumeric == true
       && firstForbidden(allowing: punctuation) == nil
@@ -31,16 +31,18 @@ extension String {
     hasPrefix("/") && !hasNUL && !split(separator: "/").contains("..")
   }
 
-  /// One spelling per place: no doubled and no trailing slashes, no `.`.
+  /// The path in canonical form: without doubled or trailing slashes, and without `.` components.
   package var normalisedPath: String { "/" + split(separator: "/").filter { $0 != "." }.joined(separator: "/") }
 
-  /// Why this is no name of a service or a container's host; nil when it is one. Compose allows dots and underscores.
+  /// Why the string is not valid as a service name or a container's host name; nil if it is valid. Dots and underscores
+  /// are allowed, as in Compose.
   package var whyNotServiceName: String? {
     if let why = whyNotLabel(upTo: 128, allowing: "._-") { return why }
     return hasPrefix(".") || hasSuffix(".") || contains("..") ? "it has a dot at an end, or two in a row" : nil
   }
 
-  /// Why this is no DNS label (RFC 1123: 1 to 63 letters, digits and hyphens, none at an end); nil when it is one.
+  /// Why the string is not a DNS label (RFC 1123: 1 to 63 letters, digits and hyphens, with no hyphen at either end);
+  /// nil if it is one.
   package var whyNotDNSLabel: String? { whyNotLabel(upTo: 63, allowing: "-") }
 
   private func whyNotLabel(upTo length: Int, allowing punctuation: String) -> String? {
@@ -60,7 +62,7 @@ extension Unicode.Scalar {
 }
 
 extension WarrenError {
-  /// `what; why; what to do`, the shape of every message about bad input.
+  /// An `invalidArgument` error in the form `what; why; what to do`, which every message about bad input has.
   package static func invalid(_ what: String, _ why: String, _ remedy: String) -> WarrenError {
     WarrenError(.invalidArgument, "\(what); \(why); \(remedy)")
   }

@@ -56,7 +56,7 @@ extension Mount {
 }
 
 extension ServiceSpec {
-  /// A warning about a bind mount whose data a failover would leave behind.
+  /// A warning for a writable bind mount whose data would be left behind if the task moved to another node.
   var unpinnedBindNote: String? {
     let namesNodes = task.placement.constraints.contains { text in
       ["node.id", "node.hostname", "node.labels"].contains { text.contains($0) }

@@ -1,16 +1,16 @@
 extension ClusterVolume {
-  /// The kinds of docs/design/data.md.
+  /// The kinds of data record that docs/design/data.md describes.
   package enum Kind: Sendable {
     case named
     case anonymous
-    /// A volume whose options name something to mount.
+    /// A volume whose driver options name a device, share or directory to mount.
     case mount
     case absolutePath
-    /// A relative path that is the user's directory on a node.
+    /// A Compose file's relative path that is the user's own directory on a node.
     case relativePath
-    /// A relative path whose files are in a volume.
+    /// A Compose file's relative path whose files have been copied into a volume.
     case relativeCopy
-    /// What a failover left on the former node.
+    /// The data that a failover left behind on the former primary.
     case superseded
   }
 
@@ -22,16 +22,16 @@ extension ClusterVolume {
     return origin == nil ? .named : .relativeCopy
   }
 
-  /// Other data has taken its place, or it is about to be deleted.
+  /// Whether other data has replaced this volume, or the volume is about to be deleted.
   package var isRetired: Bool { kind == .superseded || disposal != nil || owner?.isCurrent == false }
 
-  /// The method of its policy, or the default for its kind.
+  /// The method of the volume's backup policy, or the default for its kind.
   package var backupMethod: BackupPolicy.Method {
     if kind == .mount, hostPath == nil { return .off }
     return (backup ?? inheritedBackup)?.method ?? (kind == .absolutePath || kind == .superseded ? .off : .copy)
   }
 
-  /// Whether its files are part of the other's directory.
+  /// Whether this record's host path is the other's, or is below it, on the same node.
   package func isInside(_ other: ClusterVolume) -> Bool {
     guard nodeID == other.nodeID, let inner = hostPath, let outer = other.hostPath else { return false }
     return inner.isWithin(outer)
@@ -39,9 +39,9 @@ extension ClusterVolume {
 }
 
 extension ClusterVolume {
-  /// How another project's relative path relates to this record: it is the same directory on the client's node, or
-  /// it is written `../PROJECT/PATH`.
-  /// - Returns: both paths in one spelling, if one contains the other.
+  /// Checks whether another project's relative path overlaps this record. That is the case if it overlaps the same
+  /// directory on the client's node, or if it is written as `../PROJECT/PATH`.
+  /// - Returns: both paths in comparable form if one contains the other, and nil otherwise.
   package func overlap(with use: Origin, source: String, on node: NodeID?) -> (record: String, mount: String)? {
     guard let origin, origin.project != use.project, use.path.hasPrefix("..") || use.path.hasPrefix("~") else {
       return nil

@@ -1,5 +1,5 @@
 /// The record of data that outlives containers: a volume, or a path on a node. A volume is a directory on one node,
-/// unless its options name something to mount. See docs/design/data.md.
+/// unless its options name a device, share or directory to mount. See docs/design/data.md.
 package struct ClusterVolume: Hashable, Sendable, Identifiable {
   /// The slot that an anonymous volume was made for.
   package struct Owner: Hashable, Sendable {
@@ -7,9 +7,9 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     package var serviceName: String
     package var slot: Int
     package var target: String
-    /// The slot has run with another volume at this path since, on another node.
+    /// The slot has since run on another node, with another volume at this target.
     package var isSuperseded = false
-    /// A user asked for a fresh one, so it is not mounted again.
+    /// A user asked for a fresh anonymous volume, so this one is not mounted again.
     package var isRenewed = false
 
     package init(serviceID: ServiceID, serviceName: String, slot: Int, target: String) {
@@ -21,11 +21,11 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
 
   /// A lock: no task that uses the volume is placed while its data is copied.
   package struct Transfer: Hashable, Sendable {
-    /// For people: `moved to n2`.
+    /// The reason for the lock, for display, such as `moved to n2`.
     package var action: String
     /// The directory that is being written.
     package var dataID: String
-    /// Of the leader that copies. The next leader removes the lock.
+    /// The Raft term of the leader that is copying. The next leader removes the lock.
     package var term: UInt64
 
     package init(action: String, dataID: String, term: UInt64) {
@@ -33,10 +33,11 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     }
   }
 
-  /// A service that mounts it, or did so last. It is named, not identified, so that the entry outlives the service.
+  /// A service that mounts the data, or did so last. The entry has the service's name and not its id, so that it
+  /// outlives the service.
   package struct User: Hashable, Sendable {
     package var service: String
-    /// Empty for none.
+    /// Empty if the service belongs to no stack.
     package var stack: String
     /// 0 for every slot.
     package var slot: Int
@@ -48,10 +49,10 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     }
   }
 
-  /// The relative path of a Compose file that it stands for.
+  /// The relative path in a Compose file that the record stands for.
   package struct Origin: Hashable, Sendable {
     package var project: String
-    /// `./data` or `../media`. Empty if 0.2.0 deployed it, which did not record that.
+    /// A path such as `./data` or `../media`. Empty if Warren 0.2.0, which did not record it, made the deploy.
     package var path: String
 
     package init(project: String, path: String) {
@@ -60,12 +61,12 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     }
   }
 
-  /// Marks the data that a failover left on the former node. It has the writes that were lost.
+  /// Marks the data that a failover left on the former primary. That data contains the writes that the failover lost.
   package struct Superseded: Hashable, Sendable {
-    /// The name of the volume whose data it was.
+    /// The name of the volume that the data belonged to.
     package var volume: String
     package var at: Timestamp
-    /// The time of the copy that replaced it.
+    /// The time of the standby copy that replaced the data.
     package var dataTime: Timestamp
 
     package init(volume: String, at: Timestamp, dataTime: Timestamp) {
@@ -75,7 +76,7 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     }
   }
 
-  /// Why no task may mount it. Unlike a `Transfer`, it outlasts a change of leader.
+  /// A reason why no task may mount the data. Unlike a `Transfer`, a hold survives a change of leader.
   package enum Hold: UInt8, Sendable {
     /// The cluster was restored without the machine that had the data.
     case lost = 1
@@ -90,40 +91,43 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
 
   package var id: Identifier<ClusterVolume>
   package var meta = Meta()
-  /// Unique without regard to case. That of an absolute path is the path, which is unique on its node.
+  /// Unique in the cluster, ignoring case. The name of an absolute path is the path, which is unique only on its node.
   package var name: String
   package var labels: [String: String] = [:]
   package var driver: String
   package var options = VolumeOptions()
-  /// Nil until its first use, and for a network volume.
+  /// The node that has the data. Nil until the first use, and always for a network volume.
   package var nodeID: NodeID?
-  /// Names its directory on that node. Each copy gets a new one, so changing this and `nodeID` switches to the copy.
+  /// The name of the volume's directory on its node. Each copy gets a new data id, so changing `dataID` and `nodeID`
+  /// switches the volume to the copy.
   package var dataID: String
-  /// The directory has been made. From then on a node that lacks it does not make an empty one.
+  /// The directory has been created. From then on, a node that lacks it does not create an empty one in its place.
   package var hasData = false
   package var owner: Owner?
   package var transfer: Transfer?
   package var hold: Hold?
-  /// Grows whenever a task is placed with it, which makes a concurrent move or deletion start over.
+  /// Incremented whenever a task is placed with the volume, so that a concurrent move or deletion conflicts.
   package var bindings: UInt64 = 0
-  /// Oldest first.
+  /// The services that mount the data or did so last, oldest first.
   package var lastUsers: [User] = []
-  /// When a task was last placed with it.
+  /// When a task that mounts the data was last placed.
   package var usedAt: Timestamp?
-  /// The user's own directory or file on that node, which Warren never deletes. Empty for a volume.
+  /// The user's own directory or file on the node, which Warren never deletes. Empty for a volume.
   package var path = ""
   package var origin: Origin?
-  /// Set for the volume itself. It overrides `inheritedBackup`.
+  /// The policy that was set on the volume itself. It overrides `inheritedBackup`.
   package var backup: BackupPolicy?
-  /// From the service that last wrote to it, so that it holds while a stack is down.
+  /// The policy of the service that last wrote to the volume. It is copied here so that it applies while the stack is
+  /// down.
   package var inheritedBackup: BackupPolicy?
   package var standby: StandbyPolicy?
-  /// What its services last declared. When that changes, it replaces `standby`.
+  /// The standby policy that the volume's services last declared. Whenever that changes, it replaces `standby`.
   package var declaredStandby: StandbyPolicy?
   package var superseded: Superseded?
-  /// When its data last left a node that was out of reach. That node may have gone on making backups.
+  /// When the data was last taken over from an unreachable node. That node may have continued to make backups of its
+  /// stale copy.
   package var epochStart: Timestamp?
-  /// What becomes of it once no task uses it; nil keeps it.
+  /// How the volume is disposed of once no task uses it. Nil keeps the volume.
   package var disposal: Disposal?
   package var unknown = UnknownFields()
 

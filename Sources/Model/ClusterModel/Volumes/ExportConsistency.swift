@@ -1,6 +1,6 @@
 /// Whether an exported archive shows its volume at one moment.
 package enum ExportConsistency: Hashable, Sendable {
   case consistent
-  /// Containers could write while it was read.
+  /// Containers were able to write to the volume during the export.
   case live(reason: String)
 }

@@ -6,7 +6,7 @@ package struct SyncedFile: Hashable, Sendable, Codable {
     case file = 1
     case directory
     case link
-    /// Never the same as another: a socket or a device, or in a base a path of which nothing is known.
+    /// Never equal to any other entry. It is a socket or a device, or, in the base, a path of which nothing is known.
     case other
   }
 
@@ -24,33 +24,35 @@ package struct SyncedFile: Hashable, Sendable, Codable {
     self.mode = mode
   }
 
-  /// Owners and modes do not count, because entrypoints change them wholesale.
+  /// Whether the two have the same content. Owners and modes are ignored, because entrypoints change them wholesale.
   package func hasContent(of other: SyncedFile) -> Bool {
     kind != .other && kind == other.kind && size == other.size && digest == other.digest
   }
 }
 
-/// By path below the top of a volume, without a leading slash.
+/// The entries of a volume, keyed by their path from the volume's root, without a leading slash.
 package typealias FileTree = [String: SyncedFile]
 
-/// A request to bring a client's changes to the volume that holds a copy of its files.
+/// A request to apply a client's local changes to the volume that holds a copy of its files. The node compares three
+/// trees: the client's files, the volume's files, and the base, which is what the client sent last time.
 package struct FileSync: Hashable, Sendable {
   package enum Rule: UInt8, Sendable {
-    /// What the cluster has changed stays.
+    /// Files that were changed in the cluster are kept.
     case merge = 1
     case overwrite
-    /// The client has nothing there, as in a fresh checkout.
+    /// The client has no files at this subpath, as in a fresh checkout.
     case skip
   }
 
   package static let mostBytes = 16 << 20
   package static let mostFiles = 2000
-  /// Of all paths and link targets, so that a tree fits in one message.
+  /// The size limit of all paths and link targets together, so that a tree fits in one message.
   package static let mostNameBytes = 1 << 20
 
-  /// The client's.
+  /// The client's current files.
   package var files: FileTree = [:]
-  /// By subpath, empty for the top. The innermost rule applies, and a path without one is not touched.
+  /// The rule for each subpath; the empty key is the root. The innermost rule applies, and a path without one is not
+  /// touched.
   package var rules: [String: Rule] = [:]
   /// The files whose bytes follow the request, in this order.
   package var contents: [String] = []
@@ -59,14 +61,14 @@ package struct FileSync: Hashable, Sendable {
   // The manager sets these.
 
   package var dataID = ""
-  /// The volume's users have been stopped.
+  /// The services that use the volume have been stopped.
   package var isExclusive = false
-  /// The directory that is made for the cluster's versions of what is overwritten or removed, if there are any.
+  /// The directory that receives the cluster's versions of overwritten or removed files. It is created only if needed.
   package var displaced = VolumeCopy(dataID: "", name: "")
 
   package init() {}
 
-  /// - Throws: `invalidArgument` when it is over a limit, or a path could lead out of the volume.
+  /// - Throws: `invalidArgument` if the request exceeds a limit, or if a path could lead out of the volume.
   package func validate() throws(WarrenError) {
     let sizes = files.values.map(\.size)
     guard files.count <= Self.mostFiles, rules.count <= Self.mostFiles, files.nameBytes <= Self.mostNameBytes,
@@ -87,7 +89,7 @@ package struct FileSync: Hashable, Sendable {
   }
 
   /// Reads the bytes that follow a valid request.
-  /// - Throws: `invalidArgument` when there are more or fewer than it announces.
+  /// - Throws: `invalidArgument` if there are more or fewer bytes than the request announces.
   package func receive(_ source: ArchiveSource) async throws -> [UInt8] {
     let expected = contents.reduce(0) { $0 + Int(files[$1]?.size ?? 0) }
     let mismatch = WarrenError(.invalidArgument, "the files arrived incomplete; deploy again")
@@ -104,20 +106,21 @@ package struct FileSync: Hashable, Sendable {
   }
 }
 
-/// What a `FileSync` did, or would do. Except in `written`, a database is named once, by its file or directory.
+/// The changes that a `FileSync` made, or would make. Except in `written`, a database appears only once, under the name
+/// of its file or directory.
 package struct FileSyncReport: Hashable, Sendable {
-  /// Files, links and directories.
+  /// The files, links and directories that were written.
   package var written: [String] = []
   package var removed: [String] = []
-  /// Changed on the client and not written, because the cluster would lose something.
+  /// Paths that changed on the client and were not written, because changes in the cluster would be lost.
   package var conflicts: [String] = []
-  /// Removed on the client and kept.
+  /// Paths that were removed on the client, but are kept in the volume.
   package var kept: [String] = []
-  /// Changed in the cluster only, and left as they are.
+  /// Paths that changed only in the cluster, and are left as they are.
   package var changedInCluster: [String] = []
-  /// Changed in the cluster, and overwritten or removed.
+  /// Paths that had changed in the cluster, and were overwritten or removed.
   package var displaced: [String] = []
-  /// No container may have the volume meanwhile.
+  /// The sync replaces a database, so no container may mount the volume while it runs.
   package var replacesDatabase = false
   /// The volume or its base changes.
   package var changesAnything = false
@@ -130,14 +133,15 @@ extension FileTree {
 }
 
 extension String {
-  /// Split at every slash byte, as the kernel does. A slash before a combining mark is no `Character` of its own.
+  /// The path's components, split at every slash byte as the kernel does. Splitting by `Character` would miss a slash
+  /// that is followed by a combining mark.
   package var pathNames: [String] {
     utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).map {
       String(decoding: $0, as: UTF8.self)
     }
   }
 
-  /// This path of a `FileTree` and the directories above it, from the top (the empty path) down.
+  /// This `FileTree` path and all of its ancestors, starting with the root (the empty path).
   package var treePaths: [String] {
     if isEmpty { return [""] }
     return pathNames.reduce(into: [""]) { paths, name in

@@ -10,7 +10,7 @@ extension String {
 }
 
 extension Mount {
-  /// Every node has its own of these, so they say nothing about where a task belongs.
+  /// Every node has its own version of these paths, so mounting them does not tie a task to a node.
   private static let systemTrees = ["/run", "/var/run", "/dev", "/sys", "/proc", "/lib/modules", "/usr/share/zoneinfo"]
   private static let systemPaths = ["/", "/tmp", "/etc/localtime", "/etc/timezone", "/etc/machine-id"]
 
@@ -24,14 +24,15 @@ extension Mount {
 }
 
 extension TaskSpec {
-  /// The paths on its node that it writes data to.
+  /// The host paths to which the template writes data.
   package var writtenPaths: [String] { writableBinds.compactMap(\.dataPath) }
 }
 
 extension ClusterVolume {
   package var isPath: Bool { !path.isEmpty }
 
-  /// The directory on its node that is not Warren's: its path, or the device of a volume with `o=bind`.
+  /// The host directory that the user manages, and not Warren: the record's path, or the device of a volume with
+  /// `o=bind`.
   package var hostPath: String? { isPath ? path : options.boundPath }
 
   /// A new record of an absolute path.
@@ -43,7 +44,8 @@ extension ClusterVolume {
 }
 
 extension ClusterVolume.Origin {
-  /// `shop_nginx.conf-1a2b3c4d`: the name of its record or config, the same in every checkout. The hash is FNV-1a.
+  /// The name of the path's record or config, such as `shop_nginx.conf-1a2b3c4d`. It is the same in every checkout. The
+  /// suffix is an FNV-1a hash of the path.
   package var name: String {
     let last = path.split(separator: "/").last.map(String.init) ?? ""
     let base = last.replacing(/^\.+|[^A-Za-z0-9._-]/, with: "").prefix(40)
@@ -53,10 +55,10 @@ extension ClusterVolume.Origin {
 }
 
 extension ClusterVolume {
-  /// `NODE:PATH`, on a volume that a failover has made of a path.
+  /// The label on a volume that a failover created from a host path. Its value is the former `NODE:PATH`.
   package static let promotedLabel = "io.warren.path.promoted"
 
-  /// The path on this node that it was before a failover.
+  /// The path on `node` that held this data before a failover, if any.
   package func formerPath(on node: NodeID) -> String? {
     labels[Self.promotedLabel].flatMap { $0.hasPrefix("\(node):/") ? String($0.dropFirst("\(node):".count)) : nil }
   }

@@ -1,7 +1,7 @@
 private let volumePrefix = "volume/"
 
 extension VolumeBinding {
-  /// Of the secret in which a node gets the options with their credentials.
+  /// The id of the secret in which a node receives the volume's options with their credentials.
   package var credentialsID: SecretValue.ID { SecretValue.ID("\(volumePrefix)\(volumeID)") }
 }
 
@@ -16,7 +16,7 @@ extension ClusterTask {
   package var sealedVolumes: [VolumeBinding] { volumes.filter(\.isSealed) }
   package var hasClearCredentials: Bool { volumes.contains { !$0.isSealed && $0.options.hasClearCredentials } }
 
-  /// Makes each binding that has credentials a sealed one.
+  /// Removes the clear-text credentials from the task's bindings, and marks those bindings as sealed.
   package mutating func removeCredentials() {
     for index in volumes.indices where volumes[index].options.hasClearCredentials {
       volumes[index].options = volumes[index].options.withoutPasswords
@@ -24,7 +24,8 @@ extension ClusterTask {
     }
   }
 
-  /// Follows the managers' copy of this task, whose bindings may have been sealed since it was assigned.
+  /// Copies the volume options from the managers' version of this task, whose bindings may have been sealed since the
+  /// task was assigned.
   /// - Returns: whether that changed anything.
   package mutating func takeVolumeOptions(from assigned: ClusterTask) -> Bool {
     let old = volumes

@@ -1,22 +1,23 @@
-/// One volume or path of a placed task, with all that its node needs to mount it when no manager is in reach.
+/// One volume or path of a placed task, with everything that its node needs to mount it when no manager is reachable.
 package struct VolumeBinding: Hashable, Sendable {
   package var target: String
   package var volumeID: VolumeID
   package var name: String
   package var dataID: String
   package var options: VolumeOptions
-  /// Its directory may be made.
+  /// The node may create the volume's directory.
   package var isNew: Bool
-  /// The task can run on this node only.
+  /// The binding pins the task's slot to this node.
   package var pins: Bool
   package var isAnonymous: Bool
-  /// Of a path's record.
+  /// The host path, if the record is a path. Empty for a volume.
   package var path: String
-  /// By the leader's clock. The node notes it beside the data, which tells the newest copy after a restore.
+  /// When the task was placed, by the leader's clock. The node stores this beside the data, which identifies the newest
+  /// copy after a restore.
   package var boundAt: Timestamp?
-  /// A missing subpath is made, as the directory of a relative path would be.
+  /// The node creates a missing subpath, as it would create the directory of a relative path.
   package var createsSubpath: Bool
-  /// `options` hides the credentials. The node gets them as the secret `credentialsID`.
+  /// The credentials in `options` are masked. The node receives them as the secret `credentialsID`.
   package var isSealed: Bool
 
   package init(_ volume: ClusterVolume, at target: String, pins: Bool) {
@@ -32,10 +33,11 @@ package struct VolumeBinding: Hashable, Sendable {
 }
 
 extension ClusterTask {
-  /// Whether its slot's data keeps it on its node, also when that is down or drains.
+  /// Whether the slot's data keeps the task on its node, even when that node is down or draining.
   package var isPinned: Bool { slot > 0 && (spec.pinsSlots || (volumes + paths).contains(where: \.pins)) }
 
-  /// Its data that only the loss of its node leaves behind. A drain does not.
+  /// The task's data that holds it on its node during a drain, but is left behind if the node is lost: its anonymous
+  /// volumes, and the paths that it writes to.
   package var unpinnedData: [VolumeBinding] {
     guard slot > 0, run == nil else { return [] }
     let unbound = status.anonymousVolumes.filter { path in !volumes.contains { $0.target == path } }
@@ -45,8 +47,8 @@ extension ClusterTask {
 
   package var staysDuringDrain: Bool { isPinned || !unpinnedData.isEmpty }
 
-  /// The anonymous volume for a path that has no binding. The node and the managers derive the same one, so the node
-  /// need not wait for them.
+  /// The anonymous volume for a target that has no binding. The node and the managers derive the same record, so the
+  /// node does not have to wait for them.
   package func newAnonymousVolume(at target: String) -> ClusterVolume {
     // FNV-1a.
     let hash = String(
@@ -60,10 +62,11 @@ extension ClusterTask {
     return volume
   }
 
-  /// Whether its container has, or may have, this directory.
+  /// Whether the task's container mounts this directory, or may do so as a new anonymous volume.
   package func uses(data: String) -> Bool { volumes.contains { $0.dataID == data } || data.hasPrefix("\(id)-") }
 
-  /// - Parameter imageVolumes: the image's `VOLUME`s.
+  /// The bindings of all volumes to mount, including new anonymous ones.
+  /// - Parameter imageVolumes: the image's `VOLUME` paths.
   package func allVolumes(imageVolumes: [String]) -> [VolumeBinding] {
     volumes.filter { !$0.isAnonymous }
       + spec.container.anonymousPaths(imageVolumes: imageVolumes).map { path in
@@ -82,8 +85,8 @@ extension TaskSpec {
 extension ContainerSpec {
   package static let mostAnonymousVolumes = 64
 
-  /// Whether a mount other than an anonymous volume is at this path or above it. One that is asked for below another
-  /// mount is not covered, as in `.:/code` with `/code/node_modules`.
+  /// Whether a mount other than an anonymous volume is at this path or above it. An anonymous volume that is explicitly
+  /// requested below another mount is not covered, as in `.:/code` with `/code/node_modules`.
   package func covers(_ path: String) -> Bool {
     if mount(at: path)?.isAnonymousVolume == true { return false }
     return mounts.contains { !$0.isAnonymousVolume && "\(path)/".hasPrefix("\($0.target.normalisedPath)/") }

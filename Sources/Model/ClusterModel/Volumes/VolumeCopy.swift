@@ -1,25 +1,26 @@
-/// A volume's directory on a node, or a path that the node has mounted, with what the node keeps of its record.
+/// A volume's directory on a node, or a path that the node has mounted, with the part of its record that the node
+/// keeps.
 package struct VolumeCopy: Hashable, Sendable {
   package var dataID: String
   package var name: String
   package var sizeBytes: Int64?
   /// The directory has no entries.
   package var isEmpty = false
-  /// Empty for a volume.
+  /// The host path. Empty for a volume.
   package var path = ""
   package var labels: [String: String] = [:]
   package var owner: ClusterVolume.Owner?
   package var origin: ClusterVolume.Origin?
-  /// The latest `VolumeBinding.boundAt` that it was mounted with. Nil if only 0.2.0 has mounted it.
+  /// The latest `VolumeBinding.boundAt` with which the data was mounted. Nil if only Warren 0.2.0 has mounted it.
   package var usedAt: Timestamp?
-  /// When it went to the trash, by the leader's clock.
+  /// When the directory went to the trash, by the leader's clock.
   package var deletedAt: Timestamp?
 
   /// How long the trash keeps a directory, unless the disk runs short.
   package static let trashPeriod = Duration.seconds(7 * 24 * 3600)
 
-  /// A volume's first directory has the volume's id. With this suffix an id names the directory, and never the volume,
-  /// which may have other data by now.
+  /// A volume's first directory has the same id as the volume. Appending this suffix makes an id refer to the
+  /// directory, and never to the volume, which may have other data by now.
   package static let idSuffix = ".data"
 
   package init(dataID: String, name: String, sizeBytes: Int64? = nil) {
@@ -39,10 +40,10 @@ package struct VolumeCopy: Hashable, Sendable {
   }
 }
 
-/// What a node has on its disks.
+/// A node's inventory of the data on its disks.
 package struct NodeData: Hashable, Sendable {
   package enum PathState: UInt8, Sendable {
-    /// Also an empty directory on which a file system was mounted when it was last used.
+    /// The path does not exist, or is an empty mount point that had a file system on it when it was last used.
     case missing = 1
     case empty
     /// A file, or a directory with entries.
@@ -59,11 +60,11 @@ package struct NodeData: Hashable, Sendable {
     package init() {}
   }
 
-  /// Its volumes' directories, those in the trash, and the paths that it has mounted.
+  /// The node's volume directories, including those in the trash, and the paths that it has mounted.
   package var copies: [VolumeCopy] = []
-  /// Of the paths that it was asked about. One whose file system does not answer is absent.
+  /// The state of each path that the node was asked about. A path whose file system does not respond is absent.
   package var paths: [String: PathState] = [:]
-  /// Of the paths that have content.
+  /// The usage of each path that has content.
   package var usage: [String: PathUsage] = [:]
 
   package init() {}

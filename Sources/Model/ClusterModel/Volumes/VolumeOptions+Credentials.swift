@@ -1,5 +1,5 @@
 extension VolumeOptions: CustomReflectable {
-  /// For everything that is shown, and for what is stored beside the sealed values.
+  /// The options with their credentials masked. This form is displayed, and stored beside the sealed values.
   package var withoutPasswords: VolumeOptions {
     var options = VolumeOptions(values)
     options.values["o"] = values["o"].map(Self.hidingCredentials(inOptions:))
@@ -9,7 +9,7 @@ extension VolumeOptions: CustomReflectable {
 
   package var hasClearCredentials: Bool { sealed.isEmpty && withoutPasswords.values != values }
 
-  /// What is sealed, and sent to a node as a secret: keys and values, separated by NUL bytes.
+  /// The form in which the options are sealed, and sent to a node as a secret: keys and values, separated by NUL bytes.
   package var encoded: [UInt8] {
     Array(values.sorted(on: \.key).flatMap { [$0.key.utf8, $0.value.utf8] }.joined(separator: [0]))
   }
@@ -22,11 +22,11 @@ extension VolumeOptions: CustomReflectable {
     for index in stride(from: 1, to: parts.count, by: 2) { values[parts[index - 1]] = parts[index] }
   }
 
-  /// Printing or dumping it shows no credential.
+  /// Keeps the credentials out of printed and dumped values.
   package var customMirror: Mirror { Mirror(self, children: ["values": withoutPasswords.values]) }
 
-  /// Matches the end of a key, which covers `secret_key` but not `secretfile`. In a CIFS password a doubled comma is a
-  /// comma (mount.cifs(8)).
+  /// Masks the credentials in mount options. The pattern matches the end of a key, which covers `secret_key` but not
+  /// `secretfile`. In a CIFS password, a doubled comma stands for a literal comma (mount.cifs(8)).
   private static func hidingCredentials(inOptions text: String) -> String {
     let option =
       #/
@@ -37,14 +37,16 @@ extension VolumeOptions: CustomReflectable {
     return hiding(/(\/\/[^\/:%@,\[]*[:%])[^,]*(?=@)/, in: hiding(option, in: text))
   }
 
-  /// `//user:password@host/share`, with or without a scheme or the slashes. `host:/@export` has no password.
+  /// Masks the password in `//user:password@host/share`, with or without a scheme or the slashes. `host:/@export` is
+  /// left alone, because it has no password.
   private static func hidingCredentials(inDevice text: String) -> String {
     if text.hasPrefix("/"), !text.hasPrefix("//") { return text }
     let login = /(?s)^((?:[^\/@]*:)?\/\/[^\/:%@\[]*[:%]|[^\/:%@\[]+[:%](?!\/)).*(?=@)/
     return hidingCredentials(inOptions: hiding(login, in: text))
   }
 
-  /// Keeps the captured start of each match. It matches scalars, since a password may begin with a combining mark.
+  /// Replaces each match with its captured prefix and `***`. It matches Unicode scalars and not characters, because a
+  /// password may begin with a combining mark.
   private static func hiding(_ pattern: Regex<(Substring, Substring)>, in text: String) -> String {
     var result = String.UnicodeScalarView()
     var position = text.startIndex

@@ -1,7 +1,7 @@
-/// What to mount for a volume, with the keys of Docker's `local` driver: `type`, `device` and `o`.
+/// A volume's mount options, with the keys of Docker's `local` driver: `type`, `device` and `o`.
 package struct VolumeOptions: Hashable, Sendable {
   package var values: [String: String]
-  /// The values with their credentials, sealed with the cluster's key. Unless it is empty, `values` hides them.
+  /// The values including their credentials, sealed with the cluster's key. If this is set, `values` has them masked.
   package var sealed: [UInt8] = []
 
   package init(_ values: [String: String] = [:]) { self.values = values }
@@ -11,14 +11,14 @@ package struct VolumeOptions: Hashable, Sendable {
   package var device: String { values["device"] ?? "" }
   package var mountOptions: [String] { (values["o"] ?? "").split(separator: ",").map(String.init) }
 
-  /// Whether every node reaches the same data.
+  /// Whether this is a network file system, on which every node reaches the same data.
   package var isShared: Bool { ["nfs", "nfs4", "cifs", "smb3"].contains(type) }
 
   /// The directory on the node that `o=bind` mounts. The kernel ignores the type then.
   package var boundPath: String? { isBind ? device.normalisedPath : nil }
   private var isBind: Bool { mountOptions.contains { $0 == "bind" || $0 == "rbind" } }
 
-  /// - Throws: `invalidArgument`, which repeats no value.
+  /// - Throws: `invalidArgument`. The message quotes no value, because one may contain a password.
   func validate(of name: String) throws(WarrenError) {
     if isEmpty { return }
     let what = "the options of volume \(name) are not valid"
