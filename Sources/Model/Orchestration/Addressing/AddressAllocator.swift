@@ -5,7 +5,7 @@ package struct AddressAllocator {
   private let range: ClusterRange
   private var takenBlocks: Set<IPv4Subnet>
   private var takenLanes: Set<Int>
-  /// Parts of the range that a node uses for something else. They are handed out last.
+  /// The parts of the range that some node already uses for something else. They are handed out last.
   private let avoided: Set<IPv4Subnet>
 
   package init(range: ClusterRange, nodes: some Collection<ClusterNode>) {
@@ -18,7 +18,7 @@ package struct AddressAllocator {
     avoided = Set(used.filter(range.subnet.overlaps))
   }
 
-  /// The range for a cluster that has none yet.
+  /// Chooses the range for a cluster that has none yet: the requested one, or the first default that no route overlaps.
   /// - Throws: `failedPrecondition` naming a route that is in the way.
   package static func chooseRange(requested: ClusterRange?, nodes: some Collection<ClusterNode>) throws(WarrenError)
     -> ClusterRange
@@ -41,7 +41,7 @@ package struct AddressAllocator {
     )
   }
 
-  /// Why a node that has no block cannot be given one; nil when it can.
+  /// Why a node without a block cannot be given one, or nil if it can.
   package func obstacle(for node: ClusterNode) -> String? {
     if let obstacle = node.obstacle(to: range) { return obstacle }
     let taken = Array(takenBlocks) + takenLanes.map(range.lane)
@@ -53,7 +53,8 @@ package struct AddressAllocator {
     return nil
   }
 
-  /// Gives the node its first block if nothing is in the way, and makes it a relay or no longer one.
+  /// Gives the node its first block if nothing prevents that. Also assigns or removes its relay lane, according to its
+  /// role and its `relayLabel`.
   package mutating func admit(_ node: inout ClusterNode) {
     if node.blocks.isEmpty, obstacle(for: node) == nil { addBlock(to: &node) }
     let label = node.labels[ClusterNode.relayLabel]
@@ -67,8 +68,9 @@ package struct AddressAllocator {
     node.relayLane = lane
   }
 
-  /// An address for a task on this node, which gets another block when its own are full. Nil when the range is.
+  /// Allocates an address for a task on this node, and gives the node another block if its own are full.
   /// - Parameter taken: the addresses of the node's tasks that have not ended.
+  /// - Returns: nil if the node has no block, or if the whole range is exhausted.
   package mutating func address(for task: ClusterTask, on node: inout ClusterNode, taken: Set<IPv4Address>)
     -> IPv4Address?
   {
@@ -82,11 +84,11 @@ package struct AddressAllocator {
     return nil
   }
 
-  /// Nil when all are taken.
+  /// Chooses a free virtual IP for the service. Nil if all are taken.
   package static func virtualIP(for service: ServiceID, in range: ClusterRange, isTaken: (IPv4Address) -> Bool)
     -> IPv4Address?
   {
-    // Some programs take an address that ends in 0 or 255 for invalid.
+    // Some programs treat an address that ends in 0 or 255 as invalid.
     firstFree(in: range.virtualIPs, from: 1, for: service.rawValue) {
       [0, 255].contains($0.rawValue & 255) || isTaken($0)
     }
@@ -103,8 +105,9 @@ package struct AddressAllocator {
     return true
   }
 
-  /// The search starts at a hash (FNV-1a) of the owner's id. So an address that was just freed, and may still be
-  /// cached, is seldom the next one, and concurrent transactions seldom want the same. A counter would need a write.
+  /// Finds a free address, starting at a hash (FNV-1a) of the owner's id. An address that was just freed, and may still
+  /// be cached, is therefore seldom reused at once, and concurrent transactions seldom choose the same one. A counter
+  /// would need an extra write to the store.
   private static func firstFree(in subnet: IPv4Subnet, from first: Int, for id: String, isTaken: (IPv4Address) -> Bool)
     -> IPv4Address?
   {

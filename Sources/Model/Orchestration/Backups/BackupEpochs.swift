@@ -1,10 +1,10 @@
 package import ClusterModel
 
 extension [BackupSnapshot] {
-  /// Marks the snapshots that were made of a volume's data after other data had taken its place.
-  /// - Parameter record: finds a volume. Its epoch may have no snapshot yet.
+  /// Sets `isSuperseded` on the snapshots that an old node made of a volume after another node had taken it over.
+  /// - Parameter record: looks up a volume's record, whose current epoch may have no snapshot yet.
   package func markingSuperseded(record: (VolumeID) -> ClusterVolume?) -> Self {
-    // A restored cluster does not know the later epochs of the original.
+    // Epochs are compared only within one generation: a restored cluster does not know the original's later epochs.
     let key = { (snapshot: BackupSnapshot) in "\(snapshot.volumeID ?? "") \(snapshot.generation)" }
     let starts = Dictionary(grouping: self, by: key).mapValues { Set($0.compactMap(\.epochStart)) }
     return map { snapshot in

@@ -4,7 +4,7 @@ extension BackupPlan {
   /// The items that are backed up together, in a stable order.
   package var groups: [[Item]] { Dictionary(grouping: items, by: \.group).sorted { $0.key < $1.key }.map(\.value) }
 
-  /// A record without any attempt.
+  /// The item's record as it is before any backup has been attempted.
   package func blankRecord(of item: Item) -> BackupRecord { BackupRecord(item.volume.id.rawValue, at: destination.id) }
 
   /// The plan with only the groups that are due; nil when none is.
@@ -21,6 +21,6 @@ extension BackupPlan {
 }
 
 extension BackupPlan.Item {
-  /// Its data is being moved or replaced.
+  /// Whether the item's data is being moved or replaced.
   package var isInTransit: Bool { volume.transfer != nil || volume.hold != nil }
 }

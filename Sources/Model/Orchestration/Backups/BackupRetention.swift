@@ -1,9 +1,10 @@
 package import ClusterModel
 import Foundation
 
-/// Which snapshots `--keep` keeps: the newest of each of so many hours, days, weeks, months and years in UTC.
+/// The retention policy of `--keep`. For each unit (hours, days, weeks, months and years in UTC) it keeps the newest
+/// snapshot of each of the last N periods.
 ///
-/// Only periods with a snapshot count, so neither a pause nor a jump of the clock makes old snapshots expire.
+/// Only periods that have a snapshot count, so neither a pause in backups nor a clock jump makes old snapshots expire.
 package struct BackupRetention {
   private enum Unit: String {
     case last = ""
@@ -36,12 +37,15 @@ package struct BackupRetention {
     }
   }
 
+  /// The snapshots that the policy no longer keeps. None expires if `lastGood` is not among them.
   /// - Parameters:
-  ///   - snapshots: of one volume, or of one cluster's state.
-  ///   - lastGood: the id of the one that was made last, which a wrong clock may have dated before others.
+  ///   - snapshots: the snapshots of one volume, or of one cluster's state.
+  ///   - lastGood: the id of the last successful snapshot. It is always kept: a wrong clock may have dated it too
+  ///     early.
   package func expired(of snapshots: [BackupSnapshot], lastGood: String, now: Timestamp) -> [BackupSnapshot] {
     guard snapshots.contains(where: { $0.id == lastGood }) else { return [] }
-    // Snapshots that are empty, flawed or from the future never take the place of others.
+    // Empty or flawed snapshots are counted in series of their own, and future ones not at all, so that neither kind
+    // pushes out a good snapshot.
     let past = snapshots.filter { $0.time <= now }.sorted { ($0.time, $0.id) > ($1.time, $1.id) }
     let series = Dictionary(grouping: past) {
       Series(
@@ -53,7 +57,8 @@ package struct BackupRetention {
 
   private func kept(of newestFirst: [BackupSnapshot]) -> [BackupSnapshot] {
     var kept: [BackupSnapshot] = []
-    // A backup after a mistake must not replace the one of the night before.
+    // Without a finer rule, all snapshots within 23 hours of the newest are kept: a backup after a mistake must not
+    // replace the backup of the night before.
     if counts[.last] == nil, counts[.hour] == nil, let newest = newestFirst.first {
       kept = newestFirst.filter { newest.time - $0.time < .seconds(23 * 3600) }
     }

@@ -1,9 +1,9 @@
 package import ClusterModel
 
-/// When a backup is due, and when it is overdue.
+/// Computes from a schedule when a backup is due, and when it is overdue.
 package struct BackupTiming {
-  /// After these, a failed backup waits for the schedule: each attempt may freeze the service. Together they outlast
-  /// the 30 minutes after which restic takes a lock for stale.
+  /// The delays before a failed backup is retried. After the last, it waits for the schedule, because each attempt may
+  /// freeze the service. Together they exceed the 30 minutes after which restic considers a lock stale.
   private static let retryDelays: [Duration] = [.seconds(120), .seconds(600), .seconds(1800), .seconds(7200)]
   private let timetable: Timetable
 
@@ -15,11 +15,11 @@ package struct BackupTiming {
     self.timetable = timetable
   }
 
-  /// Times that were missed give one backup, at once.
-  /// - Parameter since: when the subject was first covered.
+  /// Whether a backup is due. Any number of missed times result in one immediate backup.
+  /// - Parameter since: when the destination began to cover the subject.
   package func isDue(_ record: BackupRecord?, since: Timestamp, now: Timestamp) -> Bool {
     let last = record?.attemptedAt ?? since
-    // The clock was set back, and would not reach the next time for long.
+    // The clock has been set back, so the next scheduled time after the last attempt may be far away.
     if last - now > .seconds(3600) { return true }
     if let record, Self.isRetryDue(record, now: now) { return true }
     return timetable.next(after: last).map { $0 <= now } ?? false
@@ -30,7 +30,8 @@ package struct BackupTiming {
     return now - last >= retryDelays[record.failures - 1]
   }
 
-  /// When the backup that follows this success is overdue. It may take one period, from 10 minutes to 6 hours.
+  /// When the backup after this success becomes overdue: its scheduled time plus one period of the schedule. That
+  /// allowance is at least 10 minutes and at most 6 hours.
   package func deadline(after success: Timestamp) -> Timestamp? {
     guard let due = timetable.next(after: success), let following = timetable.next(after: due) else { return nil }
     return due + min(max(following - due, .seconds(600)), .seconds(6 * 3600))

@@ -1,12 +1,12 @@
 import Foundation
 
-/// Daylight saving time that recurs each year, as a TZ string has it: `CET-1CEST,M3.5.0,M10.5.0/3`.
+/// A yearly daylight saving rule, parsed from a POSIX TZ string such as `CET-1CEST,M3.5.0,M10.5.0/3`.
 /// https://www.rfc-editor.org/rfc/rfc8536#section-3.3
 struct RecurringZoneRule {
-  /// On a weekday of a month, at a local time.
+  /// A clock change on the nth weekday of a month, at a local time.
   private struct Change {
     let month: Int
-    /// 5 means the last.
+    /// The week of the month. 5 means the last.
     let week: Int
     /// 0 is Sunday.
     let weekday: Int
@@ -24,10 +24,10 @@ struct RecurringZoneRule {
       self.seconds = seconds
     }
 
-    /// Counted as if the local time were UTC.
+    /// The local time of the change in this year, in seconds since 1970 as if the local time were UTC.
     func time(in year: Int) -> Int {
       let first = Self.firstDay(of: month, in: year)
-      // Day 0 was a Thursday.
+      // Day 0, 1 January 1970, was a Thursday.
       let day = first + (weekday - (first + 4) % 7 + 7) % 7 + (week - 1) * 7
       return (day < Self.firstDay(of: month + 1, in: year) ? day : day - 7) * 86_400 + seconds
     }
@@ -46,10 +46,10 @@ struct RecurringZoneRule {
   private let start: Change
   private let end: Change
 
-  /// - Returns: nil also for the forms that count the days of the year, which no zone uses.
+  /// - Returns: nil for invalid text, and for the forms that count the days of the year, which no zone uses.
   init?(_ text: String) {
     let parts = text.split(separator: ",")
-    // Names are letters, or anything in angle brackets. Offsets count westwards.
+    // Zone names are letters, or any text in angle brackets. Offsets are positive west of Greenwich.
     let unquoted = parts.first?.split(separator: "<").map { $0.split(separator: ">", omittingEmptySubsequences: false) }
     let offsets = unquoted?.compactMap(\.last).flatMap { $0.split(whereSeparator: \.isLetter) }.map(Self.seconds) ?? []
     guard parts.count == 3, let west = offsets.first ?? nil, let start = Change(parts[1]), let end = Change(parts[2])
@@ -61,7 +61,7 @@ struct RecurringZoneRule {
   }
 
   func offset(at time: Int) -> Int {
-    // The year is only roughly right, so its neighbours are included.
+    // `year` is only an estimate, so the changes of the neighbouring years are included.
     let year = 1970 + time / 31_556_952
     let changes = (year - 2...year + 1).flatMap { year in
       [
@@ -72,7 +72,7 @@ struct RecurringZoneRule {
     return changes.filter { $0.time <= time }.max { $0.time < $1.time }?.offset ?? standard
   }
 
-  /// `[+-]hh[:mm[:ss]]`.
+  /// Parses `[+-]hh[:mm[:ss]]` into seconds.
   private static func seconds(_ text: Substring) -> Int? {
     let numbers = text.split(separator: ":").map { Int16($0).map { abs(Int($0)) } }
     guard (1...3).contains(numbers.count), !numbers.contains(nil) else { return nil }

@@ -1,22 +1,22 @@
 import ClusterModel
 
-/// Plans the tasks of a service that run once: starts those of its schedule, and clears away those that are over.
-/// No run that a node may have started is ever replaced. Pure.
+/// Plans a service's runs (tasks that start at most once): it creates the scheduled ones, and cleans up those that have
+/// ended. A run that a node may have started is never replaced. It has no I/O and no clock.
 struct RunPlanner {
-  /// How long a run that was started by hand waits for a node. It must not begin hours later, when it is forgotten.
+  /// How long a manually started run waits for a node. It must not start hours later, when the user has forgotten it.
   static let placementLimit = Duration.seconds(15)
-  /// How long a client has to read how its run has ended.
+  /// How long a finished run with `isRemovedAfterwards` is kept, so that a client can read its result.
   static let removalDelay = Duration.seconds(60)
-  /// Timers do not notice that the clock was set.
+  /// How often a scheduled job is planned again. Timers are monotonic, and would miss a change of the wall clock.
   static let clockCheckInterval = Duration.seconds(30)
 
-  /// Has the runs as its only tasks.
+  /// A planner that holds the runs as its only tasks.
   private var planner: ServicePlanner
 
   private var service: ClusterService { planner.service }
   private var now: Timestamp { planner.now }
 
-  /// - Parameter isHeld: a time that is due has to wait.
+  /// - Parameter isHeld: a scheduled run that is due must not start yet.
   static func plan(
     service: ClusterService, runs: [ClusterTask], nodes: NodeDirectory, isHeld: Bool, now: Timestamp,
     newID: @escaping () -> TaskID
@@ -42,7 +42,7 @@ struct RunPlanner {
     if !task.isMeantToRun || task.status.state.isTerminal || hasToEnd(task, run) {
       planner.retire(task, as: .shutdown)
     } else if !task.isPlaced, run.scheduledAt != nil, task.revision != service.revision {
-      // The update may be what lets it find a node.
+      // The pending run is recreated from the new template, which may be what lets it find a node.
       planner.retire(task, as: .remove)
       create(run)
     }
@@ -58,7 +58,8 @@ struct RunPlanner {
     guard let node = planner.node(of: task), !planner.hasToGo(task) else { return true }
     if let deadline = node.drainDeadline, deadline > now { wake(at: deadline) }
     guard node.state == .down else { return false }
-    // It may well run there. Only its timeout, which the node enforces, tells when another cannot overlap with it.
+    // The run may still be going on the unreachable node. Only its timeout, which the node enforces, tells when the
+    // next run can no longer overlap with it.
     let limit = run.timeout + task.spec.container.stopGrace
     return run.isAttached || run.timeout > .zero && hasPassed(limit, since: node.meta.updatedAt)
   }
@@ -74,7 +75,7 @@ struct RunPlanner {
       run.isJob = true
       run.scheduledAt = due
       if active.isEmpty { create(run) }
-      // A run that still waits for its node makes up for this time too.
+      // A scheduled run that has not started on its node yet also stands in for this time.
       if active.allSatisfy({ $0.status.state <= .assigned && $0.run?.scheduledAt != nil }) {
         state.advance(by: schedule, now: now)
       }
@@ -88,7 +89,8 @@ struct RunPlanner {
     planner.tasks[task.id] = task
   }
 
-  /// Asks to be woken if it has not. A start far ahead was noted by a clock that was wrong, and is not waited for.
+  /// Whether `duration` has passed since `start`; if not, schedules a wake-up. A start far in the future came from a
+  /// wrong clock, and counts as passed.
   private mutating func hasPassed(_ duration: Duration, since start: Timestamp) -> Bool {
     if start + duration <= now || start > now + duration { return true }
     wake(at: start + duration)

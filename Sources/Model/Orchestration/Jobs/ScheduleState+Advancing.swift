@@ -22,16 +22,17 @@ extension ScheduleState {
       nextRunAt = firstUnused(of: timetable, after: now)
       return
     }
-    // The clock has come back to times that it had jumped over.
+    // The clock jumped ahead and has been corrected, so a time before the planned one may still be unused.
     if now >= since, let next = timetable.next(after: now), next < planned, span(of: next) == nil { nextRunAt = next }
   }
 
-  /// Uses up the time that is due, and passes over any others that were missed.
+  /// Marks the due time as used, and skips any other times that were missed.
   mutating func advance(by schedule: JobSchedule, now: Timestamp) {
     guard let due = nextRunAt else { return }
     used.insert(due...due, at: used.firstIndex { $0.lowerBound > due } ?? used.count)
     let gaps = zip(used, used.dropFirst()).map { $1.lowerBound - $0.upperBound }
-    // The widest gaps are those that a clock may have jumped over.
+    // To bound the list, the two closest spans are merged. Wide gaps are kept: a clock may have jumped over them, so
+    // their times may be still to run.
     if used.count > Self.mostSpans, let index = gaps.min().flatMap(gaps.firstIndex) {
       let later = used.remove(at: index + 1)
       used[index] = used[index].lowerBound...max(used[index].upperBound, later.upperBound)

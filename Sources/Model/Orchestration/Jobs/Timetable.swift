@@ -1,17 +1,17 @@
 package import ClusterModel
 import Foundation
 
-/// The moments of a schedule in its time zone.
+/// Computes the times at which a cron schedule fires in its time zone.
 ///
-/// A time of day that daylight saving time skips is run as if the clocks had not changed yet. One that comes twice is
-/// run the first time, unless the job runs in every hour.
+/// A time of day that daylight saving time skips is run as if the clocks had not changed yet. A time that occurs twice
+/// is run only the first time, unless the job runs in every hour.
 package struct Timetable {
   private let expression: CronExpression
-  /// From UTC, at a time in seconds since 1970.
+  /// Returns the zone's offset from UTC at a time. Both are in seconds, and the time counts from 1970.
   private let zoneOffset: (Int) -> Int
 
   private static let day = 86400
-  /// The 29th of February falls on each weekday within 40 years.
+  /// The limit of the search. The rarest date, 29 February on a given weekday, occurs within 40 years.
   private static let mostDays = 40 * 366
 
   /// - Throws: `invalidArgument`.
@@ -20,14 +20,14 @@ package struct Timetable {
   init(_ schedule: JobSchedule, installed: (String) -> ZoneRules?) throws(WarrenError) {
     expression = try CronExpression(schedule.expression)
     let name = schedule.timeZone
-    // Abbreviations and offsets mean different things to different programs.
+    // Only names such as `Europe/Berlin` are accepted: programs disagree on what abbreviations and offsets mean.
     let isRegion = name.utf8.count <= 64 && name.utf8.contains(UInt8(ascii: "/"))
     if ["", "UTC"].contains(name) {
       zoneOffset = { _ in 0 }
     } else if isRegion, let rules = installed(name) {
       zoneOffset = rules.offset
     } else if isRegion, let builtIn = TimeZone(identifier: name) {
-      // On a machine without tzdata.
+      // The machine has no tzdata for the zone, so Foundation's built-in rules are used.
       zoneOffset = { builtIn.secondsFromGMT(for: Date(timeIntervalSince1970: Double($0))) }
     } else {
       throw .invalid("time zone \(name.quoted) is not valid", "it is unknown", "use UTC, or a name like Europe/Berlin")
@@ -38,7 +38,7 @@ package struct Timetable {
     let start = Int(time.seconds)
     var calendar = Calendar(identifier: .gregorian)
     calendar.timeZone = .gmt
-    // A skipped time of yesterday may have moved into today.
+    // The search starts a day early, because daylight saving time may have moved one of yesterday's times into today.
     let first = (start + offset(at: start)) / Self.day - 1
     for midnight in (first...first + Self.mostDays).lazy.map({ $0 * Self.day }) {
       let date = calendar.dateComponents([.month, .day, .weekday], from: Date(timeIntervalSince1970: Double(midnight)))
@@ -51,7 +51,7 @@ package struct Timetable {
     return nil
   }
 
-  /// - Parameter midnight: of the local day, counted as if it were UTC.
+  /// - Parameter midnight: the start of the local day, in seconds since 1970 as if the local time were UTC.
   private func moments(ofDay midnight: Int) -> [Int] {
     let times = expression.hours.flatMap { hour in expression.minutes.map { midnight + hour * 3600 + $0 * 60 } }
     let before = offset(at: midnight - Self.day)

@@ -2,15 +2,17 @@ import Foundation
 
 /// The offsets from UTC of one time zone, from its TZif file: https://www.rfc-editor.org/rfc/rfc8536
 ///
-/// Foundation has its rules compiled in, and the C library serves only one zone for each process.
+/// Warren parses the file itself, because Foundation's rules are compiled in and go stale, and the C library supports
+/// only one zone in each process.
 struct ZoneRules {
   private var firstOffset: Int
-  /// In the order of time.
+  /// The changes of offset, in chronological order.
   private var transitions: [(time: Int, offset: Int)]
-  /// For the time after the last transition.
+  /// The rule for all times after the last transition.
   private var recurring: RecurringZoneRule?
 
-  /// The machine's rules for a zone such as `Europe/Berlin`. They are read each time, so an update needs no restart.
+  /// The machine's rules for a zone such as `Europe/Berlin`. The file is read each time, so that a tzdata update needs
+  /// no restart.
   /// - Returns: nil if the machine has none.
   static func installed(_ name: String, in directory: String = "/usr/share/zoneinfo") -> ZoneRules? {
     let isPlain = name.utf8.allSatisfy { $0 >= 0x30 || "+-/".utf8.contains($0) }
@@ -31,7 +33,7 @@ struct ZoneRules {
         bytes[start + 1..<start + width].reduce(Int(Int8(bitPattern: bytes[start]))) { $0 << 8 | Int($1) }
       }
     }
-    /// A header and its data block (sections 3.1 and 3.2).
+    /// Reads a header and its data block (sections 3.1 and 3.2).
     func block(timeWidth: Int) -> (times: [Int], types: [UInt8], offsets: [Int])? {
       guard take(20)?.starts(with: "TZif".utf8) == true, let header = take(24) else { return nil }
       let counts = integers(header, of: 4, every: 4)
@@ -47,7 +49,7 @@ struct ZoneRules {
     firstOffset = first
     transitions = zip(times, types).map { ($0, offsets[Int($1)]) }
     let footer = String(decoding: rest.dropFirst().dropLast(), as: UTF8.self)
-    // Without a comma it has no daylight saving time, and the last transition holds for ever.
+    // A footer without a comma has no daylight saving rule, so the last transition holds for ever.
     guard footer.contains(",") else { return }
     guard let rule = RecurringZoneRule(footer) else { return nil }
     recurring = rule

@@ -1,8 +1,12 @@
 package import ClusterModel
 
-/// Grants the lease of one standby group. It lives in memory: for one term on the leader, for one daemon on a node.
+/// Grants the lease of one standby group to its primary. See docs/design/failover.md.
 ///
-/// Times count from the start of that term or daemon.
+/// There are two grantors, the leader and the standby's node, and a grant from either is enough. A grantor grants only
+/// to the current epoch's primary, and only while no promotion is committed.
+///
+/// The state is kept in memory: for one term on the leader, and for one life of the daemon on a node. All times count
+/// from the start of that term or daemon.
 package struct LeaseGrantor: Sendable {
   package enum Role: Hashable, Sendable {
     case leader
@@ -17,7 +21,7 @@ package struct LeaseGrantor: Sendable {
 
   package init(_ role: Role) { self.role = role }
 
-  /// - Parameter terms: on the leader, read after a barrier that began after the request arrived.
+  /// - Parameter terms: on the leader, they must be read after a read barrier that began after the request arrived.
   package mutating func answer(_ node: NodeID, epoch: UInt64, terms: LeaseTerms, now: Duration) -> LeaseAnswer {
     if epoch < terms.epoch { return .superseded }
     guard epoch == terms.epoch, node == terms.primary else { return .refused }
@@ -28,7 +32,7 @@ package struct LeaseGrantor: Sendable {
     return .granted
   }
 
-  /// On the leader: takes a report of the standby's node. Call it repeatedly while the primary is down.
+  /// On the leader, processes a report from the standby's grantor. Call it repeatedly while the primary is down.
   package mutating func observe(_ standby: GrantorStatus, connectedFor: Duration, now: Duration) -> Promotion.Standby {
     let isHeard = standby.hasHeardPrimary && standby.silence < LeaseTerms.renewalInterval * 3
     if !isHeard { missedAt = now }
@@ -36,9 +40,9 @@ package struct LeaseGrantor: Sendable {
     return Promotion.Standby(grantor: standby, connectedFor: connectedFor, hearsPrimaryFor: heardFor)
   }
 
-  /// - Parameter durable: the terms that it would find after a restart.
+  /// - Parameter durable: the terms on disk, which the grantor would find after a restart.
   package func status(terms: LeaseTerms?, durable: LeaseTerms?, now: Duration) -> GrantorStatus {
-    // Its predecessor may have granted a lease just before this one started.
+    // The previous grantor may have granted a lease just before this one started, so time zero counts as a grant.
     let lastGrant = grantedAt ?? .zero
     let isDurable = terms?.promotion == durable?.promotion
     return GrantorStatus(

@@ -1,8 +1,13 @@
 package import ClusterModel
 
-/// Decides whether the primary of a standby group may run the tasks that use its data.
+/// Decides whether the primary of a standby group may run the tasks that use its data. See docs/design/failover.md.
 ///
-/// It lives in memory. Times are by the node's monotonic clock.
+/// * With automatic failover, a task needs an unexpired lease both to start and to keep running.
+/// * With manual failover, a task starts after one grant, or if the daemon found a writer running. It then keeps
+///   running without a lease.
+/// * In both modes, the answer `superseded` stops the tasks.
+///
+/// The state is kept in memory, and times are by the node's monotonic clock.
 package struct LeaseHolder: Sendable {
   package private(set) var terms: LeaseTerms
   /// When the newest granted request was made. The fence is open for `LeaseTerms.duration` from then.
@@ -10,7 +15,7 @@ package struct LeaseHolder: Sendable {
   private var grantedGeneration: UInt64?
   private var supersededAt: Duration?
   private var hasRunInThisBoot = false
-  /// Since when a running writer needs a lease from this holder.
+  /// Since when this holder has required a lease for running writers.
   private var enforcedSince: Duration
 
   package init(_ terms: LeaseTerms, now: Duration) {
@@ -26,10 +31,11 @@ package struct LeaseHolder: Sendable {
     terms = new
   }
 
-  /// An earlier daemon left a writer running.
+  /// Records that an earlier daemon left a writer running, so the machine has not rebooted since the writer started.
   package mutating func adoptWriter() { hasRunInThisBoot = true }
 
-  /// - Parameter asked: the terms at `askedAt`, which is no later than when the request was sent.
+  /// Processes a grantor's answer.
+  /// - Parameter asked: the terms at `askedAt`, which must be no later than when the request was sent.
   package mutating func take(
     _ answer: LeaseAnswer, from role: LeaseGrantor.Role, asked: LeaseTerms, askedAt: Duration
   ) {
@@ -38,7 +44,7 @@ package struct LeaseHolder: Sendable {
     case .refused: break
     case .superseded: supersededAt = max(askedAt, supersededAt ?? askedAt)
     case .granted:
-      // A cluster that was restored from a backup returns to an earlier epoch.
+      // A later grant from the leader cancels `superseded`: a cluster that was restored returns to an earlier epoch.
       if role == .leader, let supersededAt, supersededAt < askedAt { self.supersededAt = nil }
       leaseStart = max(askedAt, leaseStart ?? askedAt)
       if asked.generation == terms.generation { grantedGeneration = terms.generation }
@@ -51,15 +57,17 @@ package struct LeaseHolder: Sendable {
     return leaseStart.map { now < $0 + LeaseTerms.duration } ?? false
   }
 
-  /// A new daemon does not know what is left of the lease, and allows a whole one. The fence does know.
+  /// Whether running writers must stop. A new daemon does not know how much of the lease is left, so it allows a whole
+  /// lease. That is safe, because the kernel's fence still closes on time.
   package func mustStop(now: Duration) -> Bool {
     if isSuperseded { return true }
     return terms.isAutomatic && !mayStart(now: now) && now >= enforcedSince + LeaseTerms.duration
   }
 
-  /// Whether the writers are certain to be cut off once the present grantors have waited out their grants.
+  /// Whether the writers are certain to be cut off once the current grantors have waited for their grants to expire.
   ///
-  /// A grant under the present terms was asked for later than any of a former standby's node, so it outlasts those.
+  /// This needs a grant under the current terms. Such a grant was requested later than any grant from a former
+  /// standby's node, so it expires after all of those.
   /// - Parameters:
   ///   - durable: the terms that the node would find after a restart.
   ///   - isArmed: every container with the data has a fence.

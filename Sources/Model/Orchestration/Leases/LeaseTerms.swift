@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// The part of a standby group that decides about its lease.
+/// The fields of a standby group that its lease depends on.
 package struct LeaseTerms: Hashable, Sendable {
   /// How long a grant lasts, from when the holder asked.
   package static let duration = Duration.seconds(12)

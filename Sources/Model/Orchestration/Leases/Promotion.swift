@@ -1,6 +1,10 @@
 package import ClusterModel
 
 /// Decides when a standby may replace its primary. It keeps no state, so any leader can take the next step.
+///
+/// 1. `obstacle` says whether an automatic failover may begin. The leader then commits the intent to promote.
+/// 2. `step` waits until both grantors have stopped granting for that intent, and their last grants have expired.
+/// 3. A fenced primary is cut off by then, and the standby copy becomes the data. See docs/design/failover.md.
 package enum Promotion {
   /// The copy on the standby's node.
   package struct Replica: Hashable, Sendable {
@@ -20,9 +24,9 @@ package enum Promotion {
   /// The standby's node, as the leader sees it.
   package struct Standby: Sendable {
     package var grantor: GrantorStatus
-    /// The age of its session.
+    /// The age of the node's session with the leader.
     package var connectedFor: Duration
-    /// How long it has been hearing the primary; nil while it does not.
+    /// How long the node has been receiving the primary's lease requests. Nil while it receives none.
     package var hearsPrimaryFor: Duration?
   }
 
@@ -41,16 +45,16 @@ package enum Promotion {
   }
 
   package enum Step: Hashable, Sendable {
-    /// The intent was withdrawn.
+    /// The intent to promote was withdrawn.
     case abandon
     /// Ask both grantors again after this time.
     case wait(Duration)
     case promote
   }
 
-  /// For a primary to find the managers after a network outage.
+  /// The time that a primary gets to reconnect to the managers after a network outage.
   package static let reconnectTime = Duration.seconds(30)
-  /// For a primary to boot after a power cut that also hit the standby's node.
+  /// The time that a primary gets to boot after a power cut that also hit the standby's node.
   package static let bootTime = Duration.seconds(120)
 
   /// Nil when an automatic failover may begin.
@@ -69,7 +73,8 @@ package enum Promotion {
     return mayPrimaryReturn(leader: leader, standby: standby) ? .primaryMayReturn : nil
   }
 
-  /// A failover loses writes, so it waits unless the standby's node saw the primary fail alone.
+  /// Whether the primary should be given more time to return. A failover loses writes, so it waits unless the standby's
+  /// node stayed up and saw the primary fail alone.
   private static func mayPrimaryReturn(leader: GrantorStatus, standby: Standby) -> Bool {
     if leader.remaining > .zero { return true }
     let grantor = standby.grantor
@@ -77,7 +82,8 @@ package enum Promotion {
     let waited = min(standby.connectedFor, leader.silence)
     // A primary that returns may reach its standby before it reaches a manager.
     if let heard = standby.hearsPrimaryFor { return min(waited, heard) < reconnectTime }
-    // When the primary was also the leader, the session is younger than the silence by an election.
+    // The slack allows for an election: if the primary was also the leader, the standby's session began only after the
+    // primary fell silent.
     let wasStandbyAway = grantor.silence > standby.connectedFor + LeaseTerms.duration
     return wasStandbyAway && waited < reconnectTime
   }
@@ -85,7 +91,7 @@ package enum Promotion {
   /// The next step of a promotion whose intent was committed.
   package static func step(of promotion: OperationID, leader: GrantorStatus, standby: GrantorStatus) -> Step {
     guard leader.revokedFor == promotion else { return .abandon }
-    // The identity matters: a node that still knows a cancelled promotion is about to grant again.
+    // The operation ids must match: a node that still reports an earlier, cancelled promotion is about to grant again.
     guard standby.revokedFor == promotion else { return .wait(.milliseconds(200)) }
     let remaining = max(leader.remaining, standby.remaining)
     return remaining > .zero ? .wait(min(remaining, .seconds(1))) : .promote

@@ -1,9 +1,9 @@
 package import ClusterModel
 
-/// What rollouts and deploys conclude from a task's failures.
+/// The conclusions that rollouts and deploys draw from a task's failures.
 extension ClusterTask {
-  /// Whether its restarts are unlikely to help. Many programs exit a few times while their database starts, so a
-  /// container that runs gets about a quarter of a minute. One that cannot be started gets one more attempt.
+  /// Whether further restarts are unlikely to help. Many programs exit a few times while their database starts, so a
+  /// container that does start gets about 15 seconds of restarts. One that cannot be started gets one more attempt.
   package var keepsFailing: Bool {
     guard status.state == .waiting, !status.isStopped, status.lastExit?.isOwnFault == true else { return false }
     if couldNotStart { return status.attempt >= 2 }
@@ -12,12 +12,12 @@ extension ClusterTask {
 
   package var couldNotStart: Bool { status.lastExit?.cause == .couldNotStart }
 
-  /// The end of its log, as its worker reported it.
+  /// The last lines of the task's log, as its worker reported them.
   package var lastLines: [String] {
     if let health = status.health, status.state == .running { return health.lastLines }
     return status.lastExit?.lastLines ?? []
   }
 
-  /// By the managers' clock.
+  /// When the current attempt began to run, by the managers' clock.
   package var ranFrom: Timestamp { runningSince ?? meta.updatedAt }
 }

@@ -1,24 +1,24 @@
 package import ClusterModel
 
 extension ClusterTask {
-  /// Whether its node's worker is meant to know it. The task of a global service names its node before it is placed
-  /// there.
+  /// Whether the scheduler has assigned the task, so that its node's worker may know it. `nodeID` alone does not show
+  /// that, because a global service's task has its node while it is still pending.
   package var isPlaced: Bool { nodeID != nil && status.state != .pending }
 
-  /// Its restart policy allows no further attempt: it stays as it is, and its slot is not filled again.
+  /// Whether the restart policy allows no further attempt. The task keeps its slot, and is not replaced.
   package var hasGivenUp: Bool { status.state == .complete || status.state == .failed }
 
-  /// A job that has ended well: it keeps its slot, or another would do the same again.
+  /// Whether the task has completed successfully. It keeps its slot, because a replacement would repeat its work.
   package var isDone: Bool { status.state == .complete && isMeantToRun && slot > 0 && run == nil }
 
-  /// It serves, or has ended well and will not run again.
+  /// Whether the task is up with its `postStart` hooks done, or has completed successfully.
   package var hasStarted: Bool { status.isUp && !awaitsPostStart || status.state == .complete }
 
-  /// Its process has been started, whether or not it is healthy or still runs.
+  /// Whether the task's process has been started, even if it is unhealthy or has exited since.
   package var hasRun: Bool {
     status.state == .running ? !awaitsPostStart : status.lastExit?.isOwnFault == true && !couldNotStart
   }
 
-  /// Whether it takes up resources and host ports of its node.
+  /// Whether the task takes up resources and host ports on this node.
   func isOccupying(_ node: NodeID) -> Bool { nodeID == node && isPlaced && !status.state.isTerminal }
 }

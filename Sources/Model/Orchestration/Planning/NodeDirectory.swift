@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// The nodes as the orchestrators see them.
+/// The cluster's nodes by id, for the planners.
 package struct NodeDirectory {
   let nodes: [NodeID: ClusterNode]
 
@@ -13,19 +13,19 @@ package struct NodeDirectory {
   func isUp(_ id: NodeID) -> Bool { nodes[id]?.state == .ready }
 }
 
-/// Which nodes a service's tasks may be on.
+/// A template's placement constraints, which decide the nodes that its tasks may be on.
 struct PlacementRules {
-  /// Nil when a stored constraint cannot be understood: no node satisfies it then.
+  /// Nil if a stored constraint cannot be parsed. No node matches in that case.
   private let constraints: [Constraint]?
 
   init(_ placement: Placement) {
     constraints = try? placement.constraints.map { try Constraint(parsing: $0) }
   }
 
-  /// Whether a task may be, or stay, on the node; a node that is merely down still counts.
+  /// Whether a task may be placed, or stay, on the node. A node that is merely down is still allowed.
   func allow(_ node: ClusterNode) -> Bool { node.availability == .active && match(node) }
 
-  /// Whether nothing but a drain speaks against the node.
+  /// Whether the node is a worker that satisfies the constraints. Unlike `allow`, this ignores a drain.
   func match(_ node: ClusterNode) -> Bool {
     node.isWorker && (constraints?.allSatisfy { $0.matches(node) } ?? false)
   }

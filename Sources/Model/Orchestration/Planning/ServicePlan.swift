@@ -1,14 +1,14 @@
 package import ClusterModel
 
-/// What has to change in the store to bring one service closer to its spec.
+/// The changes to the store that bring one service closer to its spec.
 package struct ServicePlan: Equatable {
   /// New and changed tasks.
   package var puts: [ClusterTask] = []
   package var removals: [ClusterTask] = []
-  /// With its rollout a step further.
+  /// The updated service, for example with its rollout advanced. Nil if the service is unchanged.
   package var service: ClusterService?
   package var removesService = false
-  /// When to look again though nothing happened: a replacement waits for its back-off.
+  /// When to plan again even if nothing changes, for example at the end of a backoff.
   package var wakeAt: Timestamp?
 
   package var isEmpty: Bool { puts.isEmpty && removals.isEmpty && service == nil && !removesService }

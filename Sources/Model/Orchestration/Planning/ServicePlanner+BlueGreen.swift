@@ -1,14 +1,15 @@
 import ClusterModel
 
-/// Two sets of tasks side by side: the old one serves until the rollout is promoted, the new one from then on.
+/// Blue-green rollouts run two sets of tasks side by side. The old set serves until the rollout is promoted, and the
+/// new set from then on. A task that runs without traffic is idle (`ClusterTask.isStandby`).
 ///
-/// Until then each slot has a task of either set, and both are kept as slots are. Afterwards what is left of the old
-/// set stays aside for a while, so that going back to it is a matter of ports.
+/// Before the promotion each slot has one task of each set, and both are replaced as usual if they are lost. Afterwards
+/// the remaining old tasks stay idle for a while, so that a rollback only has to switch the ports.
 extension ServicePlanner {
-  /// The rollout that is under way, if it is of this kind.
+  /// The rollout that is under way, if it is blue-green.
   var blueGreen: Rollout? { service.isRolling ? service.rollout.flatMap { $0.isBlueGreen ? $0 : nil } : nil }
 
-  /// Stages it when all new tasks have proved themselves, and ends it when the old ones are gone.
+  /// Stages the rollout once all new tasks have proved themselves, and completes it once the old tasks are gone.
   mutating func advance(_ rollout: Rollout, of slots: [Slot]) {
     switch rollout.state {
     case .running where slots.allSatisfy({ isStaged($0, rollout) }):
@@ -28,7 +29,7 @@ extension ServicePlanner {
       setAside(
         former, rollout, hasSuccessor: current(slot).contains { $0.revision == rollout.to && $0.status.isServing })
     } else {
-      // What stood by for a rollout that this one took the place of.
+      // These tasks were idle for an earlier rollout, which this one has replaced.
       for task in former where task.isStandby { retire(task, as: .shutdown) }
       if let new = current(slot).first(where: { $0.revision == rollout.to && !$0.isStandby }) {
         fill(Slot(slot.key, of: members(of: slot).filter { $0.revision == rollout.to }), from: newTemplate)
@@ -45,21 +46,22 @@ extension ServicePlanner {
     }
   }
 
-  /// Whether a task that is made now for the template starts out of the published ports.
+  /// Whether a new task from this template starts idle, outside the published ports.
   func standsBy(_ template: Template, in slot: Slot) -> Bool {
     guard let rollout = blueGreen, rollout.state != .promoted, template.number == rollout.to else { return false }
     return !members(of: slot).contains { $0.revision == rollout.to && !$0.isStandby && !$0.status.state.isTerminal }
   }
 
-  /// Leads ports to where the rollout is: to a task that stands by, or away from one.
+  /// Gives the slot's idle tasks their traffic once the rollout allows it, and retires those that no rollout needs.
   mutating func lead(_ slot: Slot) {
     let rollout = blueGreen
     for task in current(slot) {
       if let rollout {
-        // One that serves already, because the rollout leads back to it, is never put aside for it.
+        // Before the promotion nothing changes here. So if the rollout returns to a revision whose task is already
+        // serving, that task is never made idle.
         if task.revision == rollout.to, rollout.state == .promoted { stand(task, by: false) }
       } else if task.isStandby {
-        // Without a rollout that needs it beside the others it serves, or goes.
+        // Without a blue-green rollout no task stays idle: it serves if it has the current revision, or else stops.
         if task.revision == service.revision { stand(task, by: false) } else { retire(task, as: .shutdown) }
       }
     }
@@ -75,8 +77,8 @@ extension ServicePlanner {
     members(of: slot).filter { $0.revision != rollout.to }
   }
 
-  /// The old task of a slot, once promoted: it covers for a new one that does not serve, and is not replaced when it
-  /// ends.
+  /// Handles a slot's old tasks after the promotion. They stay idle for the `keep` time, serve whenever the new task
+  /// does not, and are not replaced if they end.
   private mutating func setAside(_ former: [ClusterTask], _ rollout: Rollout, hasSuccessor: Bool) {
     guard case .blueGreen(let keep) = rollout.strategy, let promotedAt = rollout.promotedAt else { return }
     let due = promotedAt + keep
@@ -85,7 +87,7 @@ extension ServicePlanner {
         retire(task, as: .shutdown)
       } else {
         stand(task, by: hasSuccessor)
-        // Nothing is kept on a node past its drain's deadline.
+        // A drain's deadline also ends the `keep` time.
         let ends = [due, node(of: task)?.drainDeadline].compactMap(\.self).filter { $0 > now }
         if let end = ends.min() { wakeAt = min(wakeAt ?? end, end) }
       }
@@ -95,7 +97,7 @@ extension ServicePlanner {
   private mutating func stand(_ task: ClusterTask, by isStandby: Bool) {
     guard task.isStandby != isStandby, var task = tasks[task.id] else { return }
     task.isStandby = isStandby
-    // One that is gone back to has to show that it serves.
+    // An old task that gets its traffic back has to prove itself again.
     if !isStandby, task.revision != blueGreen?.to { task.provenAt = nil }
     tasks[task.id] = task
   }

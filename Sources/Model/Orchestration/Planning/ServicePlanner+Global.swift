@@ -1,8 +1,8 @@
 import ClusterModel
 
 extension ServicePlanner {
-  /// One task on every node that may run it. The task names its node from the start; the scheduler still checks that it
-  /// fits there.
+  /// Plans one task on every eligible node. Each task has its node from the start, but the scheduler still checks that
+  /// it fits there.
   mutating func planGlobal() {
     for task in tasks.values where task.slot != 0 { retire(task, as: .remove) }
     let byNode = Dictionary(grouping: tasks.values.filter { $0.slot == 0 }, by: \.nodeID)
@@ -13,7 +13,7 @@ extension ServicePlanner {
       }
     }
     var slots: [Slot] = []
-    // They serve, and may be where they are until their successors run elsewhere.
+    // Tasks on nodes that only their old template allows. They keep serving until the rollout is over or promoted.
     var moving: [ClusterTask] = []
     for (id, node) in nodes.nodes.sorted(by: { $0.key < $1.key }) {
       let members = byNode[id] ?? []
@@ -25,7 +25,8 @@ extension ServicePlanner {
         slots.append(Slot(0, on: id, members: members))
       }
     }
-    // Of nodes that match and are drained, one may be back soon.
+    // The old tasks have no node to move to. The rollout pauses only if no node matches at all, because a node that
+    // matches but is drained may be back soon.
     let isStranded = slots.isEmpty && moving.contains { $0.isMeantToRun }
     let noMatch = "no node matches its constraints"
     if isStranded, !nodes.nodes.values.contains(where: rules.match) { try? service.pauseRollout(because: noMatch) }

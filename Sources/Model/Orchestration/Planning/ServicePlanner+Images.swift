@@ -1,6 +1,6 @@
 import ClusterModel
 
-// All tasks of a revision run the same image, wherever its tag points later.
+// All tasks of a revision run the same image, even if its tag is moved later.
 extension ServicePlanner {
   /// Pins each revision to the digest that the first of its tasks has reported.
   mutating func pinImages() {
@@ -11,13 +11,14 @@ extension ServicePlanner {
     }
   }
 
-  /// The first tasks of a revision resolve its tag independently, and may disagree.
+  /// Whether the task runs another digest than its revision is pinned to. That can happen because the first tasks of a
+  /// revision resolve the tag independently.
   func runsAnotherImage(_ task: ClusterTask) -> Bool {
     guard let pinned = service.imageDigests[task.revision], !task.status.state.isTerminal else { return false }
     return !task.status.imageDigest.isEmpty && task.status.imageDigest != pinned
   }
 
-  /// Empty when there is no earlier revision.
+  /// The image that a rollback would need. Empty if there is no earlier revision.
   var rollbackImage: String {
     guard let previous = service.rollout?.from else { return "" }
     return service.template(of: previous)?.container.image(pinnedTo: service.imageDigests[previous] ?? "") ?? ""

@@ -1,40 +1,42 @@
 import ClusterModel
 
-/// The new task first, where that is possible: when a node drains or is not heard of, and when a rollout replaces a
-/// task.
+/// Start-first replacement: where possible, an old task keeps running until its replacement is up. This applies when a
+/// node is draining or down, and when a rollout replaces a task.
 extension ServicePlanner {
-  /// Whether the task serves, and may go on until another of its slot does.
+  /// Whether the task is up, and may keep running until its replacement is.
   func mayStayForNow(_ task: ClusterTask, _ template: Template, beside others: [ClusterTask]) -> Bool {
     guard task.status.isUp, let node = node(of: task), rules(of: task).match(node) else { return false }
     let isDraining = node.availability == .drain
     if hasToGo(task) { return false }
-    // It may well run there: it stays when its node is back before another one runs.
+    // The task may still be running on the unreachable node. It stays if the node returns before a replacement is up.
     if node.state == .down { return task.slot > 0 && task.revision == template.number && !service.isRolling }
     return task.revision == template.number
       ? isDraining && task.slot > 0 && !task.writesSharedVolume : isReplacedLast(by: template, others)
   }
 
-  /// Whether its node drains, and nothing is waited for any more.
+  /// Whether the task must stop now, because its node is draining and the drain has no deadline or is past it.
   func hasToGo(_ task: ClusterTask) -> Bool {
     guard let node = node(of: task), node.availability == .drain else { return false }
     return node.drainDeadline.map { $0 <= now } ?? true
   }
 
-  /// As far as is known, and for longer than this step: what a node said before it went down says nothing any more, and
-  /// what has to leave its node now is as good as gone.
+  /// Whether the task is up and can be relied on beyond this step. The last report of a node that is down does not
+  /// count, and neither does a task that a drain is about to stop.
   func isUp(_ task: ClusterTask) -> Bool {
     guard task.status.isUp, let node = node(of: task), node.state == .ready else { return false }
     return node.availability == .active || (task.slot > 0 && node.drainDeadline.map { $0 > now } ?? false)
   }
 
-  /// Whether the one before may go. A job that is done has nothing left to serve.
+  /// Whether `successor` has taken over, so that `task` may stop. A successor of a new revision that has completed
+  /// successfully counts too, because nothing is left to serve.
   private func isSettled(_ successor: ClusterTask, after task: ClusterTask) -> Bool {
     if successor.revision != task.revision, tasks[successor.id]?.provenAt == nil { return false }
-    // Promoted, it is in its ports only when its worker says so.
+    // After a blue-green promotion, the successor has the traffic only once its worker has confirmed that.
     let isThere = isUp(successor) && successor.status.isStandby == successor.isStandby
     return isThere || (successor.status.state == .complete && successor.revision != task.revision)
   }
 
+  /// Stops the task if its successor has taken over. Otherwise schedules a wake-up for the drain's deadline, if any.
   mutating func leave(_ task: ClusterTask, to successor: ClusterTask?) {
     if let successor, isSettled(successor, after: task) { return retire(task, as: .shutdown) }
     guard let deadline = node(of: task)?.drainDeadline else { return }

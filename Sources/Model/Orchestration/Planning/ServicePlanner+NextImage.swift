@@ -1,7 +1,7 @@
 import ClusterModel
 
-// A task that has to stop before its successor starts runs on until its node has the successor's image. So a mistyped
-// tag or a slow registry costs no downtime.
+// Pre-pulling: a task that has to stop before its replacement starts keeps running until its node has the new image. A
+// mistyped tag or a slow registry therefore costs no downtime.
 extension ServicePlanner {
   /// Asks for the new image where it is needed, and fails the rollout if a node cannot get it.
   /// - Returns: the slots that may be replaced now.
@@ -26,7 +26,7 @@ extension ServicePlanner {
     return ready
   }
 
-  /// Stops the downloads that no rollout needs. A rollout that is resumed then asks again.
+  /// Cancels the pre-pulls that no running rollout needs. A rollout that is resumed later requests them again.
   mutating func withdrawImageRequests() {
     for (id, task) in tasks where task.isMeantToRun && task.nextImage != nil {
       if service.rollout?.state != .running || task.nextImage?.revision != service.revision {

@@ -1,8 +1,9 @@
 import ClusterModel
 
-// A slot whose data is on its node stays there, also when the node is down or drains.
+// A slot whose data is on its node stays there, even when that node is down or draining.
 extension ServicePlanner {
-  /// The task's node. A drain does not concern a task with data, so for that it is active.
+  /// The task's node as the planner treats it. A drain does not move a task with data, so for such a task the node is
+  /// reported as active.
   func node(of task: ClusterTask) -> ClusterNode? {
     guard var node = task.nodeID.flatMap({ nodes[$0] }) else { return nil }
     if node.availability == .drain, task.staysDuringDrain || staying.contains(task.id) {
@@ -12,7 +13,8 @@ extension ServicePlanner {
     return node
   }
 
-  /// When a service begins to pin its slots, they stay where they are. The scheduler pins new ones.
+  /// Pins the existing slots to their current nodes when a service begins to pin its slots. The scheduler pins new
+  /// slots.
   mutating func pinSlots() {
     let placed = tasks.values.filter { $0.isMeantToRun && $0.slot > 0 && $0.isPlaced }
     guard service.spec.task.pinsSlots else {
@@ -21,7 +23,8 @@ extension ServicePlanner {
     }
     let settled = Set(placed.filter(\.spec.pinsSlots).map(\.slot))
     for task in placed.sorted(by: { Self.isNewer($1, $0) }) where !settled.contains(task.slot) {
-      // Its successor could never start there. A volume that it still mounts holds it without a pin.
+      // A pin to a node that the new constraints exclude would keep the replacement from ever starting, so it is set
+      // only if the slot's data needs it. A volume that is still mounted holds the slot there without a pin.
       let isExcluded = task.nodeID.flatMap { nodes[$0] }.map(rules.match) == false
       if isExcluded, task.spec.writableBinds.isEmpty, task.volumes.isEmpty || !service.spec.task.pin { continue }
       service.pins[task.slot] = task.nodeID

@@ -9,18 +9,18 @@ extension ServicePlanner {
 
   static let firstDelay: Duration = .seconds(1)
   static let longestDelay: Duration = .seconds(60)
-  /// An engine may just be starting again.
+  /// How long a task waits for its node's container runtime before it is moved. The runtime may just be restarting.
   static let engineGrace: Duration = .seconds(30)
-  /// Replacements further apart than this are not one series.
+  /// If a slot's tasks were created further apart than this, the backoff starts over.
   static let seriesGap: Duration = .seconds(180)
 
-  /// Whether a task that is meant to run can stay. The worker restarts containers by itself, so a manager replaces a
-  /// task only when it is of another revision than its slot has come to, when its worker cannot run it, or when it may
-  /// not be (or is no longer) where it is.
+  /// Decides whether a task that is meant to run is kept or replaced. The worker restarts containers by itself, so a
+  /// manager replaces a task only if its revision is not the one that its slot should have, if its worker cannot run
+  /// it, or if its node is lost or no longer allowed.
   func verdict(on task: ClusterTask, _ template: Template, history: [ClusterTask]) -> Verdict {
     if task.revision != template.number {
-      // Of a global service it has nowhere else to be, and may well serve: its worker stops it when the node is back,
-      // before the next one starts.
+      // A global service's outdated task is kept while its node is down: it cannot run elsewhere, and may still be
+      // serving. When the node returns, its worker stops the task before the replacement starts.
       let isAway = task.slot == 0 && task.isPlaced && task.nodeID.map { nodes[$0]?.state == .down } ?? false
       return isAway ? .keep : .replace(due: now)
     }
@@ -31,23 +31,23 @@ extension ServicePlanner {
     case .orphaned: return .replace(due: now)
     default: break
     }
-    // One that waits for a place is where it has to be.
+    // A pending task is left to the scheduler.
     guard let id = task.nodeID, task.isPlaced else { return .keep }
     let rules = rules(of: task)
     guard let node = node(of: task), rules.allow(node) else { return .replace(due: now) }
     if task.isPinned || service.appliedControl.isStopped { return .keep }
-    // With nowhere else to go, the task waits for its node: the container may well be running, and would have to be
-    // stopped then.
+    // If no other node is eligible, the task waits for its node. Its container may still be running, and a replacement
+    // would stop it for nothing.
     if node.state == .down, task.slot > 0, hasAlternative(to: id, rules) { return .replace(due: now) }
-    // The node is stored when its engine's state changes.
+    // The node's record is written when its runtime's state changes, so `updatedAt` dates the problem.
     if isStuck(task), task.slot > 0, hasAlternative(to: id, rules) {
       return .replace(due: node.meta.updatedAt + Self.engineGrace)
     }
     return .keep
   }
 
-  /// Whether it has no process, and gets none for now: the engine of its node does not answer. Nor does its worker say
-  /// then that it has stopped.
+  /// Whether the task has no process and cannot get one, because its node's container runtime does not respond. The
+  /// worker cannot confirm a stop either, so nothing should wait for one.
   func isStuck(_ task: ClusterTask) -> Bool {
     guard let node = task.nodeID.flatMap({ nodes[$0] }), node.state == .ready, !node.runtimeProblem.isEmpty else {
       return false
@@ -55,8 +55,8 @@ extension ServicePlanner {
     return task.isPlaced && task.status.state < .starting
   }
 
-  /// Whether there is any sense in another task for the slot: one on a node that is down waits for it when it could be
-  /// nowhere else.
+  /// Whether a replacement for the task is worth creating. A task on a node that is down waits for that node if it
+  /// could run nowhere else.
   func canMove(_ task: ClusterTask) -> Bool {
     guard let node = task.nodeID, !nodes.isUp(node) else { return true }
     return !task.isPinned && hasAlternative(to: node, rules(of: task))
@@ -66,10 +66,11 @@ extension ServicePlanner {
     nodes.nodes.values.contains { $0.id != id && $0.state == .ready && $0.runtimeProblem.isEmpty && rules.allow($0) }
   }
 
-  /// Each task of a series of rejected ones waits twice as long as the one before, 1 s to 60 s, so that a slot nobody
-  /// can run does not spin. The series is read from the times in the history: nothing has to be remembered elsewhere.
+  /// The backoff for replacing rejected tasks. Each waits twice as long as the one before, from 1 s to 60 s, so that a
+  /// slot which no node can run does not spin. The previous delay is derived from the creation times in the slot's
+  /// history, so no other state is needed.
   private func earliestReplacement(of task: ClusterTask, history: [ClusterTask]) -> Timestamp {
-    // Nobody can say how long ago that was: the clock has been set back since.
+    // The clock has been set back since the task was created, so its age is unknown.
     if task.meta.createdAt > now { return now }
     let earlier = history.filter { $0.id != task.id && $0.meta.createdAt <= task.meta.createdAt }.sorted(
       by: Self.isNewer

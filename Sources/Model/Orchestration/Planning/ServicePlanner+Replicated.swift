@@ -1,8 +1,8 @@
 import ClusterModel
 
 extension ServicePlanner {
-  /// Slots to tasks. A slot whose task is being replaced keeps its number; scaling down gives up the slots that run
-  /// least well first, the highest numbers among equals; scaling up takes the lowest free numbers.
+  /// Plans one task for each slot. A slot keeps its number when its task is replaced. Scaling down removes the least
+  /// healthy slots first, and the highest numbers among equals. Scaling up takes the lowest free numbers.
   mutating func planReplicated(_ replicas: Int) {
     for task in tasks.values where task.slot < 1 { retire(task, as: .remove) }
     let bySlot = Dictionary(grouping: tasks.values.filter { $0.slot > 0 }, by: \.slot)
@@ -10,10 +10,10 @@ extension ServicePlanner {
     var kept = Set(owned.keys)
 
     if kept.count > replicas {
-      // Of two that run now, the one that crashed more often is the one to do without.
+      // Among equally healthy slots, the one that has restarted most often is removed first.
       let order = owned.map { slot, members in (fitness: fitness(members), restarts: restarts(members), slot: slot) }
         .sorted { ($0.fitness, -$0.restarts, -$0.slot) < ($1.fitness, -$1.restarts, -$1.slot) }
-      // Data belongs to slot numbers, so with data the highest go.
+      // Data belongs to slot numbers, so a service with data always loses its highest slots.
       let hasData = service.spec.task.pinsSlots || !service.spec.task.namedVolumes.isEmpty
       for slot in (hasData ? kept.sorted(by: >) : order.map(\.slot)).prefix(kept.count - replicas) {
         kept.remove(slot)
@@ -30,16 +30,16 @@ extension ServicePlanner {
     for slot in slots { fill(slot) }
   }
 
-  /// Of what the slot has now: how its earlier tasks ended says nothing.
+  /// The restart count of the slot's current tasks. Retired tasks are ignored.
   private func restarts(_ members: [ClusterTask]) -> Int {
     members.filter(\.isMeantToRun).map(\.status.attempt).max() ?? 0
   }
 
-  /// How much would be lost with the slot: nothing runs or it gave up, it has no place yet or its node is down, it is
-  /// on its way, it runs.
+  /// Ranks a slot for scaling down, where the lowest goes first. 0: it has no live task. 1: its task is pending, or on
+  /// a node that is down. 2: its task is starting, restarting or not ready. 3: its task is up.
   private func fitness(_ members: [ClusterTask]) -> Int {
     members.filter(\.isMeantToRun).map { task in
-      // What a node said before it went down says little.
+      // The last report of a node that is down is unreliable.
       if task.isPlaced, let node = task.nodeID, !nodes.isUp(node), !task.status.state.isTerminal { return 1 }
       return switch task.status.state {
       case .running: task.status.isUp ? 3 : 2

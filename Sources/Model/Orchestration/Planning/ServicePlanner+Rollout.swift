@@ -1,11 +1,19 @@
 import ClusterModel
 
-/// Brings the slots of a service to its revision, a few at a time, by what the tasks' reports say.
+/// Rolling and canary updates: moves a service's slots to its current revision, a few at a time.
 ///
-/// It remembers nothing: how far a slot is follows from its tasks, and what does not is in the service's `Rollout`. So
-/// it does not matter which manager takes the next step.
+/// 1. A slot keeps its old revision until it gets its turn. Within one rollout it does not go back afterwards, unless
+///    the rollout pauses, or its node is lost, before its new task exists.
+/// 2. A new task has proved itself if it is up after running for the policy's `monitor` time. If it fails or is not
+///    ready in time, it is counted once. Above `maxFailureRatio`, the policy's `failureAction` applies.
+/// 3. A slot is done when its new task has proved itself and its old task has stopped, or its failure is tolerated.
+/// 4. At most `parallelism` slots are under way, `delay` apart. Slots that are not serving get their turn first.
+/// 5. A canary is staged when its share of the slots is done. The rollout completes when all slots are done.
+///
+/// The planner keeps no state: a slot's progress follows from its tasks, and the rest is in the service's `Rollout`. So
+/// any leader can take the next step.
 extension ServicePlanner {
-  /// A slot, or one node's share of a global service.
+  /// A slot of a replicated service, or a global service's tasks on one node.
   struct Slot {
     struct Key: Hashable {
       var number: Int
@@ -13,7 +21,7 @@ extension ServicePlanner {
     }
 
     let key: Key
-    /// The oldest first.
+    /// The slot's tasks, oldest first.
     let members: [ClusterTask]
 
     init(_ number: Int, on node: NodeID? = nil, members: [ClusterTask]) {
@@ -26,7 +34,7 @@ extension ServicePlanner {
     }
   }
 
-  /// What a slot's next task is made from.
+  /// The revision and spec from which a slot's next task is created.
   struct Template {
     let number: UInt64
     let spec: TaskSpec
@@ -38,8 +46,8 @@ extension ServicePlanner {
     case done
   }
 
-  /// Whether a rollout replaces a task only when the next one has proved itself: also when the next one is there
-  /// already, because the order was another when it was made.
+  /// Whether the rollout keeps the old task until the new one has proved itself. That is so with start-first, and also
+  /// if the new task already exists because the policy was start-first when it was created.
   func isReplacedLast(by template: Template, _ others: [ClusterTask]) -> Bool {
     guard service.isRolling else { return false }
     return isStartFirst(replacing: others)
@@ -54,36 +62,38 @@ extension ServicePlanner {
 
   private func isLeavingNode(_ task: ClusterTask) -> Bool { node(of: task)?.availability == .drain }
 
-  /// A slot keeps the revision that it has until its turn, and never goes back: also when its task has to be replaced
-  /// meanwhile.
+  /// The template that the slot should run now. A slot keeps its revision until its turn, and does not go back
+  /// afterwards, even if its task has to be replaced in the meantime.
   func template(for slot: Slot) -> Template {
     guard service.isRolling, let rollout = service.rollout, !turn.contains(slot.key) else { return newTemplate }
-    // What scaling took away is no part of the slot any more.
+    // Tasks that a scale-down removed no longer belong to the slot.
     let members = members(of: slot).filter { $0.desiredState != .remove }.sorted(by: Self.isRetiredLater)
     let wanted = members.filter(\.isMeantToRun)
     if wanted.contains(where: { $0.revision == rollout.to }) { return newTemplate }
-    // What stood by never was the slot's.
+    // An idle blue-green task never served, so it does not determine the slot's revision.
     let ended = members.filter { !$0.isMeantToRun && !$0.isStandby }
     if wanted.isEmpty, let last = ended.first, isTaken(last, by: rollout) { return newTemplate }
-    // Of two that another rollout left here, the one that serves.
+    // If an earlier rollout left two tasks in the slot, the one that is up counts.
     let stays = wanted.first { isUp($0) && !isLeavingNode($0) }
-    // What the rollout had beside it is gone, and the order is another by now: it is not stopped before its turn.
+    // The new task that ran beside it is gone, and the policy is stop-first by now. The old task is not stopped before
+    // the slot gets another turn.
     if let stays, !isStartFirst(replacing: wanted) { return Template(number: stays.revision, spec: stays.spec) }
-    // A task of it that an earlier rollout left here says nothing.
+    // The slot has had its turn if this rollout created a task in it. Tasks from earlier rollouts do not count.
     if members.contains(where: { $0.revision == rollout.to && $0.meta.createdAt >= rollout.startedAt }) {
       return newTemplate
     }
-    // Of those that have ended, the one that was wanted last.
+    // If no task is meant to run, the one that was retired last counts.
     let last = stays ?? wanted.first(where: isUp) ?? wanted.first ?? ended.first
-    // By the task itself: after many updates its revision may be forgotten.
+    // The spec comes from the task, because after many updates the service may no longer keep that revision.
     if let last { return Template(number: last.revision, spec: last.spec) }
-    // A new slot waits for the new revision to prove itself, but not for one that is gone back to.
+    // A new slot starts on the old revision and waits for its turn, because the new one is unproven. In a rebalance or
+    // a rollback the target is known to work, so the slot starts on it.
     if rollout.isRebalance || rollout.kind == .rollback && !isHeld { return newTemplate }
     return service.template(of: rollout.from).map { Template(number: rollout.from, spec: $0) } ?? newTemplate
   }
 
-  /// Whether it was stopped because it was its slot's turn. A rollout that is paused since goes no further with it, and
-  /// a node that was lost gave its turn to another.
+  /// Whether this rollout stopped the task because it was the slot's turn. The turn lapses if the rollout is no longer
+  /// running, or if the task's node was lost, since another slot then got the turn.
   private func isTaken(_ task: ClusterTask, by rollout: Rollout) -> Bool {
     guard rollout.state == .running, task.supersededBy == rollout.to, let retiredAt = task.retiredAt else {
       return false
@@ -93,7 +103,8 @@ extension ServicePlanner {
 
   var newTemplate: Template { Template(number: service.revision, spec: service.spec.task) }
 
-  /// Notes which tasks have proved themselves and which have failed, draws the consequences, and says whose turn it is.
+  /// Takes one step of the rollout: records which tasks have proved themselves or failed, pauses, rolls back, stages or
+  /// completes accordingly, and puts the slots that begin now into `turn`.
   mutating func advanceRollout(of slots: [Slot]) {
     // Without slots a held rollout would complete, and the next slot would start the new revision.
     guard service.isRolling, !(isHeld && slots.isEmpty) else { return }
@@ -101,12 +112,13 @@ extension ServicePlanner {
     let revision = service.revision
     if service.rollout?.state == .running { countFailures(in: slots) }
     if let rollout = blueGreen { return advance(rollout, of: slots) }
-    // A rollback begins with the next plan: its template may be for other nodes.
+    // If a failure has just started a rollback, that waits for the next plan: its template may allow other nodes.
     guard let rollout = service.rollout, rollout.state == .running, service.revision == revision else { return }
     for slot in slots { withdraw(slot) }
     let share = rollout.share(of: slots.count)
-    // Nodes that are away are not waited for: they get the new revision when they are back. When all are, that says
-    // nothing of them; and one that went away with its new task may have done so because of it.
+    // A global service does not wait for nodes that are down; they get the new revision when they return. It does wait
+    // while a canary's share applies, for a node that went down during its turn (the new task may have caused that),
+    // and if all nodes are down, because nothing is known about the revision then.
     let present = share == nil ? slots.filter { !isAway($0) || isUnjudged($0, rollout) } : slots
     let counted = present.isEmpty ? slots : present
     let progress = counted.map { self.progress(of: $0, rollout) }
@@ -121,8 +133,8 @@ extension ServicePlanner {
     }
   }
 
-  /// Takes back a new task that has found no place beside the old one, when that one has to go first by now: each would
-  /// wait for the other. The slot waits for its turn again.
+  /// Withdraws a new task that is still pending beside the old one, if the policy is stop-first by now. Each task would
+  /// otherwise wait for the other. The slot then waits for another turn.
   private mutating func withdraw(_ slot: Slot) {
     let wanted = current(slot)
     let new = wanted.filter { $0.revision == service.revision }
@@ -133,7 +145,7 @@ extension ServicePlanner {
     if isServed, !isStartFirst(replacing: wanted) { for task in new { retire(task, as: .shutdown) } }
   }
 
-  /// A canary that has come to its share.
+  /// Stages a canary once its whole share of the slots is done.
   private mutating func stage(_ rollout: Rollout, _ done: Int, of total: Int, share: Int) {
     if done < share { return }
     service.rollout?.state = .staged
@@ -141,8 +153,8 @@ extension ServicePlanner {
   }
 
   mutating func complete() {
-    // What is let go with its slot or node has to be so in the store: a rollout that is over would not keep it, were it
-    // wanted again.
+    // If this plan retires an old task along with its slot or node, completion waits until that is stored. Otherwise a
+    // slot that came back could still have its old task, with no rollout left to replace it gracefully.
     let isLettingGo = before.values.contains {
       $0.isMeantToRun && $0.revision != service.revision && tasks[$0.id]?.desiredState != .running
     }
@@ -154,6 +166,7 @@ extension ServicePlanner {
   func members(of slot: Slot) -> [ClusterTask] { slot.members.compactMap { tasks[$0.id] } }
   func current(_ slot: Slot) -> [ClusterTask] { members(of: slot).filter(\.isMeantToRun) }
 
+  /// Sets `provenAt` on the slot's new tasks that have completed, or are up after running for the monitor time.
   private mutating func prove(_ slot: Slot) {
     for var task in current(slot) where task.revision == service.revision && task.provenAt == nil {
       switch task.status.state {
@@ -183,7 +196,7 @@ extension ServicePlanner {
       last = task
     }
     let policy = service.rolloutPolicy
-    // A rollback tells of them, too.
+    // Deferred, so that the log lines end up on the rollback if `failRollout` starts one.
     defer { if let last { service.rollout?.lastLines = last.lastLines } }
     guard let last, let rollout = service.rollout,
       Double(rollout.failures) > policy.maxFailureRatio * Double(slots.count)
@@ -201,7 +214,7 @@ extension ServicePlanner {
         service.rollout?.isRolledBackByFailure = true
         return
       } catch {
-        // There is nothing to go back to any more.
+        // The revision to roll back to is no longer kept, so the rollout pauses instead.
         message += "; \(error.message)"
       }
     }
@@ -210,8 +223,8 @@ extension ServicePlanner {
     service.rollout?.isPausedByFailure = true
   }
 
-  /// Whether it failed before the rollout was resumed, and is not up now: another one gets its place, and is watched
-  /// from its start. Of a global service that waits until its node is back.
+  /// Whether the task is replaced to retry its slot: it failed before the rollout was resumed, and is still not up. The
+  /// replacement is monitored from its start. A global service's task is retried only once its node is up.
   func isTriedAgain(_ task: ClusterTask) -> Bool {
     guard service.isRolling, let rollout = service.rollout, rollout.state == .running, task.provenAt == nil,
       !task.status.isUp
@@ -220,7 +233,8 @@ extension ServicePlanner {
       && (task.slot > 0 || task.nodeID.map(nodes.isUp) == true)
   }
 
-  /// Whether its image is not for the platform of its node, and a node of another is there that has not said so yet.
+  /// Whether the task was rejected for its node's platform, and an eligible node has a platform that has not rejected
+  /// the image yet.
   private func mayRunElsewhere(_ task: ClusterTask) -> Bool {
     guard task.status.state == .rejected, task.slot > 0, !task.isPinned else { return false }
     let refusing = tasks.values.filter { $0.status.state == .rejected && $0.revision == task.revision }
@@ -229,16 +243,16 @@ extension ServicePlanner {
     return nodes.nodes.values.contains { $0.state == .ready && rules.allow($0) && !refused.contains(NodePlatform($0)) }
   }
 
-  /// Whether it runs for as long as it may take to become ready, and is not.
+  /// Whether the task has used up its time to become ready, and is still not ready.
   private mutating func isLate(_ task: ClusterTask) -> Bool {
     guard task.status.state == .running, !task.status.isUp, task.nodeID.map(nodes.isUp) == true else { return false }
     if service.spec.stack != nil, task.imageCheck != nil || task.spec.liveness?.waitsForFirstSuccess == true {
-      // A Compose check says itself how long to wait. Where no old task serves, a pause would protect nothing, and
-      // would only fail the deploy of a database that is still importing.
+      // A Compose health check has its own timings, so the task is late only once it is unhealthy. If no old task is
+      // left, a pause would protect nothing, and would only fail the deploy of a database that is still importing.
       let hasFallback = tasks.values.contains { $0.isMeantToRun && $0.revision != task.revision }
       return task.status.health?.state == .unhealthy && (hasFallback || service.rolloutPolicy.failureAction != .pause)
     }
-    // Without a check it is not ready only because it has exited, and its next report decides.
+    // Without a check, a running task is unready only because it has just exited, so its next report decides.
     guard let check = task.readinessCheck else { return false }
     let due = task.ranFrom + max(service.rolloutPolicy.monitor, check.patience)
     if due > now { wakeAt = min(wakeAt ?? due, due) }
@@ -247,32 +261,33 @@ extension ServicePlanner {
 
   private func progress(of slot: Slot, _ rollout: Rollout) -> Progress {
     let wanted = current(slot)
-    // Two, when one of them leaves its node.
+    // There can be two new tasks while one of them moves off its node.
     let new = wanted.filter { $0.revision == rollout.to }
-    // It has the revision, or had its turn; the task comes when the one before has stopped.
+    // The slot is between two tasks: it is due the new revision, and gets its task once the old one has stopped.
     if wanted.isEmpty || (new.isEmpty && !isAway(slot)), template(for: slot).number == rollout.to { return .underWay }
-    // What stands by for another rollout goes now, and serves nobody.
+    // A task that is idle for an earlier rollout serves nobody and is about to stop, so it does not count as up.
     if new.isEmpty { return .waiting(isUp: wanted.contains { isUp($0) && !$0.isStandby && $0.status.isServing }) }
-    // One that has failed and is tolerated must not hold the others up.
+    // A tolerated failure must not block the other slots.
     if new.contains(where: { rollout.toleratedTasks.contains($0.id) }) { return .done }
-    // The next slot's new task gets the room of this one's old task.
+    // The slot is done only once its old task has stopped, because the next slot's new task may need those resources.
     let isAlone = members(of: slot).allSatisfy {
       $0.revision == rollout.to || $0.status.state.isTerminal || isStuck($0)
     }
     return new.contains { $0.provenAt != nil } && isAlone ? .done : .underWay
   }
 
-  /// Whether it has a new task of which nobody knows yet what becomes of it. One that has failed before it was said to
-  /// go on holds nothing up.
+  /// Whether the slot is under way with an outcome that is still unknown. A slot whose task has already been counted as
+  /// failed, before a resume, does not block the rollout.
   private func isUnjudged(_ slot: Slot, _ rollout: Rollout) -> Bool {
     progress(of: slot, rollout) == .underWay && !current(slot).contains { rollout.failedTasks.contains($0.id) }
   }
 
-  /// Whether it is of a node that cannot be heard of.
+  /// Whether the slot belongs to a global service, on a node that is down.
   private func isAway(_ slot: Slot) -> Bool { slot.key.node.map { !nodes.isUp($0) } ?? false }
 
-  /// Whether its node is away, or none has room for its task: the next one may wait, too, and must not keep its turn
-  /// from the others. But what a rollout has taken comes first.
+  /// Whether the slot has nowhere to run: its node is down, or its task is pending. Such a slot goes last, because its
+  /// new task would probably wait too, and block the others. A pending task whose predecessor a rollout stopped is
+  /// exempt, so that its slot is restored first.
   private func isWithoutPlace(_ slot: Slot) -> Bool {
     if isAway(slot) { return true }
     let wanted = current(slot).filter { $0.nodeID.map(nodes.isUp) ?? true }
@@ -280,7 +295,8 @@ extension ServicePlanner {
     return !wanted.isEmpty && wanted.allSatisfy { $0.status.state == .pending } && (last?.supersededBy ?? 0) == 0
   }
 
-  /// - Parameter most: slots that may begin though there be room for more at once.
+  /// Gives the next waiting slots their turn, within the policy's parallelism and delay.
+  /// - Parameter most: a further limit on the number of slots that begin, which is the rest of a canary's share.
   private mutating func begin(_ slots: some Sequence<(Slot, Progress)>, atOnce: Int, most: Int) {
     let room = min(atOnce - slots.filter { $0.1 == .underWay }.count, most)
     if room <= 0 || isHeld { return }
@@ -294,7 +310,7 @@ extension ServicePlanner {
       wakeAt = min(wakeAt ?? due, due)
       return
     }
-    // Where nothing serves there is nothing to lose.
+    // Slots that are not serving go first, because replacing them loses nothing.
     let waiting = slots.filter { if case .waiting = $0.1 { true } else { false } }
     let down = waiting.filter { $0.1 == .waiting(isUp: false) && !isWithoutPlace($0.0) }
     let up = waiting.filter { $0.1 == .waiting(isUp: true) }
@@ -304,13 +320,13 @@ extension ServicePlanner {
 }
 
 extension HealthCheck {
-  /// How long a container may take to become ready. Most are asked too early at first: they get a second chance, and
-  /// time to answer.
+  /// How long a container may take to become ready. The first probe usually comes too early, so this allows for a
+  /// second probe and its answer.
   fileprivate var patience: Duration { startPeriod + startInterval * 2 }
 }
 
 extension ClusterTask {
-  /// Whether its container has ended or could not be started, for which neither its machine nor the engine is to blame.
+  /// Whether the container has exited or could not be started, and neither its machine nor the runtime is at fault.
   fileprivate var hasFailed: Bool {
     switch status.state {
     case .failed, .rejected: true
@@ -320,7 +336,7 @@ extension ClusterTask {
     }
   }
 
-  /// Why, for people.
+  /// Why the task failed, for display.
   fileprivate var failureText: String {
     if !status.postStartFailure.isEmpty { return status.postStartFailure }
     if let health = status.health, status.state == .running, !health.isReady {

@@ -1,28 +1,32 @@
 package import ClusterModel
 
-/// Compares a service's tasks with its spec: slots become tasks, tasks that cannot go on are replaced, tasks nobody
-/// wants are stopped.
+/// The orchestrator of one service: it compares the service's tasks with its spec, creates tasks for empty slots,
+/// replaces tasks that cannot continue, and retires tasks that are no longer wanted.
 ///
-/// Pure: state in, changes out. It is run again after each change, so every step may be small and only has to lead in
-/// the right direction.
+/// To retire a task is to move its desired state from `running` to `shutdown` or `remove`. New tasks are pending until
+/// the `Scheduler` places them. The rules of rollouts are in ServicePlanner+Rollout.swift.
+///
+/// The planner is a pure function from state to changes. It runs again after each change, so a plan may be small, and
+/// only has to move the service in the right direction.
 package struct ServicePlanner {
-  /// How many ended tasks of a slot are kept for people to look at.
+  /// The number of ended tasks that are kept in each slot as history.
   package static let historyLimit = 5
 
   var service: ClusterService
   let nodes: NodeDirectory
-  /// Of the template that the service had when the plan began.
+  /// The placement rules of the template that the service had when the plan began.
   let rules: PlacementRules
   let now: Timestamp
   let newID: () -> TaskID
   let before: [TaskID: ClusterTask]
   var tasks: [TaskID: ClusterTask]
   var wakeAt: Timestamp?
-  /// Its rollout begins no further slot: a service that has to complete first has not.
+  /// The rollout may not begin further slots, because the service is stopped, or waits for a service that it depends
+  /// on.
   var isHeld = false
-  /// Tasks that another service's data keeps on a draining node.
+  /// Tasks that stay on a draining node, because they share a network namespace with a task that has data there.
   var staying: [TaskID] = []
-  /// Slots that come to the service's revision now, of those that have not.
+  /// The slots that get their turn in this plan, and so move to the service's current revision.
   var turn: Set<Slot.Key> = []
   private let serviceBefore: ClusterService
 
@@ -63,7 +67,7 @@ package struct ServicePlanner {
       }
     }
     planner.applyControl()
-    // Again, because the rollout may have failed, and may be resumed before the next plan.
+    // Repeated, because this plan may have paused the rollout, and a user may resume it before the next plan.
     planner.withdrawImageRequests()
     return planner.result()
   }
@@ -76,9 +80,9 @@ package struct ServicePlanner {
     service.rollout?.endedAt = now
   }
 
-  /// A moment that has yet to come was noted by a clock that was ahead, another leader's or this one's before it was
-  /// set back. What is counted from it would wait until then, which may be hours: it counts from now. What was before
-  /// the rollout stays before it.
+  /// Clamps stored times that are in the future to `now`. They come from a clock that was ahead: another leader's, or
+  /// this one's before it was set back. Timeouts that count from them could otherwise last for hours. Events from
+  /// before the rollout's start stay before it.
   mutating func bringBackWhatIsAhead() {
     let begun = service.rollout?.startedAt ?? .epoch
     func isAhead(_ moment: Timestamp?) -> Bool { moment.map { $0 > now } ?? false }
@@ -88,7 +92,8 @@ package struct ServicePlanner {
       if let retiredAt = task.retiredAt, isAhead(retiredAt) {
         tasks[id]?.retiredAt = retiredAt < begun ? now + .nanoseconds(-1) : now
       }
-      // When a task was made is the store's to say: one that ended before the rollout would count as the rollout's own.
+      // The store sets `createdAt`, so it cannot be clamped. An ended task from before the rollout would then look like
+      // the rollout's own, and is deleted instead.
       let isMistakable =
         isAhead(task.meta.createdAt) && task.meta.createdAt < begun && task.revision == service.revision
       if isMistakable, !task.isMeantToRun, task.status.state.isTerminal { tasks[id] = nil }
@@ -106,12 +111,12 @@ package struct ServicePlanner {
       wakeAt: wakeAt)
   }
 
-  /// Makes one slot (or one node's share of a global service) right: exactly one task meant to run, of the revision
-  /// that the slot has come to.
+  /// Reconciles one slot (or a global service on one node) towards exactly one task that is meant to run, with the
+  /// revision that the slot should have.
   ///
-  /// A replacement starts after the task before it has stopped, so the two never run side by side; except for a task on
-  /// a node that drains or is down, which goes when its successor runs, and for one that a start-first rollout
-  /// replaces, which goes when its successor has proved itself.
+  /// A replacement normally starts after its predecessor has stopped, so that the two never overlap. There are two
+  /// exceptions. A task on a node that is draining or down stops once its replacement is up. A task that a start-first
+  /// rollout replaces stops once its replacement has proved itself.
   mutating func fill(_ slot: Slot) {
     lead(slot)
     if let rollout = blueGreen { fill(slot, both: rollout) } else { fill(slot, from: template(for: slot)) }
@@ -125,7 +130,8 @@ package struct ServicePlanner {
     }
     let leaving = wanted.filter { mayStayForNow($0, template, beside: wanted) }
     let staying = wanted.filter { !mayStayForNow($0, template, beside: wanted) }
-    // One that leaves its node, and one that the rollout replaces: the second must not go for the sake of the first.
+    // Two tasks may wait for the successor: a new one that leaves its node, and an old one that the rollout replaces.
+    // The old one must not be stopped in favour of a task that is itself leaving.
     let newest = leaving.first { $0.revision == template.number }
     let outdated = leaving.first { $0.revision != template.number }
     let successor = staying.first.flatMap { $0.revision == template.number ? $0 : nil }
@@ -153,7 +159,8 @@ package struct ServicePlanner {
     retire(task, as: .shutdown)
   }
 
-  /// Makes a task stop. What no worker knows, or no worker is left to confirm, ends at once.
+  /// Raises the task's desired state, so that it stops. A task that was never placed is deleted at once. A task on a
+  /// node that is down or removed becomes `orphaned` at once, because no worker can confirm its end.
   mutating func retire(_ task: ClusterTask, as desired: ClusterTask.DesiredState) {
     guard var task = tasks[task.id] else { return }
     if task.isMeantToRun { task.retiredAt = now }
@@ -195,7 +202,7 @@ package struct ServicePlanner {
     for task in ended.sorted(by: Self.isRetiredLater).dropFirst(Self.historyLimit) { tasks[task.id] = nil }
   }
 
-  /// Which of two of a slot was wanted last, of those that are no more.
+  /// Orders a slot's retired tasks with the most recently retired first.
   static func isRetiredLater(_ left: ClusterTask, _ right: ClusterTask) -> Bool {
     let (a, b) = (left.retiredAt ?? .epoch, right.retiredAt ?? .epoch)
     return a == b ? isNewer(left, right) : a > b
@@ -205,8 +212,8 @@ package struct ServicePlanner {
     (left.meta.createdAt, left.id) > (right.meta.createdAt, right.id)
   }
 
-  /// The one to keep of two for the same slot: its job is done, it has not ended, is where it may be, serves, has come
-  /// further, is older.
+  /// Whether `left` is the better one to keep of two tasks in one slot. In order of priority, the better task has done
+  /// its job, has not ended, is on an allowed node, is up, is in a later state, or is older.
   private func isBetter(_ left: ClusterTask, _ right: ClusterTask) -> Bool {
     let (isDone, otherIsDone) = (hasDoneItsJob(left), hasDoneItsJob(right))
     if isDone != otherIsDone { return isDone }
@@ -219,15 +226,16 @@ package struct ServicePlanner {
     return Self.isNewer(right, left)
   }
 
-  /// Not so what is restarted whenever it ends, and has only used up its restarts.
+  /// Whether the task has completed its work. With the restart condition `any`, `complete` means only that the task has
+  /// used up its restarts.
   private func hasDoneItsJob(_ task: ClusterTask) -> Bool { task.isDone && task.spec.restart.condition != .any }
 
   private func mayStay(_ task: ClusterTask) -> Bool {
     task.nodeID == nil || node(of: task).map { $0.state == .ready && rules(of: task).allow($0) } ?? false
   }
 
-  /// A task may be where its own template says: that a rollout brings other constraints must not take all tasks at
-  /// once.
+  /// The placement rules of the task's own template. If the service's current rules applied, a rollout that changes the
+  /// constraints would stop all tasks at once.
   func rules(of task: ClusterTask) -> PlacementRules {
     task.spec.placement == serviceBefore.spec.task.placement ? rules : PlacementRules(task.spec.placement)
   }

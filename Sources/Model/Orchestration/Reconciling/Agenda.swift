@@ -1,27 +1,28 @@
 package import ClusterModel
 
-/// What the control loops still have to look at.
+/// The work queue of the control loops: which services need a new plan, and whether the scheduler needs to run. It is
+/// fed with the store's changes, and ignores those that cannot affect a plan.
 package struct Agenda {
   private var everything = true
   private var services: Set<ServiceID> = []
-  /// Capacity may have become free, or nodes may have changed: pending tasks are worth another try.
+  /// The scheduler should try the pending tasks again, because capacity may have become free or nodes may have changed.
   private var placement = true
   private var wakes: [ServiceID: Timestamp] = [:]
   private var placementWake: Timestamp?
-  /// There are nodes whose tasks go when others run in their place.
+  /// A node has been seen draining or down, so a task that comes up may allow its predecessor to stop.
   private var isMoving = false
-  /// Services whose rollout looks at what becomes of each task.
+  /// The services with a rollout under way, which has to see each task's progress.
   private var rolling: Set<ServiceID> = []
-  /// Services that get their first tasks, or are updated, when others are up or complete.
+  /// The services whose start, update, stop or deletion may be waiting for other services.
   private var waiting: Set<ServiceID> = []
   private var lastTaken: Timestamp?
 
-  /// When something is due though nothing happens in between.
+  /// The earliest time at which work is due even if nothing changes in the store.
   package var nextWake: Timestamp? { [wakes.values.min(), placementWake].compactMap(\.self).min() }
 
   package init() {}
 
-  /// The beginning, from a view: all that changes afterwards is noted.
+  /// Initializes the agenda from a view of the store. The caller must then pass every later change to a `note` method.
   package mutating func begin(with nodes: some Sequence<ClusterNode>, _ services: some Sequence<ClusterService>) {
     rolling = Set(services.lazy.filter(\.isRolling).map(\.id))
     waiting = Set(services.lazy.filter { $0.mayWaitForOthers || $0.deleting }.map(\.id))
@@ -52,7 +53,8 @@ package struct Agenda {
         services.insert(new.id)
         services.formUnion(waiting)
       }
-      // A task may wait for one of its own to let go of data that it now asks for again.
+      // A pending task may be waiting for one of this service's tasks to release data, which the new revision may mount
+      // again.
       if let old, old.revision != new.revision { placement = true }
       if let old, old.pins.contains(where: { new.pins[$0.key] != $0.value }) { placement = true }
       if new.mayWaitForOthers || new.deleting { waiting.insert(new.id) } else { waiting.remove(new.id) }
@@ -70,7 +72,7 @@ package struct Agenda {
     services.formUnion(waiting)
   }
 
-  /// Most reports only say that a task gets on; those need nobody's attention.
+  /// Notes a task's change. Most reports show only routine progress, and cause no work.
   package mutating func note(task old: ClusterTask?, _ new: ClusterTask?) {
     guard let task = new ?? old else { return }
     let ended = new.map { $0.status.state.isTerminal && old?.status.state.isTerminal != true } ?? true
@@ -80,16 +82,16 @@ package struct Agenda {
     if ended || takesOver || isWatched || hasResolved || (old != nil && old?.desiredState != new?.desiredState) {
       services.insert(task.serviceID)
     }
-    // Only what is looked at, so that no report wakes them for nothing.
+    // Waiting services are woken only by the facts that they depend on, and not by every report.
     if !waiting.isEmpty, old?.standing != new?.standing { services.formUnion(waiting) }
     if old == nil, task.run != nil { services.insert(task.serviceID) }
     if ended { placement = true }
     if let new, old == nil, new.status.state == .pending { placement = true }
   }
 
-  /// Hands out the work that is due and forgets it.
+  /// Returns the work that is due, and removes it from the agenda.
   package mutating func take(now: Timestamp, all: () -> [ServiceID]) -> (services: [ServiceID], placement: Bool) {
-    // The clock was set back: nobody knows any more when the wakes are due.
+    // The clock has been set back, so the stored wake-up times are meaningless.
     if let lastTaken, now < lastTaken { addEverything() }
     lastTaken = now
     let due = wakes.filter { $0.value <= now }.map(\.key)
@@ -109,7 +111,7 @@ package struct Agenda {
 }
 
 extension ClusterService {
-  /// Stopped before its first start, as one is that was stored only for a run.
+  /// Whether the service was stopped before its first start, like one that was stored only for a one-off command.
   package var isDormant: Bool { waitsToStart && control.isStopped }
   package var mayWaitForOthers: Bool {
     waitsToStart || awaitsJobs || isUpdatingAfterJobs || isUpdatingInOrder || control != appliedControl
@@ -125,7 +127,7 @@ extension ClusterNode {
   fileprivate var isBeingLeft: Bool { availability == .drain || state == .down }
 }
 
-/// What orchestration and scheduling look at in a node.
+/// The fields of a node that planning and scheduling depend on. A change of any other field causes no work.
 private struct NodeFacts: Equatable {
   let id: NodeID
   let roles: Set<ClusterNode.Role>
@@ -149,7 +151,7 @@ private struct NodeFacts: Equatable {
 }
 
 extension ClusterTask {
-  /// What a rollout looks at.
+  /// The fields of a task that a rollout depends on.
   fileprivate var progress: [AnyHashable?] {
     [
       status.state, status.attempt, status.isUp, status.isStandby, status.health?.state, status.nextImage,
@@ -157,7 +159,7 @@ extension ClusterTask {
     ]
   }
 
-  /// What those look at that start after its service.
+  /// The facts about a task that matter to the services which start after its service.
   fileprivate var standing: [Bool] {
     [isMeantToRun, hasStarted, hasRun, status.state == .complete, status.follows(control)]
   }

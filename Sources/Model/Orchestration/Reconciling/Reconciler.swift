@@ -1,13 +1,23 @@
 package import ClusterModel
 
-/// One step of the control loops inside one transaction: plans of the services that need one, then placement of
-/// everything pending, so that a new service's tasks are made and placed in a single commit.
+/// One pass of the control loops inside one transaction, and the entry point of this target.
+///
+/// `Orchestration` holds the leader's decisions as pure functions: state and time go in, and changes come out.
+///
+/// 1. `Agenda` watches the store's changes, and says which services need a plan.
+/// 2. `ServicePlanner` turns each service's slots into tasks and advances its rollout. `RunPlanner` handles its jobs.
+/// 3. `Scheduler` places all pending tasks, and `VolumeBinder` gives them their volumes and paths. So a new service's
+///    tasks are created and placed in a single commit.
+/// 4. `TransactionBudget` ends the pass before it outgrows a Raft entry. The rest is planned anew in the next pass.
+///
+/// The target also has the rules for addresses (`AddressAllocator`), for failover (`LeaseHolder`, `LeaseGrantor` and
+/// `Promotion`), and for the timing and retention of backups.
 package struct Reconciler {
   package struct Outcome {
-    /// Services dealt with, and when to look at each again.
+    /// The services whose whole plan was applied, each with the time at which it needs another plan, if any.
     package var done: [ServiceID: Timestamp?] = [:]
     package var failed: [ServiceID: any Error] = [:]
-    /// When to place again what could not be placed.
+    /// When to retry the tasks that could not be placed.
     package var placeAgainAt: Timestamp?
     /// Not everything fitted into this transaction.
     package var hasMore = false
@@ -18,8 +28,8 @@ package struct Reconciler {
   private let budget: TransactionBudget
 
   /// - Parameters:
-  ///   - newID: makes the ids of new tasks.
-  ///   - budget: of each transaction.
+  ///   - newID: generates the ids of new tasks.
+  ///   - budget: the size limit of each transaction.
   package init(now: Timestamp, newID: @escaping () -> TaskID, budget: TransactionBudget) {
     self.now = now
     self.newID = newID
@@ -60,7 +70,7 @@ package struct Reconciler {
   private func planSlots(
     of service: ClusterService, isHeld: Bool, _ nodes: NodeDirectory, in transaction: some ReconcilerTransaction
   ) -> ServicePlan {
-    // What it waits for wakes it, see `Agenda`.
+    // No wake-up time is needed: `Agenda` plans the service again when its dependencies change.
     if service.waitsToStart && isHeld || service.isDormant && !service.deleting { return ServicePlan() }
     var service = service
     let begins = service.waitsToStart || !isHeld && service.awaitsJobs
@@ -85,7 +95,7 @@ package struct Reconciler {
   ) {
     let runs = transaction.runs(ofService: service.id)
     if runs.isEmpty, service.spec.schedule == nil, service.scheduleState == ScheduleState() { return }
-    // A service that has just become a job may still have a task that stops.
+    // A service that has just become a job may still have a task that is stopping, and a run must not overlap with it.
     let isHeld = isHeld || service.appliedControl.isStopped || !transaction.tasks(ofService: service.id).isEmpty
     let more = RunPlanner.plan(service: service, runs: runs, nodes: nodes, isHeld: isHeld, now: now, newID: newID)
     plan.puts += more.puts
@@ -95,20 +105,20 @@ package struct Reconciler {
     plan.wakeAt = [plan.wakeAt, more.wakeAt].compactMap(\.self).min()
   }
 
-  /// False when the budget ended first. The rest is planned anew then.
+  /// Writes the plan to the transaction. Returns false if the budget ran out first; the rest is then planned anew.
   private func apply(
     _ plan: ServicePlan, of service: ClusterService, to transaction: inout some ReconcilerTransaction,
     _ budget: inout TransactionBudget
   ) throws -> Bool {
     if plan.isEmpty { return true }
-    // First: what follows from a rollout's step must not be stored without it.
-    // Nor must a job's time be used up without its run.
+    // The service goes first, so that no task change is stored without the rollout step that caused it. A new run goes
+    // with it, so that a job's scheduled time is never used up without its run.
     let newRun = plan.puts.first { $0.run != nil && $0.meta.version == 0 }
     guard budget.take(newRun, volumes: [], service: plan.service) else { return false }
     if let changed = plan.service { try transaction.put(changed) }
     if let newRun { try transaction.put(newRun) }
     for task in plan.removals {
-      // The run that it replaces goes in the same transaction.
+      // A run that the new run replaces is removed in the same transaction, even beyond the budget.
       guard budget.takeRemoval() || newRun != nil && task.run != nil else { return false }
       try transaction.remove(task)
     }
@@ -119,7 +129,7 @@ package struct Reconciler {
     if plan.removesService {
       try transaction.remove(service)
     } else if plan.service == nil {
-      // A spec that changes meanwhile makes the plan void.
+      // The transaction must conflict if the service changes concurrently, because the plan would be outdated.
       try transaction.check(service)
     }
     return true
@@ -138,7 +148,7 @@ package struct Reconciler {
       let volumes = placement.volumes[task.id] ?? []
       var pinning = task.spec.pinsSlots && task.slot > 0 && task.isPlaced ? transaction.service(task.serviceID) : nil
       if task.isOneOff, pinning?.spec.task.pinsSlots == false || pinning?.pins[task.slot] != nil { pinning = nil }
-      // A task made in this transaction is already paid for.
+      // A task that this transaction created has been charged to the budget already. A service is charged once.
       let unpaid = pinning.flatMap { paid.insert($0.id).inserted ? $0 : nil }
       guard budget.take(isNew(task) ? nil : task, volumes: volumes, service: unpaid) else { break }
       try transaction.put(task)

@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// Changes to the store being decided on: reads see what was put before. A value: a copy from before undoes what came
-/// after it.
+/// The store transaction that the `Reconciler` works in. Reads see earlier writes. It has value semantics, so assigning
+/// an earlier copy undoes the writes since then.
 package protocol ReconcilerTransaction {
   associatedtype Nodes: Sequence<ClusterNode>
   associatedtype Tasks: Sequence<ClusterTask>
@@ -12,14 +12,14 @@ package protocol ReconcilerTransaction {
   var tasks: Tasks { get }
   var services: Services { get }
   var volumes: Volumes { get }
-  /// After a restore, until the records of data have been compared with the nodes' disks.
+  /// True after a restore, until the volume records have been compared with the nodes' disks.
   var isVerifyingData: Bool { get }
   /// Whether the services that have to stop before this one are gone.
   func mayDelete(_ service: ClusterService) -> Bool
   func service(_ id: ServiceID) -> ClusterService?
   func tasks(ofService id: ServiceID) -> [ClusterTask]
   func runs(ofService id: ServiceID) -> [ClusterTask]
-  /// Whether all is up, or complete, that has to be before the service gets its first tasks or is updated.
+  /// Whether the service's dependencies are up or complete, so that it may get its first tasks or be updated.
   func mayStart(_ service: ClusterService) -> Bool
   /// Whether it is the service's turn to be stopped, started or restarted.
   func mayApplyControl(of service: ClusterService) -> Bool
@@ -29,6 +29,6 @@ package protocol ReconcilerTransaction {
   mutating func put(_ volume: ClusterVolume) throws
   mutating func remove(_ service: ClusterService) throws
   mutating func remove(_ task: ClusterTask) throws
-  /// The transaction becomes void when the service changes meanwhile.
+  /// Makes the transaction conflict if the service is changed concurrently.
   mutating func check(_ service: ClusterService) throws
 }

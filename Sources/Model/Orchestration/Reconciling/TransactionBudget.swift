@@ -1,21 +1,22 @@
 package import ClusterModel
 
-/// Keeps one transaction within what the log takes as one command.
+/// Keeps one transaction within the size limit of a Raft entry, by estimating the size of each object. The first `take`
+/// always succeeds, so that every transaction makes progress.
 package struct TransactionBudget {
   private(set) var remaining: Int
-  /// Something did not fit: there is more to do in a further transaction.
+  /// Something did not fit, so another transaction is needed.
   package private(set) var isExhausted = false
   private var isUntouched = true
 
   package init(bytes: Int) { remaining = bytes }
 
-  /// Whether one more task fits; the first always does.
+  /// Charges one task to the budget. Returns false if it does not fit.
   package mutating func take(_ task: ClusterTask) -> Bool { take(Self.size(of: task)) }
 
-  /// Whether a service fits, with the templates that it had; the first always does.
+  /// Charges a service, with its earlier revisions, to the budget. Returns false if it does not fit.
   package mutating func take(_ service: ClusterService) -> Bool { take(Self.size(of: service)) }
 
-  /// Whether all of these fit together; the first always does.
+  /// Charges all of these objects, or none of them. Returns false if they do not fit together.
   package mutating func take(_ task: ClusterTask?, volumes: [ClusterVolume], service: ClusterService?) -> Bool {
     let size = volumes.reduce(0) { $0 + Self.size(of: $1) }
     let total = size + (task.map(Self.size) ?? 0) + (service.map(Self.size) ?? 0)
@@ -28,7 +29,7 @@ package struct TransactionBudget {
     }
   }
 
-  /// With a binding of it.
+  /// The size of a volume's record plus one binding of it.
   private static func size(of volume: ClusterVolume) -> Int {
     let labels = volume.labels.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count + 8 }
     let users = volume.lastUsers.reduce(0) { $0 + $1.service.utf8.count + $1.stack.utf8.count + 12 }
@@ -40,12 +41,12 @@ package struct TransactionBudget {
       + service.pins.count * 72
   }
 
-  /// With the rest of a volume or a binding.
+  /// The size of the options, plus an allowance for the other fields of their volume or binding.
   private static func size(of options: VolumeOptions) -> Int {
     options.values.values.reduce(512 + options.sealed.count) { $0 + $1.utf8.count }
   }
 
-  /// Whether one more removal fits; the first always does.
+  /// Charges one removal to the budget. Returns false if it does not fit.
   package mutating func takeRemoval() -> Bool { take(64) }
 
   private mutating func take(_ size: Int) -> Bool {

@@ -1,38 +1,39 @@
 import ClusterModel
 
-/// What a node carries, kept current while a batch is placed.
+/// The resources, ports and tasks in use on one node. It is updated as a batch of tasks is placed.
 struct NodeLoad {
   struct HeldPort {
     var port: PublishedPort
-    /// The task that holds it, as people call it.
+    /// The display name of the task that holds the port.
     var holder: String
-    /// The service whose further tasks may share the port: the node leads connections to each of them in turn. With the
-    /// host's network the container itself holds the port, and nobody can share it.
+    /// The service whose other tasks may share the port, because the node balances connections among them. Nil with
+    /// host networking, where the container itself binds the port.
     var sharedBy: ServiceID?
   }
 
   let node: ClusterNode
   private(set) var reserved = Resources()
   private(set) var ports: [HeldPort] = []
-  /// Those of the API and of Raft, if a task can have them.
+  /// The manager's API and Raft ports, if the node would yield them to a task.
   private var managerPorts: [OwnPort] = []
   /// Tasks that are meant to run, by service.
   private(set) var tasksByService: [ServiceID: Int] = [:]
-  /// Those that still stop: what comes instead of them gets their place.
+  /// Tasks that are still stopping, by service. They count towards `maxPerNode`, so that their replacements get their
+  /// places.
   private(set) var stoppingByService: [ServiceID: Int] = [:]
   private(set) var taskCount = 0
   /// Tasks that failed here lately, by service.
   private var failures: [ServiceID: Int] = [:]
   private static let mostFailures = 5
 
-  /// - Parameter isMixed: the cluster has a node that knows no second ports.
+  /// - Parameter isMixed: the cluster has an older node that does not know second ports (see `OwnPort`).
   init(node: ClusterNode, isMixed: Bool = false) {
     self.node = node
     ports = node.description.ownPorts.map { HeldPort(port: $0.secondListener, holder: "warren itself") }
     guard node.isManager else { return }
     for address in [node.apiAddress, node.raftAddress] {
       guard let own = HostPort(address) else { continue }
-      // An IP address is listened on, with a name all of the machine's are.
+      // A manager that advertises an IP address listens only on that. With a host name it listens on all addresses.
       let port = PublishedPort(
         hostIP: IPAddressText.isValid(own.host) ? own.host : "", hostPort: UInt16(clamping: own.port), containerPort: 0)
       if let yieldable = node.yieldablePorts(isMixed: isMixed).first(where: { $0.isWanted(by: [port]) }) {
@@ -43,7 +44,7 @@ struct NodeLoad {
     }
   }
 
-  /// What is left of the node's resources; nil where the node did not say how much it has.
+  /// The node's unreserved memory. Nil if the node did not report its total; the same holds for `freeNanoCPUs`.
   var freeMemory: Int64? {
     let total = node.description.resources.memoryBytes
     return total > 0 ? max(0, total - reserved.memoryBytes) : nil
@@ -66,16 +67,17 @@ struct NodeLoad {
     }
   }
 
-  /// Whether the manager here has to yield a port only if the task is placed here.
+  /// Whether placing the task here would make the manager yield a port. Mesh ports are ignored, because they are opened
+  /// on every node wherever the task runs.
   func yieldsManagerPort(to task: ClusterTask) -> Bool {
     managerPorts.contains { $0.isWanted(by: task.spec.ports.filter { !$0.isMesh }) }
   }
 
   mutating func addFailure(of service: ServiceID) { failures[service, default: 0] += 1 }
 
-  /// So much failed here lately that it may be the node: it is the last choice for tasks of this service. Another
-  /// service counts once, however many of its tasks failed: that may well be its own fault, and would take the node
-  /// from all others.
+  /// Whether so many tasks have failed here recently that the node may be at fault. It is then the last choice for this
+  /// service. Each other service counts only once, however many of its tasks failed: one broken service must not make
+  /// the node look bad for all others.
   func isFailing(for service: ServiceID) -> Bool {
     let own = failures[service] ?? 0
     return own + failures.count - (own > 0 ? 1 : 0) >= Self.mostFailures
@@ -86,11 +88,11 @@ struct NodeLoad {
 struct ClusterLoad {
   typealias Preference = (yielding: Int, failing: Int, ofGroup: Int, ofService: Int, ofAll: Int, leaving: Int)
 
-  /// What happened longer ago counts no more: a node on which many tasks failed is the last choice; one whose platform
-  /// an image has no variant for is not tried, until somebody may have built one.
+  /// How long failures are remembered. For this long, a node on which many tasks failed is the last choice, and a
+  /// platform that rejected an image is not tried again. After that, a variant for the platform may have been pushed.
   static let failureMemory: Duration = .seconds(300)
 
-  /// What one image is asked for: that of a service's revision.
+  /// Identifies an image by the service revision that uses it.
   private struct Image: Hashable {
     let service: ServiceID
     let revision: UInt64
@@ -107,15 +109,15 @@ struct ClusterLoad {
 
   private(set) var nodes: [NodeLoad]
   private var positions: [NodeID: Int] = [:]
-  /// Where the task of a slot is that is meant to run.
+  /// For each slot, the position in `nodes` of its task that is meant to run.
   private var slots: [Slot: Int] = [:]
-  /// The same by the name of the service.
+  /// The slots and nodes of the tasks that are meant to run, by service name.
   private var running: [String: [(slot: Int, node: NodeID)]] = [:]
-  /// When a node of the platform last said that it cannot run the image.
+  /// For each image, when a node of each platform last rejected it.
   private var mismatches: [Image: [NodePlatform: Timestamp]] = [:]
 
   init(nodes: some Sequence<ClusterNode>) {
-    // Their numbers are sorted: a node is large, and slow to move.
+    // The indices are sorted instead of the nodes, which are large and slow to move.
     let nodes = Array(nodes)
     let isMixed = nodes.hasNodeWithoutSecondPorts
     let order = nodes.indices.sorted { nodes[$0].id < nodes[$1].id }
@@ -123,12 +125,12 @@ struct ClusterLoad {
     for (position, load) in self.nodes.enumerated() { positions[load.node.id] = position }
   }
 
-  /// Takes in a task that is somewhere already.
+  /// Accounts for a task that has already been placed: its resources, and any recent failure.
   mutating func add(_ task: ClusterTask, now: Timestamp) {
     guard let id = task.nodeID, let position = positions[id] else { return }
     if task.isOccupying(id) { place(task, at: position) }
     if task.isOneOff { return }
-    // One that is restarted where it is has failed there, too.
+    // A task that the worker restarts in place also counts as a failure on that node.
     if let exit = task.status.lastExit, !task.status.state.isTerminal, exit.code != 0, exit.isOwnFault,
       now - exit.at < Self.failureMemory
     {
@@ -144,7 +146,7 @@ struct ClusterLoad {
     }
   }
 
-  /// Platforms that this task's image cannot run on, and when that was found out.
+  /// The platforms that have rejected this task's image, and when they did.
   func mismatches(of task: ClusterTask) -> [NodePlatform: Timestamp] { mismatches[Image(task)] ?? [:] }
 
   mutating func place(_ task: ClusterTask, at position: Int) {
@@ -154,8 +156,10 @@ struct ClusterLoad {
     running[task.serviceName, default: []].append((task.slot, nodes[position].node.id))
   }
 
-  /// Less is better. The task that goes when this one has come does not count, or an update would put all tasks on one
-  /// node after the other; but for as long as there are two, another node that is as good is better.
+  /// Ranks the nodes at these positions for the task; lower is better.
+  ///
+  /// The task's predecessor in its slot does not count as load, or an update would pile the tasks onto one node after
+  /// another. But the two run side by side for a while, so a tie goes to a node without the predecessor.
   func preferences(_ positions: [Int], for task: ClusterTask) -> [Preference] {
     let predecessor = slots[Slot(task)]
     let groups = groupLoads(for: task, leaving: predecessor)
@@ -174,8 +178,8 @@ struct ClusterLoad {
     return Array(zip(fitting, preferences(fitting, for: task)))
   }
 
-  /// By node: the service's tasks on all nodes with the same labels, the first preference weighing most. Nil without
-  /// preferences.
+  /// For each node, the number of the service's tasks on all nodes with the same values of the `spread` labels. The
+  /// first label weighs most. Nil if the task has no spread preferences.
   private func groupLoads(for task: ClusterTask, leaving: Int?) -> [Int]? {
     if task.spec.placement.spread.isEmpty { return nil }
     var (loads, groups) = (nodes.map { _ in 0 }, nodes.map { _ in [String?]() })
@@ -191,7 +195,8 @@ struct ClusterLoad {
     return loads
   }
 
-  /// Where the tasks are whose network it may share: that of its own slot, if there is one.
+  /// The nodes with a task whose network namespace this task may join. If the owner has a task in the same slot, only
+  /// that task's node counts.
   func networkOwners(for task: ClusterTask) -> Set<NodeID> {
     let all = running.first { $0.key.lowercased() == task.spec.networkOf.lowercased() }?.value ?? []
     let own = all.filter { $0.slot == task.slot }

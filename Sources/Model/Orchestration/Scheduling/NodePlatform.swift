@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// What decides whether an image runs on a node.
+/// A node's operating system and architecture, which decide whether an image can run on it.
 struct NodePlatform: Hashable, CustomStringConvertible {
   let os: String
   let architecture: String

@@ -1,12 +1,12 @@
 import ClusterModel
 
-/// One condition on the node of a task, made ready for one task spec.
+/// One condition that a node must meet to take a task. A filter is built for one task, and then applied to each node.
 protocol PlacementFilter {
   /// Nil when the node passes.
   func check(_ load: NodeLoad) -> Unfit?
 }
 
-/// The node is a worker, there, and taking tasks.
+/// Requires a worker that is ready, has a working runtime, and is not draining.
 struct AvailabilityFilter: PlacementFilter {
   var allowsDraining = false
 
@@ -32,7 +32,7 @@ struct ConstraintFilter: PlacementFilter {
   }
 }
 
-/// Reservations fit into what the node's tasks leave.
+/// Requires that the task's reservations fit into the node's unreserved resources.
 struct ResourceFilter: PlacementFilter {
   let reservations: Resources
 
@@ -47,10 +47,10 @@ struct ResourceFilter: PlacementFilter {
   }
 }
 
-/// No task of another service holds a host port that this one publishes.
+/// Requires that the task's host ports are free on the node, or are shared with its own service.
 struct HostPortFilter: PlacementFilter {
   let ports: PortIndex
-  /// Nil for a task that shares its ports with nobody.
+  /// Nil if the task cannot share its ports, as with host networking.
   let sharedBy: ServiceID?
 
   init(_ task: ClusterTask) {
@@ -68,7 +68,8 @@ struct HostPortFilter: PlacementFilter {
   private func isShared(_ held: NodeLoad.HeldPort) -> Bool { sharedBy != nil && held.sharedBy == sharedBy }
 }
 
-/// An older worker would ignore the fields that it does not know, and start the container without them.
+/// Requires the task's feature level. An older worker would ignore the fields that it does not know, and start the
+/// container without them.
 struct FeatureLevelFilter: PlacementFilter {
   let level: FeatureLevel
 
@@ -77,7 +78,7 @@ struct FeatureLevelFilter: PlacementFilter {
   }
 }
 
-/// On a node's bridge the task would be in none of its networks.
+/// Requires a node in the cluster network. On a node's local bridge, the task would be in none of its networks.
 struct ClusterNetworkFilter: PlacementFilter {
   func check(_ load: NodeLoad) -> Unfit? { load.node.blocks.isEmpty ? .outsideNetwork : nil }
 }
@@ -99,7 +100,7 @@ struct MaxPerNodeFilter: PlacementFilter {
   }
 }
 
-/// No node of the same platform has found lately that the image is for others.
+/// Excludes the nodes of any platform that has recently rejected the image.
 struct PlatformFilter: PlacementFilter {
   let image: String
   let mismatches: [NodePlatform: Timestamp]

@@ -1,16 +1,16 @@
 package import ClusterModel
 
-/// Finds the tasks that the scheduler would place on a better node today. Pure.
+/// Finds the tasks that the scheduler would now place on a less loaded node. It has no I/O and no clock.
 package enum Rebalancer {
   package struct Move: Sendable {
     package let task: ClusterTask
     package let to: NodeID
   }
 
-  /// Keeps one call within one transaction. The next call moves the rest.
+  /// The limit that keeps one rebalance within one transaction. The next rebalance moves the rest.
   package static let mostMoves = 100
 
-  /// Takes from the fullest node first, so that no more tasks move than have to.
+  /// Chooses the moves, taking tasks from the fullest node first, so that no more tasks move than necessary.
   package static func moves(
     services: [ClusterService], tasks: [ClusterTask], nodes: [ClusterNode], now: Timestamp
   ) -> [Move] {
@@ -36,7 +36,8 @@ package enum Rebalancer {
     return moves
   }
 
-  /// Those that are at rest and wholly up, and that share no network namespace.
+  /// The services whose tasks may move: all tasks are up, no rollout, stop or deletion is under way, and no network
+  /// namespace is shared.
   private static func movableServices(_ services: [ClusterService], _ tasks: [ClusterTask]) -> Set<ServiceID> {
     let unsettled = Set(tasks.filter { $0.isMeantToRun && !$0.status.isUp }.map(\.serviceID))
     let networkOwners = Set(services.map { $0.spec.task.networkOf.lowercased() })
@@ -44,7 +45,8 @@ package enum Rebalancer {
       let spec = service.spec
       guard !service.deleting, !service.isRolling, !service.control.isStopped else { return false }
       guard spec.task.networkOf.isEmpty, !networkOwners.contains(spec.name.lowercased()) else { return false }
-      // A job would start over. The only container of a Compose service may have data in its own files.
+      // A task that runs only once would start over. A Compose service's only container may have data in its writable
+      // layer.
       return spec.task.followsCompose ? spec.mode.replicas != 1 : spec.task.restart.condition != .none
     }
     return Set(movable.map(\.id)).subtracting(unsettled)
@@ -52,7 +54,8 @@ package enum Rebalancer {
 }
 
 extension ClusterTask {
-  /// By its data, by the node's files or devices, or because clients reach it at that node's address.
+  /// Whether the task must stay on its node: because of its data, because it uses the node's files or devices, or
+  /// because clients reach it at that node's address.
   fileprivate var isTiedToNode: Bool {
     let container = spec.container
     if slot < 1 || isPinned || !volumes.isEmpty || !status.anonymousVolumes.isEmpty { return true }
@@ -62,7 +65,7 @@ extension ClusterTask {
 }
 
 extension ClusterLoad {
-  /// How full the task's node is without it, in the scheduler's order of importance.
+  /// The load of the task's node without the task, as counts in the scheduler's order of importance.
   fileprivate func crowding(at task: ClusterTask) -> [Int]? {
     task.nodeID.flatMap(position).flatMap { preferences([$0], for: task).first }.map(Self.crowding)
   }

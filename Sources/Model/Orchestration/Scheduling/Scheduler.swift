@@ -1,9 +1,17 @@
 package import ClusterModel
 
-/// Places pending tasks: on the nodes that pass every filter, the one with the fewest tasks of the service, then the
-/// fewest tasks, then the first by id; nodes on which tasks failed lately come last.
+/// Places pending tasks on nodes.
+///
+/// 1. A task whose data is on a node goes there, or waits (see `VolumeBinder`). Data that does not pin the task is left
+///    behind if its node is lost or excluded.
+/// 2. Otherwise it goes to its preferred node, if it has one and that node passes every `PlacementFilter`.
+/// 3. Otherwise it goes to the best node that passes: the one with the fewest of the service's tasks in its spread
+///    group, then on the node itself, then with the fewest tasks in all, then the first by id. Nodes on which tasks
+///    failed recently, or whose manager would have to yield a port, come last.
+///
+/// A task that fits nowhere stays pending, with the reason in its status message.
 package enum Scheduler {
-  /// A slot that a rollout has brought to a revision.
+  /// A slot whose old task a rollout has stopped for this revision.
   private struct Turn: Hashable {
     var service: ServiceID
     var slot: Int
@@ -15,10 +23,9 @@ package enum Scheduler {
     case wait(String)
   }
 
-  /// One pass over all tasks of the cluster. Returns the tasks that changed: placed ones, and ones whose reason for
-  /// waiting changed.
-  /// - Returns: with the tasks, the volumes to store with each, and when to try again though nothing happens: a
-  ///   platform is given another chance then.
+  /// Makes one scheduling pass over all tasks of the cluster.
+  /// - Returns: the tasks that were placed or have a new reason for waiting, the volume records to store with each, and
+  ///   the time at which to try again because a platform's rejection of an image expires.
   package static func placement(
     of tasks: some Sequence<ClusterTask>, nodes: some Sequence<ClusterNode>,
     volumes: @autoclosure () -> VolumeBinder = VolumeBinder(), now: Timestamp
@@ -38,14 +45,14 @@ package enum Scheduler {
     var binder = volumes()
     var changed: [ClusterTask] = []
     var tryAgainAt: Timestamp?
-    // What a rollout stopped a task for gets its place: taken by one that waits, the rollout would go no further, and
-    // its service have less.
+    // The replacement of a task that a rollout stopped is placed first. If another pending task took the freed
+    // capacity, the rollout would stall, and its service would be a replica short.
     let successors = Set(
       pending.lazy.filter { taken.contains(Turn(service: $0.serviceID, slot: $0.slot, revision: $0.revision)) }.map(
         \.id))
     let order = pending.sorted { left, right in
       let (isSuccessor, isOther) = (successors.contains(left.id), successors.contains(right.id))
-      // The task whose network it shares has to be placed first.
+      // Tasks that join another task's network namespace go last, because that task has to be placed first.
       if left.spec.networkOf.isEmpty != right.spec.networkOf.isEmpty { return left.spec.networkOf.isEmpty }
       return isSuccessor == isOther ? isEarlier(left, right) : isSuccessor
     }
@@ -61,13 +68,13 @@ package enum Scheduler {
     return (changed, binder.changed, tryAgainAt)
   }
 
-  /// Where a service's next task could be placed now, if it had no data. The best node comes first.
+  /// The nodes on which the service's next task could be placed now, ignoring its data. The best node comes first.
   package static func nodes(
     fitting service: ClusterService, beside tasks: some Sequence<ClusterTask>, nodes: some Sequence<ClusterNode>,
     now: Timestamp
   ) -> [NodeID] {
     var load = ClusterLoad(nodes: nodes)
-    // Its own tasks make room when they are replaced.
+    // The service's own tasks are not counted, because they free their resources when they are replaced.
     for task in tasks where task.status.state != .pending && task.serviceID != service.id { load.add(task, now: now) }
     let task = ClusterTask(
       id: "", serviceID: service.id, serviceName: service.spec.name, slot: 1, revision: service.revision,
@@ -75,12 +82,12 @@ package enum Scheduler {
     return load.candidates(for: task).sorted { $0.1 < $1.1 }.map { load.nodes[$0.0].node.id }
   }
 
-  /// Where the task's direct predecessor has had its image fetched.
+  /// The node on which the task's direct predecessor has pre-pulled the task's image.
   private static func nodeWithImage(of task: ClusterTask, after retired: [ClusterTask]) -> NodeID? {
     guard let last = retired.min(by: ServicePlanner.isRetiredLater), last.nextImage?.revision == task.revision else {
       return nil
     }
-    // Not for the same reference: a forced update spreads the tasks anew.
+    // No preference if the image reference is unchanged, so that a forced update spreads the tasks anew.
     return last.spec.container.image == task.spec.container.image ? nil : last.nodeID
   }
 
@@ -123,7 +130,7 @@ package enum Scheduler {
     case .conflict(let reason): return .wait("\(reason); bring them together with 'warren volume move'")
     case .node(let id, let reason):
       guard let position = load.position(of: id) else { return .wait("\(reason), which was removed") }
-      // It has nowhere else to be, so a drain does not keep it off.
+      // The task can run nowhere else, so a drain does not exclude this node.
       let unfit = ([AvailabilityFilter(allowsDraining: true)] + filters).lazy.compactMap {
         $0.check(load.nodes[position])
       }.first
@@ -168,7 +175,8 @@ package enum Scheduler {
   ) -> Choice {
     var best: (position: Int, preference: ClusterLoad.Preference)?
     var reasons: [Unfit] = []
-    // Why a node does not fit matters only when none does.
+    // Only nodes that rank above the best so far are filtered. The reasons matter only if no node fits, and then every
+    // node has been checked.
     for (position, preference) in zip(candidates, load.preferences(candidates, for: task))
     where best.map({ preference < $0.preference }) ?? true {
       let node = load.nodes[position]

@@ -17,7 +17,8 @@ enum Unfit: Hashable {
   case outsideNetwork
   case withoutNetworkOwner(String)
 
-  /// Nodes that fail for the same reason are told of together; of several amounts free, the largest is told.
+  /// Nodes that fail for the same reason are reported together. For a lack of resources, the largest free amount is
+  /// shown.
   private enum Group: Hashable {
     case memory, cpus, outdated
     case other(Unfit)
@@ -52,7 +53,7 @@ enum Unfit: Hashable {
     }
   }
 
-  /// The node is lost or ruled out, and not just short of something.
+  /// Whether the node is lost or ruled out for the task, and not merely short of something such as memory or a port.
   var excludesNode: Bool {
     switch self {
     case .notWorker, .down, .runtime, .constraint, .platform: true
@@ -67,7 +68,7 @@ enum Unfit: Hashable {
     }
   }
 
-  /// What is told of two reasons of one group.
+  /// Combines two reasons of one group into the one that is reported.
   private func merged(with other: Unfit) -> Unfit {
     if case (.outdated(let some, let level), .outdated(let others, _)) = (self, other) {
       return .outdated(some + others, level)
@@ -75,8 +76,8 @@ enum Unfit: Hashable {
     return other.free > free ? other : self
   }
 
-  /// `2 nodes: not enough memory (need 512MiB, 300MiB free), 1 node: constraint node.labels.zone==a`: the most frequent
-  /// reason first.
+  /// Summarizes why no node fits, with the most frequent reason first. For example: `2 nodes: not enough memory (need
+  /// 512MiB, 300MiB free), 1 node: constraint node.labels.zone==a`.
   static func explain(_ reasons: [Unfit]) -> String {
     if reasons.isEmpty { return "the cluster has no nodes" }
     var order: [Group] = []

@@ -1,6 +1,10 @@
 package import ClusterModel
 
-/// Which data and services belong together, by the services' templates. See docs/design/data.md.
+/// A graph of which data and which services belong together, built from the services' templates.
+///
+/// The vertices are slots and data records. An edge says that a slot writes or reads a record, that one path contains
+/// another, or that two slots share a network namespace. The queries return connected components along some kinds of
+/// edge. See docs/design/data.md.
 package struct DataGraph {
   /// One mount of stored data.
   package struct Use {
@@ -18,7 +22,7 @@ package struct DataGraph {
     package var displayName: String { "\(service.spec.name).\(slot)" }
   }
 
-  /// Both lists are sorted by name.
+  /// The result of a query: records and slots that belong together. Both lists are sorted by name.
   package struct Group {
     package let records: [ClusterVolume]
     package let users: [User]
@@ -30,7 +34,7 @@ package struct DataGraph {
     /// Data that has no record yet.
     case newVolume(String)
     case newPath(String, project: String?)
-    /// The last writer of data that nothing writes to now, as after `compose down`.
+    /// A former user of data that nothing writes to now, as after `compose down`.
     case formerUser(String, NodeID?)
   }
 
@@ -59,10 +63,10 @@ package struct DataGraph {
 
   // MARK: Queries
 
-  /// What has to be on one node with these records, or with this slot.
+  /// The records and slots that must be on the same node as these records, or as this slot.
   ///
-  /// A directory that Warren neither moves nor restores ends a chain, so a monitor that mounts `/home` does not tie
-  /// together every stack below it.
+  /// The search does not continue through a directory that Warren neither moves nor restores. So a monitoring service
+  /// that mounts `/home` does not tie together every stack below that directory.
   package func sameNode(as start: [ClusterVolume] = [], slot: (service: ServiceID, number: Int)? = nil) -> Group {
     let own = users.indices.filter { users[$0].service.id == slot?.service && users[$0].slot == slot?.number }
     return closure(of: start, users: own, along: [.writes, .reads, .contains, .sharesNetwork]) { record in
@@ -71,15 +75,15 @@ package struct DataGraph {
     }
   }
 
-  /// What has to be saved and restored as of one moment with these records. Data that is not saved as a
-  /// point-in-time copy ends a chain.
+  /// The records that must be saved and restored as of the same moment as these. The search does not continue through
+  /// data that is not saved as a point-in-time copy.
   package func sameMoment(as start: [ClusterVolume]) -> Group {
     closure(of: start, users: [], along: [.writes, .contains]) {
       $0.backupMethod == .copy || outermost($0).backupMethod == .copy
     }
   }
 
-  /// Data of a task that shares a network namespace with this one. During a drain it keeps both on its node.
+  /// A data record of another task in this task's network namespace. During a drain, it keeps both on its node.
   package func dataInNetwork(of task: ClusterTask) -> ClusterVolume? {
     let own = users.indices.filter { users[$0].service.id == task.serviceID && users[$0].slot == task.slot }
     let group = closure(of: [], users: own, along: [.sharesNetwork]) { _ in false }
@@ -96,7 +100,8 @@ package struct DataGraph {
 
   package func outermost(_ record: ClusterVolume) -> ClusterVolume { mounts.paths.outermost(record) }
 
-  /// A record that is on another node, or for which `continues` is false, is in the group but leads no further.
+  /// Collects everything reachable along these kinds of edge. A record that is on another node, or for which
+  /// `continues` is false, is included, but the search does not continue through it.
   private func closure(
     of start: [ClusterVolume], users first: [Int], along kinds: Set<Edge>, continues: (ClusterVolume) -> Bool
   ) -> Group {
@@ -129,7 +134,7 @@ package struct DataGraph {
     let anonymous = mounts.anonymousVolumes(of: service).filter { !task.container.covers($0.owner?.target ?? "") }
     let hasMounts = !anonymous.isEmpty || !task.container.mounts.isEmpty || !service.previousVolumes.isEmpty
     guard hasMounts || isNetworkOwner || !task.networkOf.isEmpty else { return }
-    // A slot that is scaled away comes back to its anonymous volumes.
+    // Slots that were scaled away are included, because they get their anonymous volumes back when they return.
     for slot in Set(service.dataSlots).union(anonymous.compactMap(\.owner?.slot)).sorted() {
       let own = anonymous.filter { $0.owner?.slot == slot }
       var current = own.map { Use(target: $0.owner?.target ?? "", record: $0, writes: true) }
@@ -164,7 +169,7 @@ package struct DataGraph {
     users.append(User(service: service, slot: slot, uses: uses.filter { records[$0.record.id] != nil }))
   }
 
-  /// A path that has no node yet ties its writer to the project's services that mount it, or one above or below it.
+  /// Links the writer of a path that has no node yet to the project's services that mount an overlapping path.
   private mutating func linkNewPaths() {
     var unplaced: [(user: Int, path: String, project: String?, kind: Edge)] = []
     for (index, user) in users.enumerated() where user.slot == 1 {
@@ -180,7 +185,8 @@ package struct DataGraph {
     }
   }
 
-  /// A task joins the network of the owner's task in the same slot, or of its only task.
+  /// Links tasks that share a network namespace. A task joins the owner's task in the same slot, or the owner's only
+  /// task.
   private mutating func linkNetworks() {
     let byName = Dictionary(grouping: users.indices) { users[$0].service.spec.name.lowercased() }
     for (index, user) in users.enumerated() where user.slot > 0 {
@@ -207,7 +213,7 @@ package struct DataGraph {
         if readers?.contains(user.service) == false {
           link(former, .writes, .record(record.id))
         } else if !names.contains(user.service), !stacks.contains(user.stack) {
-          // Its stack is down, and will need all of its data on one node again.
+          // The user's stack is down, and will need all of its data on one node when it comes up again.
           link(former, .reads, .record(record.id))
         }
       }
@@ -222,7 +228,7 @@ extension DataGraph {
 }
 
 extension ClusterTask {
-  /// Spares most tasks the cost of a graph.
+  /// Whether the task shares a network namespace with another service. This cheap test spares most tasks a `DataGraph`.
   package func sharesNetwork(among services: some Sequence<ClusterService>) -> Bool {
     !spec.networkOf.isEmpty || services.contains { $0.spec.task.networkOf.lowercased() == serviceName.lowercased() }
   }

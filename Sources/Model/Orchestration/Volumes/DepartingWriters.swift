@@ -1,13 +1,15 @@
 import ClusterModel
 
-/// Tasks that still write to data which their service has given up, because it is deleted or has other mounts or nodes.
+/// The tasks that still write to data which their service no longer uses, because the service is being deleted, or has
+/// other mounts or nodes now.
 ///
-/// Another service's task waits for them. Nothing asked for both: it is how a renamed service meets its old self.
+/// A task of another service waits for them before it gets that data. Nobody asked for two writers here: this is
+/// typically a renamed service that meets the tasks of its old name.
 struct DepartingWriters {
   private struct Write {
     let task: ClusterTask
     let volume: VolumeID?
-    /// On the task's node.
+    /// The host path on the task's node.
     let path: String?
   }
 
@@ -16,9 +18,10 @@ struct DepartingWriters {
   init(_ tasks: some Sequence<ClusterTask>, nodes: NodeDirectory, service: (ServiceID) -> ClusterService?) {
     for task in tasks where task.isPlaced && !task.status.state.isTerminal && !task.spec.container.mounts.isEmpty {
       var template = service(task.serviceID).flatMap { $0.deleting ? nil : $0.spec.task }
-      // Its mounts were asked for, whatever the service has.
+      // A one-off command's mounts were requested explicitly, so they need not be in the service's template.
       if task.isOneOff, template != nil { continue }
-      // A global service leaves the nodes that it may no longer use only at the end of its rollout.
+      // A global service's task on a node that the new constraints exclude is departing, but stops only at the end of
+      // the rollout.
       if task.slot == 0, let placement = template?.placement, placement != task.spec.placement,
         task.nodeID.flatMap({ nodes[$0] }).map(PlacementRules(placement).match) == false
       {
@@ -31,8 +34,8 @@ struct DepartingWriters {
     }
   }
 
-  /// - Parameter task: with its node and its bindings.
-  /// - Returns: what it has to wait for.
+  /// - Parameter task: a task whose node and bindings are set.
+  /// - Returns: a message that names the writer which the task has to wait for, or nil.
   func obstacle(to task: ClusterTask) -> String? {
     if writes.isEmpty { return nil }
     for own in Self.writes(of: task, where: { _ in true }) {

@@ -1,11 +1,11 @@
 package import ClusterModel
 
-/// Finds the records that a service's mounts name.
+/// Resolves a service's mounts to their data records.
 package struct MountRecords {
   package let paths: PathRecords
-  /// By lower-case name.
+  /// The records by lower-case name.
   private var named: [String: ClusterVolume] = [:]
-  /// By the lower-case name of their service.
+  /// The current anonymous volumes, by the lower-case name of their service.
   private var anonymous: [String: [ClusterVolume]] = [:]
   private let nodes: [NodeID]
 
@@ -19,19 +19,19 @@ package struct MountRecords {
     }
   }
 
-  /// The current ones of all slots, sorted by name.
+  /// The current anonymous volumes of all of the service's slots, sorted by name.
   package func anonymousVolumes(of service: ClusterService) -> [ClusterVolume] {
     (anonymous[service.spec.name.lowercased()] ?? []).sorted { $0.name < $1.name }
   }
 
-  /// A named volume that its first task will create has an empty id.
+  /// The records that a slot's mount resolves to. A named volume that does not exist yet is returned with an empty id.
   package func records(of mount: Mount, slot: Int, _ service: ClusterService) -> [ClusterVolume] {
     if let path = mount.dataPath { return paths.claims(of: service.spec.name, slot: slot, on: path) }
     let template = TaskTemplate(service: service.id, name: service.spec.name, slot: slot)
     guard mount.kind == .volume, !mount.source.isEmpty, let name = template.resolve(mount.source) else { return [] }
     let further = slot > 0 ? [] : nodes.compactMap { named["\(name)@\($0)".lowercased()] }
     let first = named[name.lowercased()] ?? ClusterVolume(id: "", name: name)
-    // A node mounts its own, also if the first has been moved there.
+    // A node that has its own `NAME@NODE` volume mounts that, even if the plain-named volume has been moved there.
     return (further.contains { $0.nodeID == first.nodeID } ? [] : [first]) + further
   }
 }
@@ -39,8 +39,8 @@ package struct MountRecords {
 extension ClusterVolume {
   private static let globalLabel = "io.warren.volume.global"
 
-  /// Whether a global service mounted it last. Its volume on the first node has a plain name, so nothing else tells
-  /// that once the service is deleted.
+  /// Whether a global service mounted the volume last. On the first node such a volume has a plain name, so after the
+  /// service's deletion only this label shows it.
   package var isOfGlobalService: Bool {
     get { labels[Self.globalLabel] != nil }
     set { labels[Self.globalLabel] = newValue ? "true" : nil }
@@ -56,8 +56,9 @@ extension ClusterService {
 
   package var volumeSources: [String] { (spec.task.namedVolumes + previousVolumes).map(\.source) }
 
-  /// Whether its next task may have an anonymous volume there. Only a task tells which `VOLUME`s an image has.
-  /// - Parameter tasks: its own.
+  /// Whether the service's next task may have an anonymous volume at `target`. Managers learn an image's `VOLUME` paths
+  /// only from the reports of its tasks.
+  /// - Parameter tasks: the service's own tasks.
   package func mayMount(anonymousVolume target: String, after tasks: some Sequence<ClusterTask>) -> Bool {
     let container = spec.task.container
     if container.mount(at: target) != nil { return true }
@@ -69,7 +70,7 @@ extension ClusterService {
     return !revisions.contains { $0.task.container.mount(at: target)?.isAnonymousVolume == true }
   }
 
-  /// In lower case, without those whose name depends on the node or the task.
+  /// The lower-case names of the slot's named volumes, without those whose name depends on the node or the task.
   package func volumeNames(ofSlot slot: Int) -> [String] {
     let template = TaskTemplate(service: id, name: spec.name, slot: slot)
     return Set(volumeSources.compactMap { template.resolve($0)?.lowercased() }).sorted()

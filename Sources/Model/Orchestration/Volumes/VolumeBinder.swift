@@ -1,22 +1,22 @@
 package import ClusterModel
 
-/// The scheduler's view of the records of data: where a task has to run, and what placing it there decides.
+/// The data side of scheduling: `demand` says where a task's data needs it to run, and `bind` records its placement.
 package struct VolumeBinder {
-  /// What a task's data asks of its place.
+  /// The requirements and preferences that a task's data puts on its node.
   struct Demand {
     var home = VolumeHome.anywhere
-    /// The nodes that have a path which it reads, if several do.
+    /// The nodes that have a path which the task reads, if several do.
     var candidates: (nodes: [NodeID], path: String)?
-    /// Where data is that it leaves behind only if the node is lost or excluded.
+    /// Data that the task stays with, and leaves behind only if that node is lost or excluded.
     var unpinned: ClusterVolume?
-    /// The records that decide its place.
+    /// The records that determine the task's node.
     var records: [ClusterVolume] = []
     var preferred: NodeID?
-    /// Of the services that will have to follow it to its node.
+    /// The placement rules of the services that will have to follow the task to its node.
     var followers: [Placement] = []
-    /// Where its new data could not have the standby that was asked for.
+    /// The nodes on which the task's new data could not get the standby that was requested.
     var avoided: Set<NodeID> = []
-    /// Why it has to wait in any case.
+    /// Why the task has to wait, whatever the node.
     var obstacle: String?
   }
 
@@ -27,17 +27,17 @@ package struct VolumeBinder {
     var isAnonymous = false
   }
 
-  /// By task: the records that have to be stored with it.
+  /// The changed records that have to be stored together with each placed task.
   private(set) var changed: [TaskID: [ClusterVolume]] = [:]
-  /// By lower-case name.
+  /// The volumes by lower-case name.
   private var volumes: [String: ClusterVolume] = [:]
-  /// By the lower-case name of their service, which may have been deleted and created again.
+  /// The anonymous volumes by lower-case service name. Not by id, since a service may be deleted and created again.
   private var anonymous: [String: [ClusterVolume]] = [:]
-  /// Not stored yet. A slot that is added during a blue-green update gets two tasks at once.
+  /// The pins made in this pass, not stored yet. A slot added during a blue-green update gets two tasks at once.
   private var newPins: [ServiceID: [Int: NodeID]] = [:]
   private var paths = PathRecords([])
   private var lockedPaths: [ClusterVolume] = []
-  /// In lower case.
+  /// The lower-case names of the path records.
   private var pathNames: Set<String> = []
   /// The lower-case names of the services whose network another one shares.
   private var networkOwners: Set<String> = []
@@ -46,7 +46,7 @@ package struct VolumeBinder {
   private var vitalManagers: Set<NodeID> = []
   private var nodesWithoutStandbys: Set<NodeID> = []
   private var isVerifying = false
-  /// While it verifies: the images that are known to have no `VOLUME`.
+  /// During the verification after a restore: the images that are known to have no `VOLUME`.
   private var plainImages: Set<String> = []
   private lazy var graph = makeGraph()
   private var writers: DepartingWriters?
@@ -116,7 +116,7 @@ package struct VolumeBinder {
       }
       demand.records += claims.filter { mount.createsSource || Self.lock($0) != nil }
       if claims.allSatisfy({ Self.lock($0) != nil }) { demand.obstacle = demand.obstacle ?? Self.lock(first) }
-      // Elsewhere a one-off command would take the claim away from its service.
+      // A one-off command must go to the claimed node. Elsewhere it would take the claim away from its service.
       if !mount.createsSource, !task.isOneOff {
         demand.preferred = demand.preferred ?? first.nodeID
         guard !mount.readOnly, demand.unpinned?.isPath != true else { continue }
@@ -147,7 +147,7 @@ package struct VolumeBinder {
     return demand
   }
 
-  /// A writer has one directory, and the scheduler does not guess which.
+  /// The message for a writer with claims on several nodes. The user chooses one: the scheduler does not guess.
   private static func choice(among claims: [ClusterVolume], of path: String, for task: ClusterTask) -> String {
     let nodes = claims.compactMap(\.nodeID).prefix(20).map { "node \($0)" }.joined(separator: " or ")
     let isOwn = claims.contains { $0.hasUser(task.serviceName, slot: task.slot) }
@@ -155,15 +155,15 @@ package struct VolumeBinder {
     return "its \(path) may be on \(nodes); choose with: warren volume adopt NODE:\(path) --service \(user)"
   }
 
-  /// Whether the slot has left this anonymous volume for a path that it still mounts. A service that was deleted and
-  /// created again has no earlier templates to tell that, but the times of use do.
+  /// Whether the slot has abandoned this anonymous volume in favour of a path that it still mounts. A service that was
+  /// deleted and created again has no earlier templates to show that, so the times of last use decide.
   private func isLeft(_ volume: ClusterVolume, for path: ClusterVolume, by task: ClusterTask) -> Bool {
     guard let owner = volume.owner, task.spec.container.mount(at: owner.target) == nil else { return false }
     return service(task.serviceID)?.mayMount(anonymousVolume: owner.target, after: tasks(task.serviceID)) == false
       || owner.serviceID != task.serviceID && path.usedAt ?? .epoch > volume.usedAt ?? .epoch
   }
 
-  /// A deploy leaves a path without a claim when no node fits. Its writers then follow the first that is placed.
+  /// The node on which the stack has this path. If a deploy made no claim, writers follow the first one placed.
   private func nodeOfStack(for mount: Mount, of task: ClusterTask) -> NodeID? {
     guard let path = mount.dataPath, !mount.readOnly, let spec = service(task.serviceID)?.spec,
       spec.sharesPaths || task.slot == 1
@@ -171,10 +171,10 @@ package struct VolumeBinder {
     return paths.overlapping(path).first { $0.lastUsers.contains { $0.stack == spec.stack } }?.nodeID
   }
 
-  /// The task's own data has no node yet, but that of a service which has to run beside it may have one.
+  /// The task's own data has no node yet, so it follows the data of any service that has to be on the same node.
   private mutating func followGroup(of task: ClusterTask, _ demand: inout Demand) {
     let group = graph.sameNode(slot: (task.serviceID, task.slot))
-    // By name, because an earlier task of this pass may have created or placed a volume.
+    // Volumes are looked up by name, because an earlier task of this pass may have created or placed one.
     let names = group.users.flatMap { $0.service.volumeNames(ofSlot: $0.slot) }
     let tied = (names + group.records.map(\.name)).compactMap { volumes[$0.lowercased()] }
     let anchors = group.users.flatMap { paths.anchors(of: $0.service.spec.name, slot: $0.slot, $0.service.spec.task) }
@@ -183,7 +183,7 @@ package struct VolumeBinder {
     let holding = tied.filter { $0.kind != .anonymous || $0.standby != nil } + anchors
     let home = VolumeHome(volumes: holding, pin: pin)
     if case .node(let node, _) = home {
-      // Its new constraints win if only its earlier template ties them, and no standby holds another of its slots.
+      // New constraints win if only an earlier template ties the task here, and no standby holds another of its slots.
       let isHeld = holding.contains { $0.owner?.serviceID == task.serviceID && $0.standby != nil }
       let others = group.users.filter { $0.service.id != task.serviceID || isHeld && $0.slot != task.slot }
       let isFree = !task.spec.placement.constraints.isEmpty && !others.contains { mayShareData(task, with: $0) }
@@ -194,7 +194,7 @@ package struct VolumeBinder {
     demand.followers = Array(Set(group.users.map(\.service.spec.task.placement)))
   }
 
-  /// By the task's own template, whereas the graph also has the one that a rollout may return to.
+  /// Whether the task's own template may share data with `user`. The graph also counts a rollback's template.
   private func mayShareData(_ task: ClusterTask, with user: DataGraph.User) -> Bool {
     let template = TaskTemplate(service: task.serviceID, name: task.serviceName, slot: task.slot)
     let names = task.spec.namedVolumes.compactMap { template.resolve($0.source)?.lowercased() }
@@ -203,8 +203,8 @@ package struct VolumeBinder {
       || !task.spec.networkOf.isEmpty || networkOwners.contains(task.serviceName.lowercased())
   }
 
-  /// Gives the task its volumes and paths, and those that have no node yet this one.
-  /// - Returns: why it cannot be placed there after all.
+  /// Binds the task to its volumes and paths, and assigns this node to those that have none yet.
+  /// - Returns: why the task cannot be placed on the node after all, or nil on success.
   mutating func bind(_ task: inout ClusterTask, to node: ClusterNode, now: Timestamp) -> String? {
     if let lock = lockOnPaths(of: task, on: node.id) { return lock }
     var bound: [Bound] = []
@@ -258,7 +258,7 @@ package struct VolumeBinder {
     if placed.spec.pinsSlots, !placed.isOneOff { newPins[placed.serviceID, default: [:]][placed.slot] = placed.nodeID }
   }
 
-  /// A global service's volume is named after its node, so a machine that joins under another name gets a new one.
+  /// A note for a machine that rejoined under a new name: a global service's volume is per node, so it starts empty.
   private func noteOfFormerName(of node: ClusterNode, _ new: Bound) -> String? {
     guard !new.volume.hasData, new.volume.options.isEmpty else { return nil }
     let base = new.volume.name.lowercased().prefix { $0 != "@" }
@@ -298,7 +298,7 @@ package struct VolumeBinder {
     return bound
   }
 
-  /// Every path that it writes to gets a record. One that it only reads is bound if it has a claim on one.
+  /// Gives every path that the task writes to a record. A read-only path is bound only if the slot has a claim on it.
   /// - Returns: the records on other nodes that the slot gives up.
   private func bindPaths(of task: inout ClusterTask, on node: NodeID, to bound: inout [Bound]) -> [ClusterVolume] {
     var left: [ClusterVolume] = []
@@ -337,7 +337,7 @@ package struct VolumeBinder {
       }),
       task.spec.placement.constraints.isEmpty, let stack = service(task.serviceID)?.spec.stack
     else { return claims }
-    // A reader that 0.2.0 deployed has no claim yet. It follows its stack's writer.
+    // A reader that Warren 0.2.0 deployed has no claim yet, so it follows its stack's writer.
     return paths.overlapping(path).filter { $0.lastUsers.contains { $0.stack == stack } }
   }
 
@@ -349,7 +349,7 @@ package struct VolumeBinder {
     if let volume = volumes[name.lowercased()] { return volume }
     var volume = ClusterVolume(id: newID(), name: name)
     volume.labels[ServiceSpec.stackLabel] = service(task.serviceID)?.spec.labels[ServiceSpec.stackLabel]
-    // On each further node a global service mounts what the first volume does.
+    // A global service's volume on each further node gets the options and the origin of its first volume.
     if task.slot == 0, let mark = name.lastIndex(of: "@"), let first = volumes[name[..<mark].lowercased()] {
       volume.options = first.options
       volume.origin = first.origin
@@ -365,7 +365,7 @@ package struct VolumeBinder {
     return volumes[own.lowercased()] == nil && [nil, node.id].contains(volumes[name.lowercased()]?.nodeID) ? name : own
   }
 
-  /// Of the task's slot: the current ones first, and of them those that were used last.
+  /// The anonymous volumes of the task's slot: the current ones first, and among those the most recently used.
   private func anonymousVolumes(of task: ClusterTask) -> [ClusterVolume] {
     let own = (anonymous[task.serviceName.lowercased()] ?? []).filter {
       $0.owner?.slot == task.slot && (task.slot > 0 || $0.nodeID == task.nodeID)
@@ -374,7 +374,7 @@ package struct VolumeBinder {
     return own.sorted { (rank($0), $1.usedAt ?? .epoch, $0.name) < (rank($1), $0.usedAt ?? .epoch, $1.name) }
   }
 
-  /// A restore replaces all that is in a directory, so it also holds the mounts above and below it.
+  /// A restore replaces a directory's whole content, so its lock also blocks mounts of paths above and below it.
   private func lockOnPaths(of task: ClusterTask, on node: NodeID) -> String? {
     for path in task.spec.container.mounts.compactMap(\.dataPath) {
       let record = lockedPaths.first { $0.nodeID == node && $0.hostPath?.overlaps(path: path) == true }

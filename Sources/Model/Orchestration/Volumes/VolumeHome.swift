@@ -3,12 +3,12 @@ package import ClusterModel
 /// Where a slot's data requires it to run.
 package enum VolumeHome: Equatable {
   case anywhere
-  /// - Parameter reason: for people, such as `volume data is on node n1`.
+  /// - Parameter reason: an explanation for display, such as `volume data is on node n1`.
   case node(NodeID, reason: String)
-  /// Its data is on two nodes.
+  /// The slot's data is on two different nodes.
   case conflict(String)
 
-  /// - Parameter volumes: also records of paths.
+  /// - Parameter volumes: the records of the slot's volumes and paths.
   package init(volumes: [ClusterVolume], pin: NodeID?) {
     var claims = volumes.compactMap { volume in
       volume.nodeID.map { node in
@@ -27,7 +27,7 @@ package enum VolumeHome: Equatable {
 
   /// - Parameters:
   ///   - volumes: the slot's named volumes.
-  ///   - paths: the records that anchor it. They count instead of a pin that was not asked for.
+  ///   - paths: the path records that anchor the slot. They replace its pin, unless `TaskSpec.pin` asks for one.
   package init(of task: TaskSpec, volumes: [ClusterVolume], paths: [ClusterVolume], pin: NodeID?) {
     let isPinned = task.pin || task.pinsSlots && paths.isEmpty
     self.init(volumes: volumes + paths, pin: isPinned ? pin : nil)
