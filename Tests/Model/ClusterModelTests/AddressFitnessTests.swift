@@ -9,7 +9,7 @@ import Testing
     return fitness
   }
 
-  @Test(arguments: [true, false]) func aNodeThatHasLostTheOthersAndAServiceIsUnfit(hasSession: Bool) {
+  @Test(arguments: [true, false]) func aNodeThatHasLostItsPeersAndAServiceBecomesUnfit(hasSession: Bool) {
     let reach = AddressFitness.Reach(hasSession: hasSession, peers: 2, silentPeers: 2, lostServices: 1)
     #expect(fitness(reach, for: .seconds(5)).isFit)
     var fitness = fitness(reach, for: AddressFitness.settlingTime)
@@ -18,21 +18,21 @@ import Testing
     #expect(fitness.isFit && !fitness.yieldsToOtherHolder)
   }
 
-  @Test func aSiteThatHasOnlyLostItsManagersIsFit() {
+  @Test func aNodeThatHasLostOnlyItsManagersStaysFit() {
     let fitness = fitness(.init(hasSession: false, peers: 2))
     #expect(fitness.isFit && !fitness.yieldsToOtherHolder)
   }
 
-  @Test(arguments: [true, false]) func theDeathOfAnotherNodeLeavesItFit(hasSession: Bool) {
+  @Test(arguments: [true, false]) func aNodeStaysFitWhenOneOfTwoPeersDies(hasSession: Bool) {
     #expect(fitness(.init(hasSession: hasSession, peers: 2, silentPeers: 1, lostServices: 1)).isFit)
   }
 
-  @Test func aNodeThatIsCutOffYieldsOnlyToAnotherHolderIfItHasEveryService() {
+  @Test func aCutOffNodeWithAllServicesStaysFitButYieldsToAnotherHolder() {
     let fitness = fitness(.init(hasSession: false, peers: 2, silentPeers: 2))
     #expect(fitness.isFit && fitness.yieldsToOtherHolder)
   }
 
-  @Test func noRankOutweighsHoldingAndNeitherOutweighsFitness() {
+  @Test func fitnessOutweighsHoldingAndHoldingOutweighsRank() {
     #expect(AddressFitness.highestRank < AddressFitness.holderWeight)
     #expect(AddressFitness.highestRank + AddressFitness.holderWeight < AddressFitness.fitWeight)
   }

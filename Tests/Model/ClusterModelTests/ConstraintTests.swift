@@ -20,11 +20,11 @@ import Testing
     ("node.labels.zone!=b", true),
     ("node.labels.none==a", false), ("node.labels.none!=a", true), ("node.labels.zone==a==b", false),
   ])
-  func matches(_ text: String, _ expected: Bool) throws {
+  func matchesNodeAttributes(_ text: String, _ expected: Bool) throws {
     #expect(try Constraint(parsing: text).matches(Self.node) == expected)
   }
 
-  @Test func writesItselfWithoutBlanks() throws {
+  @Test func theDescriptionOmitsSpaces() throws {
     #expect(try Constraint(parsing: " node.labels.zone ==  a ").description == "node.labels.zone==a")
   }
 
@@ -36,7 +36,7 @@ import Testing
     ("zone==a", "\"zone\" is not a node attribute"), ("node.rank==worker", "\"node.rank\" is not a node attribute"),
     ("node.role==master", "\"master\" is not a role"), ("==a", "\"\" is not a node attribute"),
   ])
-  func refuses(_ text: String, _ why: String) {
+  func refusesMalformedConstraints(_ text: String, _ why: String) {
     let error = #expect(throws: WarrenError.self) { try Constraint(parsing: text) }
     #expect(error?.code == .invalidArgument)
     #expect(error?.message.contains(why) == true, "\(error?.message ?? "")")

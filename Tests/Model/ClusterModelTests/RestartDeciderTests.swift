@@ -13,7 +13,7 @@ import Testing
     return policy
   }
 
-  /// Decisions of a task that ends again and again with the same outcome, each attempt running `ranFor`.
+  /// The decisions for a task that ends `count` times with the same outcome, after running for `ranFor` each time.
   private static func decisions(
     _ count: Int, _ outcome: RestartDecider.Outcome, policy: RestartPolicy, ranFor: Duration = .zero
   ) -> [RestartDecider.Decision] {
@@ -27,23 +27,23 @@ import Testing
     decisions.map { if case .restart(let delay) = $0 { delay.components.seconds } else { -1 } }
   }
 
-  @Test func delayDoublesToAMinute() {
+  @Test func theDelayDoublesUpToAMinute() {
     #expect(
       Self.delays(Self.decisions(9, .exited(code: 1), policy: Self.policy())) == [1, 2, 4, 8, 16, 32, 60, 60, 60])
     #expect(
       Self.delays(Self.decisions(4, .couldNotStart, policy: Self.policy(delay: .seconds(25)))) == [25, 50, 60, 60])
   }
 
-  @Test func aLongFirstDelayIsKeptAsItIs() {
+  @Test func aFirstDelayAboveAMinuteStaysConstant() {
     #expect(
       Self.delays(Self.decisions(3, .exited(code: 1), policy: Self.policy(delay: .seconds(300)))) == [300, 300, 300])
   }
 
-  @Test func noDelayRestartsAtOnceButDoesNotSpin() {
+  @Test func aZeroDelayRestartsAtOnceAndThenBacksOff() {
     #expect(Self.delays(Self.decisions(5, .exited(code: 1), policy: Self.policy(delay: .zero))) == [0, 1, 2, 4, 8])
   }
 
-  @Test func aHealthyMinuteStartsTheBackOffOver() {
+  @Test func runningForAMinuteResetsTheBackoff() {
     var decider = RestartDecider()
     let policy = Self.policy()
     let runs: [(ranFor: Int64, delay: Int64)] = [(0, 1), (1, 2), (59, 4), (60, 1), (0, 2), (3600, 1)]
@@ -59,7 +59,9 @@ import Testing
     (.none, .couldNotStart, .failed),
     (.onFailure, .exited(code: 0), .complete),
   ])
-  func givesUpByCondition(_ condition: RestartPolicy.Condition, _ outcome: RestartDecider.Outcome, _ state: TaskState) {
+  func givesUpWhenTheConditionForbidsARestart(
+    _ condition: RestartPolicy.Condition, _ outcome: RestartDecider.Outcome, _ state: TaskState
+  ) {
     guard case .giveUp(let given, _)? = Self.decisions(1, outcome, policy: Self.policy(condition)).first else {
       Issue.record("it was restarted")
       return
@@ -72,11 +74,11 @@ import Testing
     (.any, .couldNotStart),
     (.onFailure, .exited(code: 1)), (.onFailure, .couldNotStart),
   ])
-  func restartsByCondition(_ condition: RestartPolicy.Condition, _ outcome: RestartDecider.Outcome) {
+  func restartsWhenTheConditionAllowsIt(_ condition: RestartPolicy.Condition, _ outcome: RestartDecider.Outcome) {
     #expect(Self.decisions(1, outcome, policy: Self.policy(condition)) == [.restart(after: .seconds(1))])
   }
 
-  @Test func attemptsAreLimited() {
+  @Test func givesUpAfterMaxAttempts() {
     let decisions = Self.decisions(4, .exited(code: 1), policy: Self.policy(max: 3))
     #expect(Self.delays(decisions) == [1, 2, 4, -1])
     #expect(decisions.last == .giveUp(state: .failed, reason: "stopped retrying after 3 restarts"))
@@ -99,7 +101,7 @@ import Testing
     #expect(!end(at: 185), "those at 90 and 180 do")
   }
 
-  @Test func withoutAWindowEveryRestartCountsEvenAfterHealth() {
+  @Test func withoutAWindowEveryRestartCountsEvenAfterALongRun() {
     #expect(
       Self.delays(Self.decisions(3, .exited(code: 1), policy: Self.policy(max: 2), ranFor: .seconds(7200))) == [
         1, 1, -1,

@@ -10,7 +10,7 @@ struct RevisionTests {
 
   private func template(_ image: String) -> TaskSpec { TaskSpec(container: ContainerSpec(image: image)) }
 
-  /// What a rollout does at its end.
+  /// Marks the rollout as completed, as the planner does at its end.
   private func complete(_ service: inout ClusterService) { service.rollout?.state = .completed }
 
   @Test func revisionsCountUpAndTenAreKept() {
@@ -23,7 +23,7 @@ struct RevisionTests {
     #expect(service.revisions.map(\.task.container.image) == (6...14).map { "web:\($0)" })
   }
 
-  @Test func aTemplateThatWasThereBeforeGetsItsNumberAgain() {
+  @Test func anEarlierTemplateGetsItsOldRevisionNumberBack() {
     var service = service()
     service.update(to: template("web:2"), at: now)
     complete(&service)
@@ -34,7 +34,7 @@ struct RevisionTests {
     #expect(service.revision == 3)
   }
 
-  @Test func rollingBackTwiceReturns() throws {
+  @Test func aSecondRollbackUndoesTheFirst() throws {
     var service = service()
     service.update(to: template("web:2"), at: now)
     complete(&service)
@@ -45,14 +45,14 @@ struct RevisionTests {
     #expect(service.revision == 2 && service.spec.task.container.image == "web:2")
   }
 
-  @Test func rollingBackWhileRollingBackIsTheOriginalUpdate() throws {
+  @Test func aRollbackOfAnUnfinishedUpdateComesFromThatUpdatesRevision() throws {
     var service = service()
     service.update(to: template("web:2"), at: now)
     try service.rollBack(to: nil, at: now)
     #expect(service.revision == 1 && service.rollout?.from == 2)
   }
 
-  @Test func anUpdateThatReplacesARollbackGoesBackToWhereThatLed() throws {
+  @Test func anUpdateThatInterruptsARollbackRollsBackToThatRollbacksTarget() throws {
     var service = service()
     service.update(to: template("web:2"), at: now)
     try service.rollBack(to: nil, because: "web.1 failed", at: now)
@@ -62,7 +62,7 @@ struct RevisionTests {
     #expect(service.revision == 1)
   }
 
-  @Test func thereMustBeSomethingToGoBackTo() throws {
+  @Test func aRollbackNeedsAnotherKnownRevision() throws {
     var service = service()
     #expect(throws: WarrenError.self) { try service.rollBack(to: nil, at: now) }
     service.update(to: template("web:2"), at: now)
@@ -73,7 +73,7 @@ struct RevisionTests {
     #expect(service.revision == 1)
   }
 
-  @Test func onlyWhatIsUnderWayIsPausedAndOnlyWhatIsPausedResumed() throws {
+  @Test func onlyARunningRolloutPausesAndOnlyAPausedOneResumes() throws {
     var service = service()
     #expect(throws: WarrenError.self) { try service.pauseRollout(because: "") }
     service.update(to: template("web:2"), at: now)
@@ -85,7 +85,7 @@ struct RevisionTests {
     #expect(throws: WarrenError.self) { try service.pauseRollout(because: "") }
   }
 
-  @Test func largeTemplatesCostOlderOnesButNeverTheOneBefore() {
+  @Test func largeTemplatesEvictOldRevisionsButNotThePreviousOne() {
     var service = service()
     for number in 2...9 {
       var large = template("web:\(number)")

@@ -55,7 +55,7 @@ import Testing
       $0.task.container.env = (0..<3).map { "K\($0)=" + String(repeating: "v", count: 100_000) }
     },
   ])
-  func refusesServices(_ refused: Case) { Self.expectRefusal(refused) }
+  func refusesInvalidServiceFields(_ refused: Case) { Self.expectRefusal(refused) }
 
   @Test(arguments: [
     Case("memory limit 3.9MiB is not valid") { $0.task.limits.memoryBytes = 4095 << 10 },
@@ -97,7 +97,7 @@ import Testing
       $0.task.ports = [PublishedPort(hostPort: 8080, containerPort: 80)]
     },
   ])
-  func refusesTasks(_ refused: Case) { Self.expectRefusal(refused) }
+  func refusesInvalidTaskFields(_ refused: Case) { Self.expectRefusal(refused) }
 
   @Test(arguments: [
     Case("environment entry \"NAME\" is not valid; it has no =; write it as KEY=VALUE") {
@@ -139,9 +139,9 @@ import Testing
       $0.task.container.mounts = [Mount(kind: .tmpfs, target: "/x/"), Mount(kind: .tmpfs, target: "//x")]
     },
   ])
-  func refusesContainers(_ refused: Case) { Self.expectRefusal(refused) }
+  func refusesInvalidContainerFields(_ refused: Case) { Self.expectRefusal(refused) }
 
-  @Test func acceptsWhatIsAllowed() throws {
+  @Test func acceptsValidSpecs() throws {
     try Self.spec().validate()
     try Self.spec {
       $0.name = "Web-2"
@@ -170,7 +170,7 @@ import Testing
     }.validate()
   }
 
-  @Test func aStartPeriodIsTimeEnough() throws {
+  @Test func aZeroMonitorTimeIsValidWithAReadinessStartPeriod() throws {
     let spec = Self.spec {
       $0.task.readiness = HealthCheck(.tcp(port: 80))
       $0.task.readiness?.startPeriod = .seconds(10)
@@ -179,21 +179,21 @@ import Testing
     try spec.validate()
   }
 
-  @Test func asksForTheImagesSyntax() {
+  @Test func passesTheImageToTheCallersSyntaxCheck() {
     let error = #expect(throws: WarrenError.self) {
       try Self.spec().validate { image throws(WarrenError) in throw WarrenError(.invalidArgument, "image \(image)") }
     }
     #expect(error?.message == "image nginx")
   }
 
-  @Test func neverRepeatsAValueOfTheEnvironment() {
+  @Test func anErrorDoesNotQuoteAnEnvironmentValue() {
     let error = #expect(throws: WarrenError.self) {
       try Self.spec { $0.task.container.env = ["PASS WORD=hunter2"] }.validate()
     }
     #expect(error?.message.contains("hunter2") == false)
   }
 
-  @Test func saysThatPortsOfTheHostsNetworkSpreadReplicas() {
+  @Test func warnsThatHostNetworkPortsNeedANodePerReplica() {
     let port = PublishedPort(hostPort: 8080, containerPort: 8080)
     var spec = Self.spec {
       $0.mode = .replicated(replicas: 2)
@@ -214,7 +214,7 @@ import Testing
     ("::ffff:1.2.3.4", true), ("12345::", false),
     (":1", false), ("", false), ("host", false), ("1:2:3:4:5:6:7::8", false),
   ])
-  func knowsAddresses(_ text: String, _ valid: Bool) { #expect(IPAddressText.isValid(text) == valid) }
+  func validatesIPAddressSyntax(_ text: String, _ valid: Bool) { #expect(IPAddressText.isValid(text) == valid) }
 
   @Test(arguments: [
     ("10.0.0.1", "10.0.0.1"), ("::ffff:10.0.0.1", "10.0.0.1"), ("2001:db8:1:2:3:4:5:6", "2001:db8:1:2::/64"),
@@ -222,7 +222,7 @@ import Testing
     ("2001:db8::1:0:0:1", "2001:db8:0:0::/64"),
     ("::1", "0:0:0:0::/64"), ("::", "0:0:0:0::/64"), ("", ""), ("unknown", "unknown"),
   ])
-  func countsAddressesThatOneHasTogether(_ address: String, _ source: String) {
+  func groupsSourcesByIPv4AddressOrIPv6Prefix(_ address: String, _ source: String) {
     #expect(IPAddressText.source(of: address) == source)
   }
 
@@ -232,5 +232,5 @@ import Testing
       (3 << 30, "3GiB"),
       ((5 << 30) / 2, "2.5GiB"), (-(4 << 20), "-4MiB"), (Int64.max, "7.9EiB"),
     ] as [(Int64, String)])
-  func writesAmounts(_ bytes: Int64, _ text: String) { #expect(ByteCount.text(bytes) == text) }
+  func formatsByteCounts(_ bytes: Int64, _ text: String) { #expect(ByteCount.text(bytes) == text) }
 }

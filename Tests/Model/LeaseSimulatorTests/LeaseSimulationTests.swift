@@ -3,7 +3,7 @@ import SimulationEngine
 import Testing
 
 @Suite struct LeaseSimulationTests {
-  @Test func everyPropertyHoldsAndEverythingHappens() {
+  @Test func everyPropertyHoldsAndEveryKindOfEventOccurs() {
     var counts = Counts<LeaseSimulation.Happening>()
     for seed in UInt64(1)...60 {
       let simulation = LeaseSimulation(seed: seed, bug: nil)

@@ -1,17 +1,18 @@
 import RolloutSimulator
 import Testing
 
-/// Whole runs, few of them: ten thousand, and the proof that bugs are found, are `scripts/sim.sh`'s business, in an
-/// optimised build.
+/// A few complete simulation runs. `scripts/sim.sh` runs ten thousand seeds in an optimised build, and shows that
+/// seeded bugs are caught.
 @Suite struct RolloutSimulationTests {
-  /// The last three: a task on a draining node, a turn that a lost node gives up, and a new pinned slot in blue-green.
-  @Test(arguments: Array(1...20) + [3256, 4020, 4111]) func aRunKeepsEveryPromise(seed: UInt64) throws {
+  /// The last three seeds cover a task on a draining node, a slot that loses its turn with its node, and a new pinned
+  /// slot in a blue-green rollout.
+  @Test(arguments: Array(1...20) + [3256, 4020, 4111]) func aRunViolatesNoProperty(seed: UInt64) throws {
     let simulation = RolloutSimulation(seed: seed)
     try simulation.run()
     #expect(simulation.transactions > 0)
   }
 
-  @Test func aSeedDecidesEverything() throws {
+  @Test func theSameSeedGivesTheSameRun() throws {
     let one = RolloutSimulation(seed: 42)
     let again = RolloutSimulation(seed: 42)
     let other = RolloutSimulation(seed: 43)

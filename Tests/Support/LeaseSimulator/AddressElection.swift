@@ -1,10 +1,10 @@
 import ClusterModel
 import SimulationEngine
 
-/// Which machines would win the floating address, by `AddressFitness`. Every machine is a peer of every other, and the
-/// one service is the group's writer.
+/// Models which machines would compete for the floating address, according to `AddressFitness`. Every machine is a peer
+/// of every other, and the only service is the group's writer.
 struct AddressElection {
-  /// The time within which a machine that cannot serve must have lost to one that can.
+  /// The time within which a machine that cannot serve must have given way to one that can.
   private static let limit = VirtualTime.seconds(30)
 
   private enum Failure { case daemonDeadOrHung, cutOff }
@@ -12,7 +12,7 @@ struct AddressElection {
   private struct Candidate {
     weak var daemon: Daemon?
     var fitness = AddressFitness()
-    /// By the machine's clock.
+    /// When the daemon last marked the machine as fit, by the machine's clock.
     var markedAt: Duration?
     var failure: (kind: Failure, since: VirtualTime)?
   }
@@ -44,7 +44,7 @@ struct AddressElection {
     candidates[machine.id]?.markedAt.map { machine.clock - $0 < AddressFitness.lifetime } ?? false
   }
 
-  /// A machine with the only manager is the cluster, wherever the others are.
+  /// How the machine fails its clients, if it does. A machine that has the only manager never counts as cut off.
   private func failure(of machine: Machine, in world: World) -> Failure? {
     guard machine.isAwake else { return .daemonDeadOrHung }
     let isAlone = world.machines.allSatisfy { $0 === machine || !isLinked(machine, $0) }

@@ -2,7 +2,8 @@ import ClusterModel
 import Orchestration
 import SimulationEngine
 
-/// One life of a worker. It performs `LeaseHolder` and `LeaseGrantor` as `LeaseReconciler` and `StandbyGrantor` do.
+/// One life of a worker's daemon. It drives `LeaseHolder` and `LeaseGrantor` as `LeaseReconciler` and `StandbyGrantor`
+/// do in the product.
 final class Daemon {
   private unowned let world: World
   private unowned let machine: Machine
@@ -83,7 +84,7 @@ final class Daemon {
 
   private func enforce() {
     if let writer = machine.writer, writer.epoch != holder?.terms.epoch || holder?.mustStop(now: now) == true {
-      // A container takes its time to stop.
+      // Stopping a container takes a random time.
       guard world.random.chance(20) else { return }
       machine.writer = nil
       world.note(.writerStopped, "\(machine.id)")

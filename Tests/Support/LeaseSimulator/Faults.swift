@@ -2,17 +2,17 @@ import ClusterModel
 import Orchestration
 import SimulationEngine
 
-/// What happens to the cluster from outside.
+/// Injects faults and operator actions into the simulated cluster.
 struct Faults {
   private enum Kind: CaseIterable {
     case partition, isolation, oneWayCuts, kill, pause, powerCut, fullDisk, stalledPlans
     case election, newStandby, newMode, cancellation, command
-    // Sequences that chance would bring too rarely.
+    // Sequences of faults that would occur too rarely by chance.
     case siteRestart, repeatedPromotion, lostMachine, unsavedPlan
   }
 
   private let world: World
-  /// Each run leaves some kinds out, so that the others meet more often.
+  /// Each run leaves some kinds out, so that the remaining ones coincide more often.
   private let kinds: [Kind]
 
   init(_ world: World) {
@@ -58,7 +58,7 @@ struct Faults {
     }
   }
 
-  /// The two nodes of a recent plan lose the others, and have only their journals.
+  /// Cuts off the primary and the standby of a recent plan and restarts them, so that they have only their journals.
   private func restartSite() {
     let terms = world.random.pick(Array(world.log.suffix(3)))
     let site = [terms?.primary, terms?.standby].compactMap(world.machine)
@@ -79,7 +79,7 @@ struct Faults {
     }
   }
 
-  /// An outage that must cause no failover. It is over within 150 s.
+  /// Injects an outage that must cause no failover. It is over within 150 s.
   func strikeHarmlessly() {
     guard let primary = world.machine(world.group.primary) else { return }
     let kind = world.random.int(in: 0..<4)

@@ -2,11 +2,11 @@ import ClusterModel
 import Orchestration
 import SimulationEngine
 
-/// One term of a leader. It performs `LeaseGrantor` and `Promotion` as `LeaderLeases` does.
+/// One term of a leader. It drives `LeaseGrantor` and `Promotion` as `LeaderLeases` does in the product.
 final class Leader {
   unowned let machine: Machine
   private unowned let world: World
-  /// Outdated once it is deposed.
+  /// This leader's view of the group, which goes stale once it is deposed.
   var view: LeaseTerms
   private let startedAt: Duration
   private var grantor = LeaseGrantor(.leader)
@@ -56,7 +56,8 @@ final class Leader {
     if obstacle == nil { begin(.automaticPromotion) }
   }
 
-  /// `volume failover`, taken as far as it promises anything: with a fence, or with the machine really off.
+  /// Models `volume failover`, but only in the cases in which it promises safety: the copy is fenced, or the primary's
+  /// machine is really off.
   func failOverByCommand() {
     guard view.promotion == nil, let copy = world.machine(view.standby)?.copy, copy.terms == view,
       let primary = world.machine(view.primary)

@@ -2,7 +2,13 @@ import ClusterModel
 import Orchestration
 package import SimulationEngine
 
-/// One standby group on five machines: faults for a while, then a network that stays as the faults left it.
+/// A deterministic simulation of one standby group's lease on five machines, decided by one seed.
+///
+/// The product's `LeaseHolder`, `LeaseGrantor` and `Promotion` run inside models of a worker (`Daemon`) and of a leader
+/// (`Leader`). `World` models time, the network and consensus, and `Machine` a clock, a journal and a fence.
+///
+/// `Faults` strike for 300 virtual seconds, and the network then stays as they left it. Safety (no reachable writer of
+/// an old epoch) is checked after every event, and availability at the end. See docs/testing/simulation.md.
 package final class LeaseSimulation: SimulatedRun {
   package enum Happening: String, CaseIterable, Sendable {
     case fault = "faults"
@@ -20,7 +26,7 @@ package final class LeaseSimulation: SimulatedRun {
   }
 
   private static let faultsEnd = VirtualTime.seconds(300)
-  /// After the longest fault, `Promotion.bootTime` and a promotion.
+  /// The end of a run, which leaves time for the longest fault, `Promotion.bootTime` and a promotion.
   private static let end = faultsEnd + .seconds(240)
 
   package static var figureName: String { "commits" }
@@ -42,7 +48,7 @@ package final class LeaseSimulation: SimulatedRun {
   }
 
   package func run() throws(LeaseViolation) {
-    // The events refer to the world.
+    // The queued closures refer to the world, so clearing them breaks a retain cycle.
     defer { world.queue = EventQueue() }
     for machine in world.machines { machine.start() }
     tick()
@@ -83,7 +89,8 @@ package final class LeaseSimulation: SimulatedRun {
 
   private var brokenInvariant: LeaseViolation.Property? {
     if isHarmless, world.group.promotion != nil { return .noNeedlessFailover }
-    // Stricter than a count of two: the new writer could start at any instant after the switch.
+    // Any reachable writer of an old epoch is a violation, even without a second writer: the new one could start at any
+    // instant after the switch.
     let current = world.group.epoch
     for machine in world.machines {
       if let epoch = machine.reachableEpoch, epoch < current, !world.unfencedEpochs.contains(epoch) {
@@ -101,7 +108,7 @@ package final class LeaseSimulation: SimulatedRun {
     return agree && group.promotion == nil && primary.talks(to: standby)
   }
 
-  /// A quorum has lost the primary, and reaches a fresh standby.
+  /// Whether the leader has lost the primary and reaches a fresh, fenced standby, so that a failover must happen.
   private var isFailoverDue: Bool {
     let group = world.group
     guard group.isAutomatic, let leader = world.workingLeader?.machine, let primary = world.machine(group.primary),

@@ -2,11 +2,11 @@ import ClusterModel
 import Orchestration
 import SimulationEngine
 
-/// A machine's clock, disk and kernel: what outlives its daemon.
+/// A machine's clock, disk and kernel: the state that outlives its daemon.
 final class Machine {
   struct Writer {
     var epoch: UInt64
-    /// By the machine's clock; nil without a fence.
+    /// When the fence closes, by the machine's clock. Nil without a fence.
     var fenceClosesAt: Duration?
   }
 
@@ -17,20 +17,20 @@ final class Machine {
   }
 
   let id: NodeID
-  /// Its bit in `cuts`.
+  /// The machine's bit in `cuts`.
   let bit: Int
   private unowned let world: World
-  /// In thousandths of real time.
+  /// The speed of the machine's clock, in thousandths of real time.
   private let clockRate: Int
 
   var daemon: Daemon?
   var leader: Leader?
   var writer: Writer?
   var copy: Copy?
-  /// The position in the log of the plan in the journal.
+  /// The position in `World.log` of the plan that is in the machine's journal.
   var journaled = 0
   var bootedAt: VirtualTime? = 0
-  /// The machines that its packets do not reach.
+  /// A bit mask of the machines that this machine's packets do not reach.
   var cuts = 0
   var pausedUntil: VirtualTime = 0
   var diskFullUntil: VirtualTime = 0
@@ -46,7 +46,8 @@ final class Machine {
   var clock: Duration { .nanoseconds(world.now * clockRate) }
   var isAwake: Bool { daemon != nil && pausedUntil <= world.now }
 
-  /// A client may be anywhere, also on this machine, so only the fence counts.
+  /// The epoch of the machine's writer, if clients can reach it. A client may be anywhere, even on this machine, so
+  /// only the fence counts, and partitions do not.
   var reachableEpoch: UInt64? {
     guard let writer else { return nil }
     if world.bug != .noKernelFence, let end = writer.fenceClosesAt, end <= clock { return nil }

@@ -1,4 +1,5 @@
-/// A mistake of the code that performs the state machines. Those of the machines themselves are mutation files.
+/// A deliberate bug in the code that drives the state machines, which the simulation must catch. Bugs in the state
+/// machines themselves are seeded by mutation files.
 package enum SeededBug: CaseIterable, Sendable {
   case noReadBarrier
   case noKernelFence

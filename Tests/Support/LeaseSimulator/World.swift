@@ -16,15 +16,15 @@ final class World {
 
   var machines: [Machine] = []
   var managers: [Machine] = []
-  /// The newest. Deposed ones live on in their machines.
+  /// The newest leader. A deposed leader lives on in its `Machine` until it notices.
   var leader: Leader?
-  /// Every committed version of the group.
+  /// Every committed version of the group's terms, oldest first.
   private(set) var log: [LeaseTerms]
   /// When each epoch ended.
   var supersededAt: [UInt64: VirtualTime] = [:]
   /// Epochs that an operator ended without a fence.
   var unfencedEpochs: Set<UInt64> = []
-  /// The share of messages, in percent, that take seconds.
+  /// The percentage of messages that are delayed by seconds.
   var slowShare = 0
 
   init(seed: UInt64, traceLines: Int, bug: SeededBug?) {
@@ -37,7 +37,7 @@ final class World {
   }
 
   var group: LeaseTerms { log[log.count - 1] }
-  /// Nil without a quorum.
+  /// The leader, or nil if there is none or it has no quorum.
   var workingLeader: Leader? { leader?.isConfirmed == true ? leader : nil }
 
   func machine(_ id: NodeID?) -> Machine? { machines.first { $0.id == id } }
@@ -67,7 +67,7 @@ final class World {
 
   func hasQuorum(_ manager: Machine) -> Bool { managers.count(where: manager.talks) * 2 > managers.count }
 
-  /// The old leader may take a while to notice.
+  /// Elects a new leader, if any manager has a quorum. The old leader may take a while to notice.
   func elect() {
     if let old = leader.take() {
       after(time(upTo: slowShare > 0 ? 60 : 2)) { if old.machine.leader === old { old.machine.leader = nil } }

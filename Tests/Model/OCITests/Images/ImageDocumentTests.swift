@@ -27,25 +27,25 @@ import Testing
         && config.healthcheck?.retries == 3)
   }
 
-  @Test func checksRunInTheImagesShell() throws {
+  @Test func aShellHealthCheckUsesTheImagesShell() throws {
     let text =
       #"{"architecture":"amd64","os":"linux","config":{"Shell":["/bin/bash","-ec"],"Healthcheck":{"Test":["CMD-SHELL","[[ a ]]"]}}}"#
     let config = try JSONDecoder().decode(ImageConfig.self, from: Data(text.utf8))
     #expect(config.healthcheck?.test == ["CMD", "/bin/bash", "-ec", "[[ a ]]"])
   }
 
-  @Test func readsTheSmallestConfiguration() throws {
+  @Test func readsAMinimalConfiguration() throws {
     let config = try JSONDecoder().decode(
       ImageConfig.self, from: Data(#"{"architecture":"amd64","os":"linux","config":null}"#.utf8))
     #expect(config == ImageConfig(platform: Platform(os: "linux", architecture: "amd64")))
   }
 
-  @Test(arguments: ["sha256:0F", "sha512:00", "0f", ""]) func refusesDigests(text: String) {
+  @Test(arguments: ["sha256:0F", "sha512:00", "0f", ""]) func refusesMalformedDigests(text: String) {
     #expect(throws: OCIError.self) { try Digest(text) }
     #expect(throws: DecodingError.self) { try JSONDecoder().decode([Digest].self, from: Data("[\"\(text)\"]".utf8)) }
   }
 
-  @Test func checksManifests() throws {
+  @Test func validatesAManifestsMediaTypesAndSizes() throws {
     let digest = try Digest(Self.digest)
     let config = Descriptor(mediaType: MediaType.dockerConfig, digest: digest, size: 1)
     func manifest(layer: String, size: Int64 = 1, config: Descriptor = config) -> Manifest {

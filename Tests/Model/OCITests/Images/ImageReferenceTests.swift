@@ -23,7 +23,7 @@ import Testing
     ("nginx:1@\(digest)", "docker.io/library/nginx:1@\(digest)"),
     ("nginx:_x.Y-9", "docker.io/library/nginx:_x.Y-9"),
   ])
-  func normalises(text: String, full: String) throws {
+  func normalisesValidReferences(text: String, full: String) throws {
     let reference = try ImageReference(text)
     #expect(reference.description == full)
     #expect(try ImageReference(full) == reference)
@@ -61,12 +61,12 @@ import Testing
     (String(repeating: "a", count: 64), "image ID"),
     ("bücher", "outside ASCII"),
   ])
-  func refuses(text: String, reason: String) {
+  func refusesMalformedReferences(text: String, reason: String) {
     let error = #expect(throws: OCIError.self) { try ImageReference(text) }
     #expect(error?.message.contains(reason) == true, "\(error?.message ?? "accepted")")
   }
 
-  @Test func asksTheRegistryForTheDigestFirst() throws {
+  @Test func theIdentifierIsTheDigestIfPresentAndOtherwiseTheTag() throws {
     #expect(try ImageReference("nginx:1").identifier == "1")
     #expect(try ImageReference("nginx:1@\(Self.digest)").identifier == Self.digest)
     #expect(

@@ -34,7 +34,7 @@ import Testing
     (Platform(os: "linux", architecture: "arm", variant: "v7"), Platform(os: "linux", architecture: "arm64"), false),
     (Platform(os: "linux", architecture: "riscv64"), Platform(os: "linux", architecture: "riscv64"), true),
   ])
-  func runs(host: Platform, image: Platform, expected: Bool) {
+  func aHostRunsOnlyCompatibleImagePlatforms(host: Platform, image: Platform, expected: Bool) {
     #expect((host.rank(of: image) != nil) == expected)
   }
 

@@ -1,7 +1,7 @@
 import ClusterModel
 import SimulationEngine
 
-/// A slot, or one node's share of a global service.
+/// Identifies a slot of a replicated service, or a global service's tasks on one node.
 struct SlotKey: Hashable {
   var number: Int
   var node: NodeID?
@@ -12,7 +12,7 @@ struct SlotKey: Hashable {
   }
 }
 
-/// What one transaction of the loops did to one service.
+/// One service before and after one transaction of the control loops, as the judge sees it.
 struct JudgedStep {
   struct Slot {
     var before: [ClusterTask] = []
@@ -21,11 +21,11 @@ struct JudgedStep {
 
   let service: ClusterService
   let tasks: [ClusterTask]
-  /// Afterwards.
+  /// The service after the transaction. `service` and `tasks` are the state before it.
   let next: ClusterService
   let nextTasks: [ClusterTask]
   let nodes: [ClusterNode]
-  /// Whether everything that was planned for the service is stored.
+  /// Whether the service's whole plan was stored, and not cut short by the transaction's budget.
   let isWhole: Bool
   let now: VirtualTime
   let time: Timestamp
@@ -63,22 +63,22 @@ struct JudgedStep {
     }
   }
 
-  /// Slots that are to go and count no more, which a step that was cut off may have left.
+  /// The number of surplus slots that a step which was cut short has not removed yet.
   var slotsLeft: Int { isWhole ? 0 : max(0, slots.count - slotCount) }
 
-  /// No node drains for a task with data.
+  /// The task's node. A drain does not move a task with data, so for such a task the node counts as active.
   func node(_ task: ClusterTask) -> ClusterNode? {
     var node = nodes.first { $0.id == task.nodeID }
     if task.hasData { node?.availability = .active }
     return node
   }
 
-  /// Whether its node can be heard of and has it.
+  /// Whether the task has not ended, and its node, if it has one, is up.
   func isThere(_ task: ClusterTask) -> Bool {
     !task.status.state.isTerminal && (task.nodeID == nil || node(task)?.state == .ready)
   }
 
-  /// Whether people are served by the task.
+  /// Whether the task serves client requests.
   func serves(_ task: ClusterTask) -> Bool {
     task.desiredState == .running && task.status.isServing && !task.isStandby && node(task)?.state == .ready
   }
@@ -86,23 +86,24 @@ struct JudgedStep {
   /// The blue-green rollout that is under way.
   var blueGreen: Rollout? { next.isRolling ? next.rollout.flatMap { $0.isBlueGreen ? $0 : nil } : nil }
 
-  /// Whether its place takes the task away, whatever a rollout does.
+  /// Whether the task has to stop regardless of any rollout, because its node is down, excluded or drained.
   func isForfeit(_ task: ClusterTask) -> Bool {
     guard let node = node(task), node.state == .ready, Self.allows(node, task.spec) else { return true }
     if task.slot == 0, !Self.allows(node, next.spec.task) { return true }
     return node.availability == .drain && (task.slot == 0 || node.drainDeadline.map { $0 <= time } ?? true)
   }
 
-  /// Whether the rollout is through with the slot: its new task has proved itself, or has failed and is tolerated.
+  /// Whether the rollout has finished with the slot: its new task has proved itself, has ended, or was counted as
+  /// failed.
   func isSettled(_ slot: Slot) -> Bool {
-    // One that was refused by its platform is replaced at once.
+    // The state before the step counts too, because a task that its platform rejected is replaced at once.
     (slot.after + slot.before).contains { task in
       guard task.desiredState == .running, task.revision == next.revision else { return false }
       return task.provenAt != nil || task.status.state.isTerminal || next.rollout?.failedTasks.contains(task.id) == true
     }
   }
 
-  /// By scaling, or with its node.
+  /// Whether the slot no longer exists, because it was scaled away or its node is no longer usable.
   func isGone(_ key: SlotKey, _ slot: Slot) -> Bool {
     if let id = key.node {
       return nodes.first { $0.id == id && $0.availability == .active && Self.allows($0, next.spec.task) }?.state
@@ -111,10 +112,10 @@ struct JudgedStep {
     return slot.after.allSatisfy { $0.desiredState == .remove }
   }
 
-  /// Whether it is of a node that cannot be heard of, for which a rollout does not wait.
+  /// Whether the slot belongs to a global service, on a node that is down. A rollout does not wait for it.
   func isAway(_ key: SlotKey) -> Bool { key.node.map { id in nodes.first { $0.id == id }?.state != .ready } ?? false }
 
-  /// Whether it goes when another one runs in its place.
+  /// Whether the task's node is draining or down, so that the task stops once its replacement runs.
   func isBeingLeft(_ task: ClusterTask) -> Bool { isDraining(task) || node(task)?.state == .down }
 
   func isDraining(_ task: ClusterTask) -> Bool { node(task)?.availability == .drain }

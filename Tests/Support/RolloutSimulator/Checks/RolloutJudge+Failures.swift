@@ -1,12 +1,12 @@
 import ClusterModel
 
-/// Which tasks have proved themselves, which have failed, and what follows.
+/// Checks which tasks count as proven or failed, and that the policy's failure action follows.
 extension RolloutJudge {
   func judgeProofs(_ step: JudgedStep) throws(Violation) {
     for task in step.nextTasks where task.provenAt != nil {
       if step.tasks.contains(where: { $0.id == task.id && $0.provenAt == task.provenAt }) { continue }
       if task.status.state == .complete { continue }
-      // By the policy of the rollout that watched it: this step may have begun another one.
+      // Either policy may apply: this step may have started a rollback after the update had monitored the task.
       let policies = [step.service.rolloutPolicy, step.next.rolloutPolicy]
       if !task.status.isUp {
         throw Violation(.proof, "\(task.displayName)@\(task.revision) (\(task.id)) has proved itself, and is not up")
@@ -58,7 +58,8 @@ extension RolloutJudge {
         throw Violation(.failures, "the rollout of \(step.service.id) is paused, and should be rolled back")
       }
     }
-    // `judgeFailure` forbids counting a task proven before this step. If it lost its proof, the next step must.
+    // `judgeFailure` forbids counting a task that was proven before this step. If it lost its proof in this step, the
+    // next step must count it.
     let countable = step.nextTasks.filter { task in !step.tasks.contains { $0.id == task.id && $0.provenAt != nil } }
     let missed = failing(countable, after, step).first { !after.failedTasks.contains($0) }
     if after.state == .running, step.isWhole, let missed {
@@ -76,7 +77,7 @@ extension RolloutJudge {
     }
   }
 
-  /// An image without a variant for one platform has perhaps one for the next.
+  /// Whether a rejected task's image may still run on an eligible node of a platform that has not rejected it.
   private func mayRunElsewhere(_ task: ClusterTask, _ step: JudgedStep) -> Bool {
     guard task.status.state == .rejected, task.slot > 0, !task.hasData else { return false }
     let refusing = step.nextTasks.filter { $0.status.state == .rejected && $0.revision == task.revision }.compactMap(

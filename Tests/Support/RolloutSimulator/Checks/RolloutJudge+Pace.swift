@@ -1,9 +1,9 @@
 import ClusterModel
 
-/// How many slots are on their way, when the next one begins, and when all are at the end.
+/// Checks a rollout's pace: how many slots are under way, when the next one begins, and when the rollout completes.
 extension RolloutJudge {
   func judgePace(_ step: JudgedStep, _ ledger: inout Ledger) throws(Violation) {
-    // Blue-green brings all slots at once, beside those that serve.
+    // Blue-green starts new tasks in all slots at once, so it has no pace.
     guard step.next.isRolling, let rollout = step.next.rollout, !rollout.isBlueGreen else { return }
     try judgeTurns(step)
     let begun = step.slots.filter { begins($0.key, $0.slot, step, ledger) }
@@ -30,7 +30,8 @@ extension RolloutJudge {
     }
   }
 
-  /// No serving task is stopped while a slot that serves no requests waits, because replacing that one costs nothing.
+  /// Checks the order of turns: no serving task is stopped while a slot that serves no requests still waits, because
+  /// replacing that one costs nothing.
   private func judgeTurns(_ step: JudgedStep) throws(Violation) {
     let revision = step.next.revision
     let stopped = step.slots.first { _, slot in
@@ -52,24 +53,25 @@ extension RolloutJudge {
     }
   }
 
-  /// Whether the slot comes to the rollout's revision in this step: its first task of it is made, or the one before is
-  /// stopped for it.
+  /// Whether the slot gets its turn in this step: its first task of the new revision is created, or its old task is
+  /// stopped for that revision.
   private func begins(_ key: SlotKey, _ slot: JudgedStep.Slot, _ step: JudgedStep, _ ledger: Ledger) -> Bool {
     let to = step.next.revision
     if slot.before.contains(where: { $0.revision == to && $0.desiredState == .running }) || ledger.reached.contains(key)
     {
       return false
     }
-    // A slot that is new has nothing of the old to go through first, where that is what is left.
+    // In a rollback, a new slot starts directly on the target revision, which is no turn.
     if step.next.rollout?.kind == .rollback, slot.before.allSatisfy({ $0.desiredState == .remove || $0.isStandby }) {
       return false
     }
-    // Its turn came before, or it had the revision all along.
+    // The slot had its turn earlier, or has had the revision all along.
     let isEmpty = !slot.before.contains { $0.desiredState == .running }
     if ledger.taken.contains(key) || ledger.begun.contains(key) || (isEmpty && ledger.had[key]?.contains(to) == true) {
       return false
     }
-    // A node that was drained meanwhile had it, too, or was stopped for it.
+    // A global service's node that was drained in the meantime already had the revision, or had its task stopped for
+    // it.
     if isEmpty, key.node != nil, slot.before.contains(where: { $0.revision == to || $0.supersededBy == to }) {
       return false
     }
@@ -84,7 +86,7 @@ extension RolloutJudge {
     }
   }
 
-  /// Whether the old one still stops. What its node took along is not waited for, nor what only stood by.
+  /// Whether the slot's old task is still stopping. Idle tasks, and those lost with their node, do not count.
   private func isBetweenTasks(_ key: SlotKey, _ slot: JudgedStep.Slot, _ step: JudgedStep) -> Bool {
     // A lost node gives the slot's turn to another, also while a drained task of the slot still stops.
     let last = slot.after.compactMap(\.retiredAt).max()
@@ -93,13 +95,13 @@ extension RolloutJudge {
     return isEmpty && slot.after.contains { !$0.isStandby && step.isThere($0) } && !step.isGone(key, slot)
   }
 
-  /// The step may have been cut off before that was noted.
+  /// Whether the task has proved itself. `provenAt` may be missing because the step was cut short before storing it.
   func hasProved(_ task: ClusterTask, _ step: JudgedStep) -> Bool {
     if task.provenAt != nil || task.status.state == .complete { return true }
     return task.status.isUp && hasRun(task, for: step.service.rolloutPolicy.monitor, at: step.now)
   }
 
-  /// What has to be made again, because it was lost with its node, was there and counts no more.
+  /// Whether a slot with these tasks is under way. One whose new task was lost with its node no longer counts.
   private func isUnderWay(_ tasks: [ClusterTask], _ step: JudgedStep) -> Bool {
     let to = step.next.revision
     let new = tasks.filter { $0.desiredState == .running && $0.revision == to }
@@ -114,7 +116,7 @@ extension RolloutJudge {
       return
     }
     ledger.lastWhole = rollout.to
-    // A step that was cut off may have left slots that are to go.
+    // A step that was cut short may have left surplus slots, which need not be done.
     let slots = step.slots.filter {
       $0.slot.after.contains { $0.desiredState == .running || !$0.status.state.isTerminal }
     }.count
@@ -139,11 +141,11 @@ extension RolloutJudge {
       }
       return isStopped && !rollout.isBlueGreen ? "has no task" : nil
     }
-    // What was lost with its node in this step is made again.
+    // The tasks from before the step count too: one that was lost with its node in this step is simply created again.
     let isDone = new.contains { task in
       task.revision == rollout.to && (hasProved(task, step) || rollout.toleratedTasks.contains(task.id))
     }
-    // Once promoted, new tasks are replaced as they are without a rollout.
+    // After a blue-green promotion, new tasks are replaced as they would be without a rollout, and need no proof.
     if !isDone, !rollout.isBlueGreen { return "has not proved itself" }
     let isTolerated = new.contains { rollout.toleratedTasks.contains($0.id) }
     let old = slot.before.first { $0.revision != rollout.to && step.isThere($0) }

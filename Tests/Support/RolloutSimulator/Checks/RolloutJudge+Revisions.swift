@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Revisions, and the end of a run.
+/// Checks the bookkeeping of revisions, and the final state of a run.
 extension RolloutJudge {
   func judgeRevisions(_ step: JudgedStep, _ ledger: inout Ledger) throws(Violation) {
     try judgeRevisions(of: step.next, before: step.service, &ledger)
@@ -27,8 +27,8 @@ extension RolloutJudge {
         .revisions, "\(service.id) does not know revision \(rollout.from) any more, from which its rollout comes")
     }
     if rollout.startedAt != before.rollout?.startedAt || rollout.to != before.rollout?.to {
-      // What replaces a rollout in the middle comes from where that came from; what replaces a rollback from where that
-      // led, which was whole.
+      // A rollout that interrupts an update inherits that update's `from`. One that interrupts a rollback comes from
+      // the rollback's target, which all slots once had.
       var from = ledger.lastWhole
       if let left = before.rollout, !left.isOver {
         let isBase = left.state == .promoted || left.kind == .rollback || left.from == rollout.to
@@ -40,12 +40,12 @@ extension RolloutJudge {
     }
   }
 
-  /// When all trouble has ended.
+  /// Checks that the service has converged, once all faults have ended.
   func judgeEnd(of service: ClusterService, tasks: [ClusterTask], nodes: [ClusterNode], resumed: Bool) throws(Violation)
   {
     let wanted = tasks.filter { $0.desiredState == .running }
     if let rollout = service.rollout, rollout.state != .completed {
-      // Where a new task has been given up, the old one serves on.
+      // If a new task has given up after the promotion, the old task keeps serving, and the rollout stays open.
       let covers =
         rollout.state == .promoted && wanted.contains { $0.revision == rollout.to && $0.status.state.isTerminal }
       if covers { return }
@@ -68,7 +68,7 @@ extension RolloutJudge {
       if slots.count != replicas {
         throw Violation(.convergence, "\(service.id) has slots \(slots.sorted()), and should have \(replicas)")
       }
-    // One that has stopped half way leaves the others where they were.
+    // A rollout that is paused or staged leaves the remaining tasks on their old nodes.
     case .global where service.rollout?.waitsForPeople == true: break
     case .global:
       let expected = Set(nodes.filter { JudgedStep.allows($0, service.spec.task) }.map(\.id))

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// What serves, and in which order a slot's tasks follow each other.
+/// Checks that enough tasks keep serving, and the order in which a slot's tasks follow each other.
 extension RolloutJudge {
   func judgeServing(_ step: JudgedStep, _ ledger: inout Ledger) throws(Violation) {
     let rollout = step.next.rollout
@@ -11,7 +11,7 @@ extension RolloutJudge {
       let lost = slot.before.filter { task in
         step.serves(task) && !step.isForfeit(task) && !slot.after.contains { $0.id == task.id && step.serves($0) }
       }
-      // Scaling takes slots as a whole.
+      // Tasks that a scale-down removes with their slot are not the rollout's doing.
       guard
         let first = lost.first(where: { task in slot.after.contains { $0.id == task.id && $0.desiredState != .remove } }
         )
@@ -20,14 +20,14 @@ extension RolloutJudge {
       {
         continue
       }
-      // A job that is done.
+      // The new task has completed its work, so the slot has nothing left to serve.
       if slot.after.contains(where: { $0.revision == step.next.revision && $0.status.state == .complete }) { continue }
       let serving = slot.after.filter(step.serves)
       if isStartFirst {
         let isReplaced =
           serving.contains { hasProved($0, step) || $0.revision != step.next.revision }
           || first.revision == step.next.revision
-        // Promoted, an old task is only put aside as soon as the new one serves, and comes back when it does not.
+        // After a blue-green promotion no proof is needed: the old task only goes idle while the new one serves.
         if serving.isEmpty || (!isReplaced && step.blueGreen?.state != .promoted) {
           throw Violation(
             .order,
@@ -35,7 +35,7 @@ extension RolloutJudge {
         }
       } else if serving.isEmpty {
         guard step.next.isRolling else {
-          // The rollout was over when its node came back.
+          // A global service's outdated task may stop: its node came back after the rollout had completed.
           if key.node != nil, first.revision != step.next.revision { continue }
           throw Violation(.serving, "\(first.displayName) (\(first.id)) is stopped without a reason")
         }
@@ -47,7 +47,7 @@ extension RolloutJudge {
       }
     }
     if taken.isEmpty { return }
-    // What has come up again since counts no more.
+    // Slots that serve again, have settled or are gone no longer count as taken.
     ledger.taken.formIntersection(Set(step.slots.map(\.key)))
     for (key, slot) in step.slots
     where slot.before.contains(where: step.serves) || step.isSettled(slot) || step.isGone(key, slot) {
@@ -62,19 +62,20 @@ extension RolloutJudge {
     }
   }
 
-  /// A task begins when none other of its slot runs, except for one that serves until this one does.
+  /// Checks that a task is created only if no other task of its slot is running, except one that serves until the new
+  /// task takes over.
   func judgeCreation(_ step: JudgedStep, _ ledger: Ledger) throws(Violation) {
     for (key, slot) in step.slots {
       for task in slot.after where !slot.before.contains(where: { $0.id == task.id }) {
         try judgeRevision(of: task, key, slot, step, ledger)
         for other in slot.after where other.id != task.id && step.isThere(other) {
           let leaves = step.isDraining(other) && other.revision == task.revision
-          // Where the next one was there already when the policy changed, it is made again beside the old one.
+          // If the new task already existed when the policy changed to stop-first, it is recreated beside the old one.
           let isStartFirst =
             step.isStartFirst || slot.before.contains { $0.desiredState == .running && $0.revision == task.revision }
           let isReplaced = step.next.isRolling && isStartFirst && other.revision != task.revision
           if other.desiredState == .running, other.status.isUp, leaves || isReplaced { continue }
-          // Two sets side by side, and what stood by for a rollout before.
+          // Blue-green runs two sets side by side, and an idle task of an earlier rollout may also remain.
           if let both = step.blueGreen, other.isStandby || (other.revision == both.to) != (task.revision == both.to) {
             continue
           }
@@ -99,13 +100,13 @@ extension RolloutJudge {
       throw Violation(
         .revisions, "\(task.displayName)@\(task.revision) (\(task.id)) is of a revision that nobody wants")
     }
-    // Until a blue-green rollout is promoted, what serves beside the new tasks is made again.
+    // Until a blue-green rollout is promoted, lost tasks of the serving set are recreated with their old revision.
     if ledger.reached.contains(key), !ledger.waiting.contains(key), step.blueGreen == nil || rollout.state == .promoted
     {
       throw Violation(
         .forward, "\(task.displayName) goes back to revision \(task.revision), after it had come to \(rollout.to)")
     }
-    // Stopped for the new one it does not come again, unless its place was lost meanwhile.
+    // A slot whose task was stopped for the new revision must not return to the old one, unless its node was lost.
     let isThere = slot.before.allSatisfy {
       step.node($0).map { $0.state == .ready && $0.availability == .active } ?? false && !step.isForfeit($0)
     }
@@ -129,7 +130,7 @@ extension RolloutJudge {
     }
   }
 
-  /// A slot that a paused rollout has brought nowhere yet stays where it was, or goes back there.
+  /// Checks that a paused rollout starts no new task in a slot that has not reached the new revision yet.
   private func judgePause(
     before task: ClusterTask, _ key: SlotKey, _ slot: JudgedStep.Slot, _ step: JudgedStep, _ ledger: Ledger
   ) throws(Violation) {
@@ -140,7 +141,7 @@ extension RolloutJudge {
     throw Violation(.pause, "\(task.displayName)@\(task.revision) (\(task.id)) begins though the rollout is paused")
   }
 
-  /// Once everything that was planned is stored.
+  /// Checks the number of slots, and of tasks in each. Valid only once the whole plan is stored.
   func judgeSlots(_ step: JudgedStep) throws(Violation) {
     var slots = 0
     for (key, slot) in step.slots {
@@ -156,7 +157,8 @@ extension RolloutJudge {
         throw Violation(
           .uniqueness, "\(task.displayName)@\(task.revision) is wanted \(doubled.count) times: \(doubled.map(\.id))")
       }
-      // One that is replaced, the next one, and where that leaves its node, one more.
+      // The limit allows the old task and its replacement, one more if a node is being left, and two more in
+      // blue-green.
       if wanted.count > (wanted.contains(where: step.isBeingLeft) ? 3 : 2) + (step.blueGreen == nil ? 0 : 2) {
         throw Violation(.uniqueness, "\(wanted[0].displayName) is wanted \(wanted.count) times: \(wanted.map(\.id))")
       }
@@ -178,6 +180,6 @@ extension RolloutJudge {
 }
 
 extension ClusterTask {
-  /// Its node's worker knows it, and it has not ended.
+  /// Whether the task has been assigned to its node, and has not ended.
   fileprivate var isPlacedForReal: Bool { nodeID != nil && status.state != .pending && !status.state.isTerminal }
 }

@@ -1,11 +1,12 @@
 import ClusterModel
 
-/// Rollouts that wait to be promoted.
+/// Checks canary and blue-green rollouts, which wait to be promoted.
 extension RolloutJudge {
-  /// Before a blue-green rollout is promoted, nothing of it serves; none is staged before it is as far as it goes.
+  /// Checks that no new task of a blue-green rollout serves before the promotion, and that no rollout is staged before
+  /// its share of the slots is done.
   func judgeStages(_ step: JudgedStep) throws(Violation) {
     if let rollout = step.blueGreen, rollout.state != .promoted, step.isWhole {
-      // What served already when the rollout began, because it leads back to it, goes on.
+      // If the rollout returns to a revision that was still serving in a slot, that slot may keep serving it.
       let new = step.nextTasks.filter { $0.revision == rollout.to && $0.desiredState == .running && !$0.isStandby }
       let kept = Set(
         (step.tasks + step.nextTasks).filter { $0.revision == rollout.to && $0.meta.createdAt < rollout.startedAt }.map(
@@ -28,7 +29,7 @@ extension RolloutJudge {
     }
   }
 
-  /// A canary goes to its share, and no further.
+  /// Checks that a canary updates no more slots than its share.
   func judgeShare(_ step: JudgedStep, _ rollout: Rollout) throws(Violation) {
     let new = step.slots.filter { $0.slot.after.contains { $0.desiredState == .running && $0.revision == rollout.to } }
       .count

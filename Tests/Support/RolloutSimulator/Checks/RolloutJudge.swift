@@ -1,37 +1,38 @@
 import ClusterModel
 import SimulationEngine
 
-/// Judges what the managers do by what was reported and asked for. It keeps its own books and asks nothing of the
-/// planner.
+/// The simulation's oracle. It checks each transaction against the workers' reports and the users' requests. It keeps
+/// its own state and calls no code of the planner, so that a bug there cannot hide itself.
 struct RolloutJudge {
-  /// What is remembered of one service.
+  /// The judge's state for one service.
   struct Ledger {
-    /// Each revision means one template for ever.
+    /// The template of each revision, which must never change.
     var templates: [UInt64: TaskSpec] = [:]
     /// The last revision that all slots had, or the first.
     var lastWhole: UInt64
-    /// Slots that have come to the rollout's revision.
+    /// The slots in which the current rollout has created a task of its revision.
     var reached: Set<SlotKey> = []
-    /// Slots that have only their old task, which goes first: they may have come further, in another order, and wait
-    /// for their turn again.
+    /// The slots that have only their old task under a stop-first policy. They may have got further under an earlier
+    /// start-first policy, and now wait for another turn.
     var waiting: Set<SlotKey> = []
-    /// Slots that had their turn in it: their first task of its revision was made, or the one before was stopped for
-    /// it.
+    /// The slots that have had their turn in the current rollout: their first new task was created, or their old task
+    /// was stopped for it.
     var begun: Set<SlotKey> = []
-    /// Slots that the rollout took and that have not served since.
+    /// The slots that the rollout took out of service, and that have not served since.
     var taken: Set<SlotKey> = []
     /// The revisions that each slot's last wanted tasks had.
     var had: [SlotKey: Set<UInt64>] = [:]
-    /// By slot, or 0 for a volume that all share: the node that its first task was placed on.
+    /// The node that has each slot's data: the one on which its first task was placed. Key 0 is a volume that all
+    /// share.
     var homes: [Int: NodeID] = [:]
-    /// What a user wants back.
+    /// The template that a user's rollback has asked for.
     var wantedBack: TaskSpec?
   }
 
   private(set) var ledgers: [ServiceID: Ledger] = [:]
   /// Tasks that have ended by themselves, or could not be started.
   private(set) var failed: Set<TaskID> = []
-  /// Since when each task's present attempt runs, as far as it was told.
+  /// When each task's current attempt was reported as running.
   private(set) var ranFrom: [TaskID: VirtualTime] = [:]
 
   mutating func created(_ service: ClusterService) {
@@ -52,7 +53,7 @@ struct RolloutJudge {
     }
   }
 
-  /// Whether its attempt runs for as long as that, as far as it was told.
+  /// Whether the task's current attempt has been running for at least `duration`, according to its reports.
   func hasRun(_ task: ClusterTask, for duration: Duration, at now: VirtualTime) -> Bool {
     guard task.status.state == .running, let from = ranFrom[task.id] else { return false }
     return .microseconds(now - from) >= duration
@@ -84,7 +85,7 @@ struct RolloutJudge {
     ledgers[step.service.id] = ledger
   }
 
-  /// - Parameter target: nil for the revision before.
+  /// - Parameter target: the revision to return to; nil for the previous one.
   mutating func userRollsBack(_ service: ClusterService, to target: UInt64?) {
     let number = target ?? service.rollout?.from
     let wanted = number.flatMap { ledgers[service.id]?.templates[$0] }
@@ -117,12 +118,12 @@ extension RolloutJudge.Ledger {
   mutating func note(_ step: JudgedStep) {
     var there: Set<SlotKey> = []
     for (key, slot) in step.slots where key.node == nil && step.isGone(key, slot) { had[key] = nil }
-    // A global service's task that was never placed is forgotten with its node's drain.
+    // Slots that are gone are skipped: a global service's task that was never placed is deleted when its node drains.
     for (key, slot) in step.slots where !step.isGone(key, slot) {
       there.insert(key)
       let new = slot.after.filter { $0.desiredState == .running && $0.revision == step.next.revision }
       let wanted = slot.after.filter { $0.desiredState == .running }
-      // What only stands by is not the slot's yet.
+      // An idle blue-green task does not determine the slot's revision yet.
       let own = wanted.filter { !$0.isStandby }
       if !own.isEmpty { had[key] = Set(own.map(\.revision)) }
       let from = step.next.rollout?.startedAt ?? .epoch
@@ -131,9 +132,9 @@ extension RolloutJudge.Ledger {
         $0.desiredState == .running && $0.revision != step.next.revision && $0.status.isUp
       }
       if !new.isEmpty { waiting.remove(key) } else if hadOld, !step.isStartFirst { waiting.insert(key) }
-      // A paused rollout makes again what it had stopped.
+      // A paused rollout recreates the old task that it had stopped, so the slot needs another turn.
       if !wanted.isEmpty, !wanted.contains(where: { $0.revision == step.next.revision }) { begun.remove(key) }
-      // A node took its task along, or was drained of it, and there is no room elsewhere.
+      // The slot is down because its node was lost or drained and no other has room, which is not the rollout's doing.
       let last = slot.after.filter { $0.desiredState != .running }.max {
         ($0.retiredAt ?? .epoch) < ($1.retiredAt ?? .epoch)
       }

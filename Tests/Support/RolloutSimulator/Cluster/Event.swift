@@ -1,15 +1,15 @@
 import ClusterModel
 
-/// What can happen next. Events that belong to one state of a container or one leader carry a number and are void after
-/// it.
+/// An event in the simulation's queue. An event that belongs to one leader, one container state or one absence of a
+/// node carries its number, and is ignored once that is outdated.
 enum Event {
-  /// The leader's loops look at what is due.
+  /// The leader's control loops process the work that is due.
   case work(leader: Int)
   case wake(leader: Int)
   case elected
-  /// The worker does what it was told.
+  /// The worker applies its current assignment.
   case obey(node: NodeID)
-  /// The worker tells what it has not told yet.
+  /// The worker sends the status changes that it has not reported yet.
   case report(node: NodeID)
   case step(SimulatedContainer.Step, task: TaskID, node: NodeID, epoch: Int)
   case user
@@ -17,6 +17,6 @@ enum Event {
   case markDown(node: NodeID, absence: Int)
   case comeBack(node: NodeID, absence: Int)
   case activate(node: NodeID)
-  /// Looks whether anything is overdue.
+  /// Checks that no task has outstayed a drain's deadline.
   case check
 }

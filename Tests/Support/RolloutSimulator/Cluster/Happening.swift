@@ -1,6 +1,6 @@
 package import SimulationEngine
 
-/// What happens in a run; each is counted, so that a soak shows what it exercised.
+/// The kinds of thing that happen in a run. Each is counted, so that a soak test shows what it has exercised.
 package enum Happening: String, CaseIterable, Sendable {
   case update, rollback, pause, resume, promote, scale
   case forcedUpdate = "forced update"

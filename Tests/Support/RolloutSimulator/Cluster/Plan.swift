@@ -1,17 +1,17 @@
 import ClusterModel
 import SimulationEngine
 
-/// What a seed makes of a run: its size, and what goes wrong how often. Each run has some troubles and not others,
-/// because some mistakes only show where other troubles are absent.
+/// The parameters that a seed chooses for a run: its size, and which faults occur how often. Each run has only some
+/// kinds of fault, because some bugs show only when other faults are absent.
 package struct Plan: Sendable {
-  /// Troubles that come by themselves, at random times.
+  /// The faults of nodes and leaders, which strike at random times.
   enum Trouble: CaseIterable {
     case drain, cutOff, machineDeath, replaceNode, leaderDeath
   }
 
   enum Pinning: CaseIterable { case flag, volumePerSlot, sharedVolume }
 
-  /// How the tasks of a template turn out.
+  /// How the containers of one template behave.
   struct Behaviour {
     enum Fault: CaseIterable {
       case crashesSoon, crashesLater, cannotStart, neverReady, losesReadiness, noVariant, sometimesCrashes
@@ -30,30 +30,30 @@ package struct Plan: Sendable {
 
   var nodes: Int
   var replicas: Int
-  /// Beside the replicated service, which there always is.
+  /// Whether the run has a global service. It also has a replicated one, unless `isGlobalOnly` is set.
   var hasGlobal: Bool
   var isGlobalOnly: Bool
   var troubles: [Trouble]
-  /// How long users and troubles go on.
+  /// How long users make changes and faults strike.
   var troublePhase: VirtualTime
   var meanUserPause: VirtualTime
   var meanTroublePause: VirtualTime
-  /// Percent of the templates that are bad.
+  /// The percentage of templates that have a fault.
   var badPercent: Int
   var behaviours: [Behaviour]
-  /// Bytes of one transaction: how far a step gets before the rest is planned anew.
+  /// The budget of one transaction, which decides how much of a plan is stored before the rest is planned anew.
   var transactionBytes: Int
-  /// From a change in the store to a worker, and back.
+  /// The latency between the store and a worker, in either direction.
   var link: ClosedRange<VirtualTime>
-  /// Until the leader's loops have noticed.
+  /// The delay until the leader's control loops react to a change.
   var loop: ClosedRange<VirtualTime>
-  /// Whether a rollout that is paused in the end is resumed.
+  /// Whether rollouts that are paused or staged at the end of the run are resumed or promoted.
   var resumesInTheEnd: Bool
   var usesReadiness: Bool
   var usesConstraints: Bool
-  /// Of tasks on a node. Nobody asks for start-first then, which would wait for room for ever.
+  /// Whether templates may set `maxPerNode`. No policy asks for start-first then, which could wait for room for ever.
   var usesLimits: Bool
-  /// What keeps the replicated service's slots on their nodes.
+  /// The mechanism that pins the replicated service's slots to their nodes, if any.
   var pinning: Pinning?
   /// The first tasks keep losing readiness, and users replace each staged blue-green update with a rolling one. Random
   /// choices almost never reach that state.
@@ -67,7 +67,7 @@ package struct Plan: Sendable {
     hasGlobal = kind <= 2
     troubles = Trouble.allCases.filter { _ in random.chance(40) }
     troublePhase = .seconds(random.int(in: 20...110))
-    // Who changes his mind each second overtakes every step.
+    // In some runs, users make a change about every second, and so interrupt every step of a rollout.
     meanUserPause = random.chance(15) ? .milliseconds(random.int(in: 500...2500)) : .seconds(random.int(in: 4...25))
     meanTroublePause = .seconds(random.int(in: 4...25))
     badPercent = random.pick([0, 15, 30, 60]) ?? 30
@@ -84,14 +84,14 @@ package struct Plan: Sendable {
       let fault = random.chance(bad) ? random.pick(Behaviour.Fault.allCases) : nil
       behaviours.append(Behaviour(fault: fault, random: &random))
     }
-    // The first one is what the service has when all begins.
+    // The first behaviour is that of the service's initial template, which must work.
     behaviours[0].fault = nil
-    // Of a copy, so that it changes no other choice of the seed.
+    // These choices use a copy of the generator, so that they change no other choice of the seed.
     var copy = random
     guard !usesConstraints, !usesLimits else { return }
     if copy.chance(25) {
       pinning = copy.pick(Pinning.allCases)
-      // The slots of a removed node wait for a person.
+      // Pinned slots of a removed node would wait for an operator, so the run could not converge.
       troubles.removeAll { $0 == .replaceNode }
     } else if usesReadiness, copy.chance(20) {
       abandonsBlueGreen = true

@@ -1,10 +1,11 @@
 import ClusterModel
 import SimulationEngine
 
-/// The end of all trouble: nodes are back, images are good, nobody changes anything but, in some runs, what is paused.
+/// The healing phase: all nodes return, all images work, and users change nothing. In some runs they still resume or
+/// promote rollouts.
 extension RolloutSimulation {
-  /// Ten minutes, of which a platform that had no variant of an image is not tried for five, and what each slot may
-  /// take.
+  /// The time allowed for convergence: ten minutes, during five of which a platform that rejected an image is not
+  /// retried, plus the time that the slots may take.
   private static let bound: VirtualTime = .seconds(1200)
 
   func heal() throws(Violation) {
@@ -20,7 +21,7 @@ extension RolloutSimulation {
     }
     try runEvents(until: now + Self.bound)
     if plan.resumesInTheEnd {
-      // With a monitor time of zero each task that has to become ready is late: one more slot with each resumption.
+      // With a monitor time of zero, each task that has to become ready is late, so each resume advances only one slot.
       for _ in 0..<20 where store.services.contains(where: { $0.rollout?.waitsForPeople == true }) {
         for var service in store.services where service.rollout?.waitsForPeople == true {
           let before = service
@@ -57,7 +58,7 @@ extension RolloutSimulation {
     }
   }
 
-  /// Looking at everything again, also an hour later, changes nothing.
+  /// Checks that the converged state is stable: planning everything again changes nothing, now or an hour later.
   func judgeRest() throws(Violation) {
     for pause in [VirtualTime.zero, .seconds(3600)] {
       now += pause
@@ -74,6 +75,6 @@ extension RolloutSimulation {
 }
 
 extension Rollout {
-  /// Nothing happens before somebody resumes or promotes it.
+  /// Whether the rollout waits for a user to resume or promote it.
   var waitsForPeople: Bool { state == .paused || state == .staged }
 }

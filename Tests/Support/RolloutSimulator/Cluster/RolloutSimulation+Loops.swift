@@ -2,7 +2,7 @@ import ClusterModel
 import Orchestration
 import SimulationEngine
 
-/// What `ControlLoops` does, one transaction at a time, so that others come between two of one step.
+/// Models `ControlLoops`, one transaction at a time, so that other writes can come between two transactions of a step.
 extension RolloutSimulation {
   func work() throws(Violation) {
     isWorkScheduled = false
@@ -10,7 +10,7 @@ extension RolloutSimulation {
     rest = nil
     let due = left ?? agenda.take(now: time) { store.services.map(\.id) }
     if !due.services.isEmpty || due.placement { try reconcile(due.services, placement: due.placement) }
-    // What was noted while the step went on has to be looked at after it.
+    // Changes that arrived during a step of several transactions are still on the agenda, so another pass follows.
     if left != nil || rest != nil { scheduleWork() } else { startTimer() }
   }
 
@@ -46,7 +46,7 @@ extension RolloutSimulation {
 
   private func newID() -> TaskID {
     serial += 1
-    // Their order says nothing about which is older.
+    // The random first letter ensures that the order of ids does not reveal which task is older.
     return TaskID("\(Character(UnicodeScalar(UInt8(random.int(in: 97...122)))))\(serial)")
   }
 
@@ -68,7 +68,7 @@ extension RolloutSimulation {
     queue.schedule(.wake(leader: leader), at: due)
   }
 
-  /// What the loops remembered is gone; what they had stored is not.
+  /// Kills the leader. The control loops lose their memory, and the store keeps its state.
   func loseLeader() {
     guard leader != nil else { return }
     counts[.leaderDeath] += 1

@@ -52,7 +52,7 @@ extension RolloutSimulation {
     try update { try $0.put(node) }
   }
 
-  /// Past its drain's deadline, and the loops had a second for it.
+  /// Checks that no task without data is still wanted on a draining node one second after the drain's deadline.
   func checkDrains() throws(Violation) {
     guard leader != nil, rest == nil, !isWorkScheduled else {
       if !isHealed { schedule(.check, after: .milliseconds(700)) }
@@ -112,14 +112,14 @@ extension RolloutSimulation {
     schedule(.report(node: id), after: random.int(in: plan.link))
   }
 
-  /// Gone for good; another machine takes its place.
+  /// Removes the node for good, and adds a new machine in its place.
   private func replace(_ id: NodeID) throws(Violation) {
     guard let node = store.node(id) else { return }
     counts[.nodeReplaced] += 1
     note("\(id) is removed")
     workers.removeAll { $0.id == id }
     try update { try $0.remove(node) }
-    // Of the same zone and platform.
+    // Adding 10 to the number keeps the zone and the platform.
     try addNode((Int(id.rawValue.dropFirst()) ?? 0) + 10)
   }
 }

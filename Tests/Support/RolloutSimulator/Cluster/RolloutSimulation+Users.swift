@@ -50,7 +50,7 @@ extension RolloutSimulation {
     guard !isRollback else { return policy }
     switch plan.abandonsBlueGreen ? 2 : random.int(in: 0..<10) {
     case 0, 1: policy.strategy = .canary(weights: random.pick([[10], [25, 50], [50], [99]]) ?? [50])
-    // Two sets of tasks may never have room where there is a limit.
+    // With `maxPerNode`, there may never be room for two sets of tasks.
     case 2 where !plan.usesLimits, 3 where !plan.usesLimits:
       policy.strategy = .blueGreen(keep: .seconds(random.pick([0, 5, 30]) ?? 5))
       policy.order = .startFirst

@@ -2,20 +2,23 @@ import ClusterModel
 import Orchestration
 package import SimulationEngine
 
-/// One run: services that are changed by users while tasks fail, nodes and leaders die, in virtual time, decided by one
-/// seed.
+/// A deterministic simulation of rollouts, in virtual time and decided by one seed.
 ///
-/// A phase of trouble is followed by one without, in which everything has to come to what was declared, and to rest.
-/// Each transaction of the leader's loops is judged.
+/// The product's `Agenda` and `Reconciler`, with the planner and the scheduler, run over a `SimulatedStore` with
+/// simulated workers. The seed chooses a `Plan`. In a first phase users change services while tasks fail, nodes drain
+/// or die, and leaders die. `RolloutJudge` checks each transaction of the control loops.
+///
+/// In a second phase all faults end. Every service must then converge to its spec, and nothing may change afterwards.
+/// The first broken property ends the run with a `Violation`. See docs/testing/simulation.md.
 package final class RolloutSimulation {
   package let seed: UInt64
   package let plan: Plan
   package internal(set) var counts = HappeningCounts()
   package internal(set) var trace: Trace
-  /// Differs when anything that happened differs.
+  /// A hash of the run's history, for checking that a seed is deterministic.
   package internal(set) var digest: UInt64
   package internal(set) var events = 0
-  /// Of the leader's loops.
+  /// The number of transactions that the control loops have made.
   package internal(set) var transactions = 0
 
   var random: SimulationRandom
@@ -24,11 +27,11 @@ package final class RolloutSimulation {
   var store = SimulatedStore()
   var workers: [SimulatedWorker] = []
   var judge = RolloutJudge()
-  /// Numbers the leaders; nil while there is none.
+  /// The number of the current leader. Nil while there is none.
   var leader: Int? = 0
   var leaders = 0
   var agenda = Agenda()
-  /// What the transaction before left of a step.
+  /// The work that did not fit into the previous transaction.
   var rest: (services: [ServiceID], placement: Bool)?
   var isWorkScheduled = false
   var timer: VirtualTime?
@@ -37,7 +40,7 @@ package final class RolloutSimulation {
   /// When something was last stored.
   var lastChange: VirtualTime = 0
 
-  /// - Parameter traceLines: how many of the last things that happened are kept in words; they cost time.
+  /// - Parameter traceLines: the number of most recent trace lines to keep. Tracing slows the run down.
   package init(seed: UInt64, traceLines: Int = 0) {
     self.seed = seed
     digest = mix64(seed)
@@ -56,7 +59,7 @@ package final class RolloutSimulation {
     try judgeRest()
   }
 
-  /// By the managers' clock.
+  /// The current time as the managers' clock shows it.
   var time: Timestamp { Self.timestamp(now) }
 
   static func timestamp(_ time: VirtualTime) -> Timestamp {
@@ -114,7 +117,7 @@ package final class RolloutSimulation {
     }
   }
 
-  /// Stores what somebody other than the loops decides.
+  /// Commits a write that does not come from the control loops, such as a user's change or a worker's report.
   func update(_ body: (inout SimulatedTransaction) throws -> Void) throws(Violation) {
     var transaction = SimulatedTransaction(base: store)
     do { try body(&transaction) } catch { throw Violation(.consistency, "\(error)") }

@@ -4,7 +4,7 @@ import ClusterModel
 struct SimulatedStore {
   private(set) var index: UInt64 = 0
   var services: [ClusterService] = []
-  /// In the order in which they were made.
+  /// The tasks in the order of their creation.
   var tasks: [ClusterTask] = []
   var nodes: [ClusterNode] = []
   var volumes: [ClusterVolume] = []
@@ -15,7 +15,7 @@ struct SimulatedStore {
   func tasks(ofService id: ServiceID) -> [ClusterTask] { tasks.filter { $0.serviceID == id } }
   func tasks(onNode id: NodeID) -> [ClusterTask] { tasks.filter { $0.nodeID == id } }
 
-  /// Stores what a transaction decided, and says what changed.
+  /// Applies the transaction, and returns the changes that it made.
   mutating func commit(_ transaction: SimulatedTransaction, at now: Timestamp) -> [SimulatedChange] {
     if transaction.touched.isEmpty { return [] }
     index += 1

@@ -1,7 +1,8 @@
 import ClusterModel
 import Orchestration
 
-/// Changes being decided on, as the managers' store takes them: whoever has an older copy of an object is refused.
+/// A transaction with the optimistic concurrency of the real store: writing an outdated copy of an object is a
+/// conflict.
 struct SimulatedTransaction: ReconcilerTransaction {
   enum Key: Hashable {
     case service(ServiceID)
@@ -11,7 +12,7 @@ struct SimulatedTransaction: ReconcilerTransaction {
   }
 
   private(set) var view: SimulatedStore
-  /// In the order of first touch.
+  /// The objects that were written, in the order of their first write.
   private(set) var touched: [Key] = []
 
   init(base: SimulatedStore) { view = base }
@@ -25,7 +26,7 @@ struct SimulatedTransaction: ReconcilerTransaction {
   func service(_ id: ServiceID) -> ClusterService? { view.service(id) }
   func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }
   func runs(ofService id: ServiceID) -> [ClusterTask] { [] }
-  /// No service starts after others here.
+  /// Always true, like `mayStart`, because the simulated services have no start order.
   func mayApplyControl(of service: ClusterService) -> Bool { true }
   func mayStart(_ service: ClusterService) -> Bool { true }
 
@@ -36,7 +37,7 @@ struct SimulatedTransaction: ReconcilerTransaction {
   mutating func remove(_ service: ClusterService) throws { try remove(service, \.services, .service(service.id)) }
   mutating func remove(_ task: ClusterTask) throws { try remove(task, \.tasks, .task(task.id)) }
   mutating func remove(_ node: ClusterNode) throws { try remove(node, \.nodes, .node(node.id)) }
-  /// Nothing else commits while one transaction is decided on.
+  /// Checks the version at once. That is enough, because nothing else commits while a simulated transaction is open.
   func check(_ service: ClusterService) throws { try check(service, current: view.service(service.id)) }
 
   private mutating func put<Object: SimulatedObject>(

@@ -1,7 +1,7 @@
 import ClusterModel
 import SimulationEngine
 
-/// What workers do: each has its own idea of its tasks, and tells it when it is heard.
+/// The simulated workers. Each has its own view of its tasks, and reports it whenever it is connected to a leader.
 extension RolloutSimulation {
   func obey(_ id: NodeID) {
     guard let position = worker(id), workers[position].isConnected, leader != nil else { return }
@@ -46,7 +46,7 @@ extension RolloutSimulation {
     }
   }
 
-  /// Takes it into its published ports, or out of them.
+  /// Adds the container to its published ports or removes it from them, as the task's `isStandby` asks.
   private func lead(_ position: Int, _ index: Int) {
     let isStandby = workers[position].containers[index].task.isStandby
     if workers[position].containers[index].status.isStandby != isStandby {
@@ -154,7 +154,7 @@ extension RolloutSimulation {
     }
   }
 
-  /// The machine is on again: what ran on it ended with it.
+  /// Handles a machine's boot: the containers that were running are reported as lost with the machine.
   func restartContainers(_ position: Int) {
     for index in workers[position].containers.indices {
       workers[position].containers[index].epoch += 1

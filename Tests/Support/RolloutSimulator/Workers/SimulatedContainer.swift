@@ -1,7 +1,7 @@
 import ClusterModel
 import SimulationEngine
 
-/// What a worker has of one task: its record of it, and the container.
+/// A worker's state for one task: its copy of the task, and the container.
 struct SimulatedContainer {
   enum Step {
     case begin, prepared, started, ready, unready
@@ -12,7 +12,7 @@ struct SimulatedContainer {
   var task: ClusterTask
   var status: TaskStatus
   var restarts = RestartDecider()
-  /// The present state's; events of another one are void.
+  /// Incremented when the container stops or ends, so that events scheduled before that are ignored.
   var epoch = 0
   var ranFrom: VirtualTime = 0
   var isReported = true
@@ -30,11 +30,11 @@ struct SimulatedWorker {
   let id: NodeID
   /// Whether the machine is on.
   var isAlive = true
-  /// Whether the managers hear it and it hears them.
+  /// Whether the worker and the managers can reach each other.
   var isConnected = true
-  /// Numbers the times it was away.
+  /// Counts the node's absences, so that events of an earlier absence are ignored.
   var absence = 0
-  /// In the order in which they came.
+  /// The containers in the order in which their tasks were assigned.
   var containers: [SimulatedContainer] = []
 
   init(_ id: NodeID) { self.id = id }
