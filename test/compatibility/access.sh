@@ -6,7 +6,7 @@
 as() { WARREN_CONTEXT=$1 warren_on h3 "${@:2}"; }
 
 # is_denied TEXT CONTEXT ARGUMENTS...: the error has the text.
-is_denied() { is_refused as "${@:2}" </dev/null && grep -F "$1" "$log/refusal"; }
+is_denied() { refuses 7 "$1" as "${@:2}" </dev/null; }
 
 # shellcheck disable=SC2034 # for record.sh and run.sh
 access_views=(access audit kept_files)

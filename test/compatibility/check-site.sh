@@ -92,7 +92,7 @@ check_standbys() {
 fails_for_recorded_damage() {
   local found
   found=$(jq -er '.[0].since[:19]' "$release/expected/site/damage.json") &&
-    is_refused m1 backup check spare --timeout 2m && grep "damage was found at $found" "$log/refusal"
+    refuses 1 "damage was found at $found" m1 backup check spare --timeout 2m
 }
 
 # h4 takes the place of w3. It has no journal, so the certificates' keys come from the restored store.

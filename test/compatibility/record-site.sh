@@ -113,7 +113,7 @@ create_site_backups() {
   require "and gets a backup" m1 backup run
   require "which passes a drill" m1 backup drill --stack site
   require "one of its packs is damaged" damage_pack "$repository/spare/volumes"
-  require "a check finds that" is_refused m1 backup check spare --read-data
+  require "a check finds that" refuses 1 'checks failed' m1 backup check spare --read-data
   require "and it is reported" eventually 60 alerted backup-damaged spare firing
   require "another destination is added" m1 backup add local /srv --password-file "$MACHINE/password" \
     --schedule '0 3 1 7 *' --time-zone Europe/Berlin --keep 3d,2w --max-freeze 20s

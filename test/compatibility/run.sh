@@ -60,12 +60,12 @@ reaches_cluster() {
   holds ".clusterId == $(jq .clusterId "$release/expected/cluster.json")" warren_on "$1" cluster info "${@:2}"
 }
 
-refuses_revoked_context() { is_refused warren_on h3 service list --context former && grep revoked "$log/refusal"; }
+refuses_revoked_context() { refuses 7 revoked warren_on h3 service list --context former; }
 
 refuses_rotated_token() {
   # shellcheck disable=SC2046 # words
-  is_refused on h4 timeout 30 $(program_on h4) worker start --manager h1:8181 --node-id w4 \
-    --token "$(cat "$release/fixtures/rotated-token")" && grep token "$log/refusal"
+  refuses 7 token on h4 timeout 30 $(program_on h4) worker start --manager h1:8181 --node-id w4 \
+    --token "$(cat "$release/fixtures/rotated-token")"
 }
 
 task_states() {

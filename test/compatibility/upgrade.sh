@@ -151,8 +151,8 @@ join_h6=(manager join --leader h1:8080 --node-id m6 --manager-only --node-down 2
 
 check_old_managers_are_refused() {
   check "an old manager cannot join" \
-    is_refused on h6 timeout 60 "$(program_on h6)" "${join_h6[@]}" --token "$manager_token"
-  check "the old worker cannot be promoted" is_refused new_cli h1 node promote w5 --detach
+    refuses 1 'cannot be a manager' on h6 timeout 60 "$(program_on h6)" "${join_h6[@]}" --token "$manager_token"
+  check "the old worker cannot be promoted" refuses 1 'cannot be a manager' new_cli h1 node promote w5 --detach
 }
 
 check_old_manager_is_admitted() {

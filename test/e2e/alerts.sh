@@ -26,11 +26,5 @@ shows() {
   status=$(w "$1" status -o json) || code=$?
   holds "[.conditions[]?.kind] | sort | join(\" \") == \"$2\"" <<<"$status" && equal $code $((${#2} > 0))
 }
-# fails CODE PATTERN COMMAND...: without printing the secret part of a URL.
-fails() {
-  local code=0 output
-  output=$("${@:3}" 2>&1) || code=$?
-  echo "$output"
-  equal $code "$1" && grep -q -- "$2" <<<"$output" && [[ $output != *HOOKSECRET* ]]
-}
-lacks() { ! grep -r -D skip "$@"; }
+# fails CODE TEXT COMMAND...: like `refuses`, without printing the secret part of a URL.
+fails() { refuses "$@" && [[ $last_output != *HOOKSECRET* ]]; }

@@ -44,7 +44,7 @@ is_uploading() { uploader && is_locked; }
 api backup run rows >/dev/null 2>&1 &
 check "during an upload" eventually 60 is_uploading
 check "the daemon is killed" ends KILL h1
-check "restic does not outlive it" eventually 30 not uploader
+check "restic does not outlive it" eventually 30 finds_nothing uploader
 check "the next daemon" starts h1 start
 check "reports it" eventually 30 backup_is rows failed interrupted
 api backup run rows >/dev/null 2>&1 &

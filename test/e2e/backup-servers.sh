@@ -57,10 +57,11 @@ use_current_restic() {
 
 # use_current_ssh HOST: the same for the OpenSSH client. It finds its libraries by its own path, so a script calls it.
 use_current_ssh() {
-  local ssh
+  local ssh version
   ssh=$(program ssh) || return 1
   printf '#!/bin/sh\nexec "%s" "$@"\n' "$ssh" | install /dev/stdin "$FLEET/ssh-$1"
-  on "$1" mount --bind "$FLEET/ssh-$1" /usr/bin/ssh && not equal "$(on "$1" ssh -V 2>&1)" "$(ssh -V 2>&1)"
+  on "$1" mount --bind "$FLEET/ssh-$1" /usr/bin/ssh && version=$(on "$1" ssh -V 2>&1) &&
+    [ "$version" != "$(ssh -V 2>&1)" ]
 }
 
 # These also need probes.sh.
@@ -105,6 +106,6 @@ has_gaps() { equal "$(api status -o json | jq -r '[.gaps[]?.kind] | unique | joi
 # has_no_drill: nothing of a drill's copy is left, in the store or on the disk of $API.
 has_no_drill() {
   local noun
-  for noun in service volume network; do api $noun list -o json | not grep drill- || return 1; done
-  not on "$API" grep -rls --include name --include record.json drill- /var/lib/warren/volumes
+  for noun in service volume network; do lacks drill- api $noun list -o json || return 1; done
+  finds_nothing on "$API" grep -rl --include name --include record.json drill- /var/lib/warren/volumes
 }

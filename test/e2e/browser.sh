@@ -23,8 +23,10 @@ element() { webdriver /element '{using: "css selector", value: $css}' --arg css 
 click() { webdriver "/element/$(element "$1")/click" '{}' >/dev/null; }
 # press CSS KEYS: the keys are a JSON string's content; \uE007 is Enter.
 press() { webdriver "/element/$(element "$1")/value" "{text: \"$2\"}" >/dev/null; }
+# page_text CSS
+page_text() { evaluate "[...document.querySelectorAll('$1')].map((e) => e.textContent).join('\\n')"; }
 # page_has CSS TEXT
-page_has() { evaluate "[...document.querySelectorAll('$1')].map((e) => e.textContent).join('\\n')" | tee /dev/stderr | grep -F -- "$2" >/dev/null; }
+page_has() { page_text "$1" | tee /dev/stderr | grep -F -- "$2" >/dev/null; }
 
 # screen WIDTH HEIGHT light|dark
 screen() {

@@ -92,3 +92,4 @@ waits() {
 }
 # listed FILTER [OPTIONS...]: `volume list` has such an entry.
 listed() { api volume list -o json "${@:2}" | tee /dev/stderr | jq -e "any($1)"; }
+is_unlisted() { api volume list -o json | tee /dev/stderr | jq -en "input | any($1) | not"; }

@@ -8,9 +8,12 @@ has_standby() { standby_is "$1" ".state == \"ok\" and .nodeId == \"$2\""; }
 copied_since() { standby_is "$1" ".age != null and (.age | rtrimstr(\"s\") | tonumber) * 1000 < $(($(now_ms) - $2))"; }
 awaits_copy() { eventually 120 copied_since "$1" "$(now_ms)"; }
 # has_condition KIND PATTERN
-has_condition() {
-  { api status -o json || true; } | tee /dev/stderr |
-    jq -e --arg kind "$1" --arg text "$2" 'any(.conditions[]?; .kind == $kind and (.summary | test($text)))'
+has_condition() { has_such_condition true "$@"; }
+has_no_condition() { has_such_condition false "$@"; }
+# has_such_condition true|false KIND PATTERN
+has_such_condition() {
+  status_holds "any(.conditions[]?; .kind == \$kind and (.summary | test(\$text))) == $1" \
+    --arg kind "$2" --arg text "$3"
 }
 
 # three_managers: h1 to h3, each with the PostgreSQL image.

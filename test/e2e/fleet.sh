@@ -154,6 +154,8 @@ runs() { c "$1" tasks list | awk '$3 == "RUNNING" { print $1, $2 }' | sort; }
 
 # still_run HOST CONTAINERS: the same, with the same processes. Nothing can be said while containerd comes back with its daemon.
 still_run() { equal "$(runs "$1")" "$2"; }
+# has_no_link HOST LINK
+has_no_link() { refuses 1 'does not exist' on "$1" ip link show "$2"; }
 
 fleet_power_off() (
   fleet_use "$1"

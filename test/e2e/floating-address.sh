@@ -58,7 +58,8 @@ conditions_are() {
   equal "$(jq -c "$filter" <<<"$status")" "\"$1\""
 }
 keepalived_pids() { on "$1" cat /run/warren/warren0.vrrp/{keepalived,vrrp}.pid | xargs; }
-has_no_keepalived() { equal "$(on "$1" ps -eo stat=,comm= | awk '$1 !~ /^Z/ && $2 == "keepalived"')" ""; }
+keepalived_processes() { on "$1" ps -eo stat=,comm= | awk '$1 !~ /^Z/ && $2 == "keepalived"'; }
+has_no_keepalived() { lacks keepalived keepalived_processes "$1"; }
 
 # use_current_keepalived HOST...: until they reboot, they have that of Debian 13, which needs that release's C library.
 use_current_keepalived() {

@@ -91,8 +91,9 @@ fetch() {
     "https://$3${4:-/cgi-bin/whoami}" "${@:5}"
 }
 
-# proxy_is_healthy FROM TARGET
-proxy_is_healthy() { equal "$(on "$1" curl -fsS -m 5 "http://$(address_of "$2")/.well-known/warren/health")" OK; }
+# proxy_health FROM TARGET
+proxy_health() { on "$1" curl -fsS -m 5 "http://$(address_of "$2")/.well-known/warren/health"; }
+proxy_is_healthy() { equal "$(proxy_health "$@")" OK; }
 
 # ingress_host NAME FILTER: the jq filter holds for that row of `ingress list`.
 ingress_host() {

@@ -24,7 +24,7 @@ standby_is() { sleep 0.5 && volume "$1" .standbyStatus | tee /dev/stderr | jq -e
 
 # fetches HOST ADDRESS
 fetches() { on "$1" curl -fsS --noproxy '*' -m "${3:-5}" "http://$2/"; }
-is_cut_off() { not fetches "$1" "$2" 2; }
+is_cut_off() { cannot_connect fetches "$1" "$2" 2; }
 # The processes of the web servers on h2, which can be seen without its daemon.
 servers() { on h2 ps -eo pid=,ppid=,comm= | awk '$3 == "httpd" { up[$1] = $2 }
   END { for (pid in up) if (!(up[pid] in up)) print pid }' | sort | xargs; }

@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # What the scenarios share: running warren in the test machine, waiting, counting, and looking at what is really there.
 
+# shellcheck source=test/e2e/assertions.sh
+source "$E2E/assertions.sh"
+
 passed=0 failed=0
 now_ms() { echo $((${EPOCHREALTIME/[.,]/} / 1000)); }
 
@@ -37,8 +40,6 @@ eventually() {
     sleep "0.$((pause_ms < 100 ? 100 : pause_ms > 500 ? 500 : pause_ms))"
   done
 }
-
-equal() { [ "$1" = "$2" ] || { echo "expected '$2', got '$1'" && return 1; }; }
 
 warren() { in_machine "$WARREN" "$@"; }
 

@@ -40,7 +40,6 @@ resolves() { equal "$(inside "$1" "$2" dig +short +tries=1 +time=2 "${@:4}" | so
 status_of() { inside "$1" "$2" dig +tries=1 +time=5 "${@:3}" | sed -n 's/.*status: \([A-Z]*\).*/\1/p'; }
 
 reaches() { inside "$1" "$2" curl -fsS -m "${4:-3}" "http://$3/cgi-bin/whoami"; }
-not() { ! "$@"; }
 
 # answered_by HOST SERVICE TARGET NAMES: in 40 requests exactly these containers answer, and none fails.
 answered_by() {
@@ -53,14 +52,6 @@ answered_by() {
 has_path() {
   api network peers --node "$1" -o json | tee /dev/stderr |
     jq -e ".[] | select(.peerId == \"$2\") | .path == \"PEER_PATH_$3\" and ${4:-true}" >/dev/null
-}
-
-# refuses CODE WORDS COMMAND...: it ends with that code, and says so.
-refuses() {
-  local code=0 output
-  output=$("${@:3}" 2>&1) || code=$?
-  echo "$output"
-  equal "$code" "$1" && grep -qF -- "$2" <<<"$output"
 }
 
 # start_load HOST SERVICE URL RATE, then stop_load: no request may have failed.
@@ -91,5 +82,7 @@ node_of() { running "$1" '.[0].nodeId'; }
 # runs_on SERVICE NODE
 runs_on() { equal "$(running "$1" '[.[].nodeId] | join(" ")')" "$2"; }
 volume() { api volume inspect "$1" -o json | jq -r "$2"; }
-# says WORDS COMMAND...: it succeeds, and prints them.
-says() { refuses 0 "$@"; }
+
+# status_holds FILTER [JQ-OPTIONS...]: the jq filter holds for the output of `status`, which exits with 1 while there
+# is a condition. Plain `jq -e` would accept an empty output.
+status_holds() { { api status -o json || true; } | tee /dev/stderr | jq -en "${@:2}" "input | $1"; }

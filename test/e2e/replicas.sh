@@ -53,7 +53,7 @@ is_current() {
 }
 reason_has() { volume rows .standbyStatus.reason | tee /dev/stderr | grep -E -- "$1"; }
 rsyncs() { on "$1" ps -eo pid=,stat=,comm= | awk '$2 !~ /^Z/ && $3 == "rsync" { print $1 }' | grep .; }
-no_rsync() { not rsyncs h2 && not rsyncs h3; }
+no_rsync() { finds_nothing rsyncs h2 && finds_nothing rsyncs h3; }
 
 sent_kib() { on h2 ip -s -j link show eth0 | jq '.[0].stats64.tx.bytes / 1024 | floor'; }
 has_sent() { [ "$(sent_kib)" -ge "$1" ]; }

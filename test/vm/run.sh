@@ -117,6 +117,7 @@ trap 'exit 130' INT TERM HUP
 
 "$root/scripts/package.sh" "$1/warren" "$work/files" >/dev/null
 cp -R "$here/guest" "$work/files/test"
+cp "$root/test/e2e/assertions.sh" "$work/files/test/guest"
 "$root/scripts/web-image.sh" "$work/files/web.tar"
 vm_create "$work/files"
 

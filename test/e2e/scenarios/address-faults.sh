@@ -45,7 +45,8 @@ recovers() {
   check "another node takes the address, and the application answers there and over IPv6" eventually 30 has_recovered
   echo "        after $(($(now_ms) - start)) ms"
   check "and the application keeps answering" keeps_answering
-  check "the health URL turns a load balancer away" eventually 30 not proxy_is_healthy ca "$holder"
+  # curl exits with 22 for an error status.
+  check "the health URL turns a load balancer away" eventually 30 exits_with '7|22|28' proxy_health ca "$holder"
   for host in "${others[@]}"; do check "but not from $host" proxy_is_healthy ca "$host"; done
 }
 # block NFT-MATCH: between the holder and the others. The mesh would turn to IPv6.

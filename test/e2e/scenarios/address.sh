@@ -79,7 +79,7 @@ vrrp_instance own {
 }
 END
 on h1 "$keepalived" --vrrp --use-file "$MACHINE/own.conf"
-check "that gets its address" eventually 30 not is_unheld 10.250.0.99
+check "that gets its address" eventually 30 says h1 holders 10.250.0.99
 check "ours stays" stays_on "$(holders)"
 
 echo "  -- changing and removing"

@@ -60,8 +60,8 @@ check "Retry-After is honoured" eventually 60 received limited \
 check "a receiver that keeps failing is a condition" eventually 60 shows h1 "alert-failing replicas-missing"
 check "of which the others are told" eventually 30 received json 'any(.text | test("alert gone .* status 404"))'
 w h1 alert list -o json >"$log/list"
-check "the list has no URL" lacks -e HOOKSECRET -e sealedUrl "$log/list" "$log/h1.log"
-check "nor has the disk" fails 1 '' on h1 grep -r -D skip HOOKSECRET /var/lib/warren
+check "the list has no URL" finds_nothing grep -e HOOKSECRET -e sealedUrl "$log/list" "$log/h1.log"
+check "nor has the disk" finds_nothing on h1 grep -r -D skip HOOKSECRET /var/lib/warren
 w h1 alert delete gone >/dev/null
 w h1 alert add late http://h2:8001/late/ --after 0s >/dev/null
 has_failed() { w h1 alert list -o json | holds 'any(.failure.count >= 5)'; }

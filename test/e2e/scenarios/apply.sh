@@ -110,8 +110,7 @@ check "the good file brings it back" warren apply -f "$files/services" --timeout
 check "all have it" colours COLOUR=green
 check "what left the file has its default" prints '^  replicated.replicas: 3 → 1$' apply -f - --dry-run <<<'{"name": web, "image": "web:demo"}'
 check "a service that is global now" fails 2 'the mode of service web cannot be changed' apply -f - <<<$'name: extra\nimage: web:demo\n---\nname: web\nimage: web:demo\nmode: global'
-absent() { ! warren service inspect "$1" >/dev/null 2>&1; }
-check "holds all up" absent extra
+check "holds all up" refuses 3 extra warren service inspect extra
 warren service delete web db one two new >/dev/null 2>&1
 
 echo "  -- a Compose file"

@@ -18,13 +18,13 @@ before=$(runs h2)
 check "the authority is replaced" w h1 cluster rotate-ca --timeout 200s
 start=$(now_ms)
 # Over a session that was opened with a certificate of the old one.
-says() { equal "$(w "$1" service exec web -- echo hello)" hello; }
-for host in h1 h3; do check "the worker does what it is asked on $host" eventually 10 says "$host"; done
+executes() { equal "$(w "$1" service exec web -- echo hello)" hello; }
+for host in h1 h3; do check "the worker does what it is asked on $host" eventually 10 executes "$host"; done
 echo "        after $(($(now_ms) - start)) ms"
 for host in h2 h3; do ends TERM $host; done
 check "the command that it joined with, token and all, resumes the worker" joins_worker
 check "and the manager" joins_manager
-check "all is as before" eventually 10 says h3
+check "all is as before" eventually 10 executes h3
 check "down to the containers" equal "$(runs h2)" "$before"
 
 echo "  -- a manager's key may have been copied"

@@ -55,7 +55,7 @@ check "a repair drops that file" says "drop the file of snapshot ${newest:0:8}" 
 for file in "$FLEET"/local/volumes/{index,snapshots}; do
   printf XXXX | dd of="$(find "$file" -type f | head -1)" bs=1 seek=40 conv=notrunc status=none
 done
-check "a damaged index and snapshot file are found" not api backup check
+check "a damaged index and snapshot file are found" refuses 1 'checks failed' api backup check
 check "and repaired" api backup repair local --yes
 check "the backup restores" restores
 

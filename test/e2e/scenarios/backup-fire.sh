@@ -18,7 +18,6 @@ restic_restores() {
 }
 # advice: the last command in the output of the previous one.
 advice() { grep -oE 'warren (backup|cluster) [-a-zA-Z0-9: ]+$' "$log/told" | tail -1 | cut -d' ' -f2-; }
-fails() { ! "$@" >"$log/told" 2>&1; }
 
 backup_password
 quick_repository "$repository"
@@ -48,10 +47,10 @@ flip_at "$repository/cluster/snapshots/$state" 40
 
 API=new
 restore=(api cluster restore --from "$repository" --password-file "$FLEET/password")
-check "an unreadable snapshot of the state stops the restore" fails "${restore[@]}"
+check "an unreadable snapshot of the state stops the restore" tell refuses 1 'use --state' "${restore[@]}"
 check "and the older one that it names is restored" "${restore[@]}" --state "$(grep -oP -- '--state \K\w+' "$log/told")"
 check "the cluster starts" starts new start
-check "the database is not restored" fails api backup restore --lost
+check "the database is not restored" tell refuses 1 'not all data is back' api backup restore --lost
 check "and the advice is a partial restore" equal "$(advice)" 'backup restore --lost --partial'
 
 check "a repair, which an operator may try first" says '3 snapshots could not be healed' api backup repair nightly --yes
@@ -59,7 +58,7 @@ check "leaves restic all that it could restore" equal "$(restic_restores)" "$fil
 check "so does a prune" refuses 1 'no newer backup' api backup prune
 check "which keeps the snapshots" equal "$(restic_restores)" "$files"
 
-check "the partial restore" fails api backup restore --lost --partial
+check "the partial restore" tell refuses 1 'Restored in part' api backup restore --lost --partial
 check "names the file" told 'pg_ident.conf.* is missing or incomplete' 'Restored in part'
 check "PostgreSQL has every row" eventually 120 has_rows "$rows"
 check "a new backup" api backup run

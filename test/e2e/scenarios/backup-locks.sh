@@ -67,7 +67,8 @@ check "and then the prune" succeeds "$pruning" prune
 
 check "another backup is under way" pause_backup
 on h1 kill -KILL "$restic"
-check "and fails when restic is killed" not wait "$backup"
+check "and fails when restic is killed" exits_with 1 wait "$backup"
+check "with the reason" says 'restic was killed' cat "$log/backup"
 take_pid() {
   on h1 sh -c 'echo $(($0 - 1)) >/proc/sys/kernel/ns_last_pid
     env --default-signal sleep 1000 >/dev/null 2>&1 & [ $! = "$0" ]' "$restic"

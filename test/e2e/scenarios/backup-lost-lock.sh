@@ -28,7 +28,7 @@ check "a backup has written a pack" stop_after_first_pack
 check "its lock is removed" by_hand unlock --remove-all
 check "and the pack is pruned" by_hand prune
 on h1 kill -CONT "$restic"
-check "the backup fails" not wait $!
+check "the backup fails" exits_with 1 wait $!
 check "and says why" eventually 30 backup_is rows failed 'lock .* was removed'
 check "it leaves no snapshot" snapshot_files "$volumes" 0
 check "the next backup succeeds" api backup run rows

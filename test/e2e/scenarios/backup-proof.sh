@@ -35,7 +35,7 @@ check "which reaches its node's port" run shop_db "busybox wget -q -O - http://$
 run shop_db "echo saved | busybox tee /rows/marker /files/marker && echo $node >/rows/node &&
   busybox head -c 300000 /dev/urandom >/rows/table" >/dev/null
 check "status lists the gaps" eventually 20 has_gaps 'no-alert no-backup no-heartbeat'
-check "which fail it only with --strict" not api status --strict
+check "which fail it only with --strict" refuses 1 'Not protected' api status --strict
 check "a destination" api backup add nightly "$FLEET/repository" --password-file "$FLEET/password" \
   --schedule '0 0 29 2 *'
 check "a backup" api backup run

@@ -13,7 +13,7 @@ mark_both() { mark shop_app /named "$1" && mark shop_app /relative "$1"; }
 both_have() { eventually 90 prints shop_app 'cat /*/marker | xargs' "$1 $1"; }
 is_clean() {
   equal "$(on h2 find /srv /var/lib/warren/{volumes,paths} -name '*.partial' -o -name '*restore*')" "" &&
-    not listed .unknown
+    is_unlisted .unknown
 }
 is_untouched() { both_have live && still_run h2 "$containers" && eventually 30 is_clean; }
 begin() { operation=$(api backup restore shop_rows --yes --detach -q 2>>"$log/plans"); }

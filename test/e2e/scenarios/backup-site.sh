@@ -41,13 +41,13 @@ check "backup run" api backup run
 saved() { equal "$(restic_alone "$volumes" dump --host "$1" latest "$2")" "$3"; }
 check "has the volume" saved rows /data/marker one
 check "and the path" saved h2:/srv/photos /photos/marker picture
-check "no disk has the credentials in clear" not grep -rlsF -D skip -e 'battery staple' -e 'OPENSSH PRIVATE KEY' \
-  "$(disk h1)/warren" "$(disk h2)/warren"
+check "no disk has the credentials in clear" finds_nothing grep -rlF -D skip -e 'battery staple' \
+  -e 'OPENSSH PRIVATE KEY' "$(disk h1)/warren" "$(disk h2)/warren"
 check "a command" api volume update rows --backup-command 'echo half; exit 3'
-check "that fails" not api backup run rows
+check "that fails" refuses 1 'exited with 3' api backup run rows
 check "is a condition" eventually 20 backup_conditions backup-failed
 api volume update rows --backup-command 'echo dump >/d/dump' >/dev/null
-check "as does one that prints nothing" not api backup run rows
+check "as does one that prints nothing" refuses 1 'printed nothing' api backup run rows
 check "and saves nothing" snapshot_files "$volumes" 2
 check "another" api volume update rows --backup-command 'echo dump of $(cat /d/marker)'
 check "succeeds" api backup run rows

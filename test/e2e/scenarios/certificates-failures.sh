@@ -9,7 +9,7 @@ check "DNS is named as the cause" refuses 1 'DNS has no usable address' api cert
 check "also in a condition" condition bad.example.com 'DNS has no usable address'
 dns_control clear-servfail '{"host": "bad.example.com"}'
 check "renew does not wait for the backoff" api certificate renew bad.example.com
-check "the condition ends" not condition bad.example.com ''
+check "the condition ends" status_holds 'all(.conditions[]?; .subject.name != "bad.example.com")'
 dns_points closed.example.com ca
 check "port 80 is named as the cause" refuses 1 "port 80 of $(address_of ca)" api certificate add closed.example.com
 on ca busybox httpd -h "$log"
@@ -37,7 +37,7 @@ check "a name is added while the server hangs" api certificate add gone.example.
 check "lego waits" eventually 60 lego_order h1
 on h1 kill -STOP "$(lego_order h1)"
 check "the certificate is deleted" api certificate delete gone.example.com
-check "which ends its lego" eventually 30 not lego_order h1
+check "which ends its lego" eventually 30 finds_nothing lego_order h1
 on ca kill -CONT "$(on ca pidof pebble)"
 
 on h1 mount --bind /dev/null /usr/bin/lego
@@ -64,7 +64,7 @@ check "a service takes a name under it" service inner --https inner.lan.example.
 check "and uses the wildcard" certificate '*.lan.example.com' '.hosts == ["inner.lan.example.com"]'
 check "which is then not deleted" refuses 1 'in use for inner' api certificate delete '*.lan.example.com'
 check "no credential is in the log or on disk" \
-  refuses 1 '' on h1 grep -rl -D skip -e RIGHTSECRET -e WRONGSECRET /var/lib/warren/raft /run/warren/lego "$log/h1.log"
+  finds_nothing on h1 grep -rl -D skip -e RIGHTSECRET -e WRONGSECRET /var/lib/warren/raft /run/warren/lego "$log/h1.log"
 
 echo "  -- a newer lego"
 lego=${WARREN_TEST_LEGO:-$("$E2E/../../scripts/debian-package.sh" lego sid)/usr/bin/lego}

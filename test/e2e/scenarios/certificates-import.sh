@@ -21,7 +21,7 @@ sign '*.example.com' -days 365000
 check "one file on standard input, valid for 1000 years" api certificate import --cert - < <(cat "$own".{key,crt})
 check "is served" is_served
 check "and valid" certificate '*.example.com' '.state == "valid"'
-check "its key is not on disk" refuses 1 '' on h1 grep -rlF -D skip "$(sed -n 3p "$own.key")" /var/lib/warren
+check "its key is not on disk" finds_nothing on h1 grep -rlF -D skip "$(sed -n 3p "$own.key")" /var/lib/warren
 check "it is not renewed" refuses 1 imported api certificate renew '*.example.com'
 
 check "another key is refused" refuses 2 'does not match' import "$MACHINE/pebble.key"

@@ -14,15 +14,20 @@ for host in h1 h2; do
   done >"$log/load-$host" 2>&1 &
   loads+=($!)
 done
+is_renewed() {
+  local new
+  new=$(serial h1 app.example.com)
+  [[ -n $new && $new != "$old" ]]
+}
 for round in $(seq "${RENEWAL_ROUNDS:-1}"); do
   old=$(serial h1 app.example.com)
-  check "renewal $round reaches h1" eventually 120 not presents h1 app.example.com "$old"
+  check "renewal $round reaches h1" eventually 120 is_renewed
   check "and h2" eventually 30 presents h2 app.example.com "$(serial h1 app.example.com)"
 done
 touch "$log/stop"
 wait "${loads[@]}"
 requests=$(cat "$log"/load-* | wc -l)
-check "none of $requests requests failed" not grep -vx 200 "$log"/load-*
+check "none of $requests requests failed" finds_nothing grep -vx 200 "$log"/load-*
 check "there was load" test "$requests" -gt 200
 check "the proxies did not restart" equal "$(running warren-ingress_proxy '[.[].status.attempt // 0] | max')" 0
 check "the expiry is a metric" says 'expiry_timestamp_seconds{name="app.example.com"}' \

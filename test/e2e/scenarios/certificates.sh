@@ -11,7 +11,7 @@ for host in h2 h3; do
   check "a challenge may arrive at $host" api certificate add $host.example.com
 done
 check "each name was issued once" equal "$(issued)" 3
-check "no order was made too early" not grep certificate.not-issued "$log"/h?.log
+check "no order was made too early" finds_nothing grep certificate.not-issued "$log"/h?.log
 check "only a token is echoed" refuses 22 404 on ca curl -fsS 'h2/.well-known/acme-challenge/%3Cb%3E'
 
 echo "  -- the leader is killed during an order"
@@ -29,7 +29,7 @@ on "$leader" kill -STOP "$lego"
 check "lego has no privileges" equal "$(on "$leader" stat -c %u "/proc/$lego")" 65533
 check "and background priority" equal "$(on "$leader" cat "/proc/$lego/oom_score_adj")" 1000
 check "the leader is killed" ends KILL "$leader"
-check "lego ends with it" eventually 20 not lego_order "$leader"
+check "lego ends with it" eventually 20 finds_nothing lego_order "$leader"
 on ca kill -CONT "$resolver"
 check "the next leader gets the certificate" eventually 180 is_trusted "$API" late.example.com
 check "once" equal "$(issued)" 4

@@ -34,13 +34,14 @@ mounted_with() {
   [ -n "$pid" ] && on h2 grep "^ann:$1@nas /docs " "/proc/$pid/mounts"
 }
 memos() {
-  for id in $(c h2 containers list -q); do c h2 containers info "$id" | jq -r '.Extensions[].value' | base64 -d; done
+  local ids
+  ids=$(c h2 containers list -q) || return 1
+  for id in $ids; do c h2 containers info "$id" | jq -r '.Extensions[].value' | base64 -d; done
 }
 memos_have() { memos | grep -ac "$1"; }
 journal_has() { on h2 sh -c "grep -a -q $1 /var/lib/warren/worker.sqlite*"; }
-backup_has() {
-  rm -f "$log/backup" && api cluster backup "$log/backup" >/dev/null && zcat -f "$log/backup" | grep -ac "$1"
-}
+new_backup() { rm -f "$log/backup" && api cluster backup "$log/backup" >/dev/null && zcat -f "$log/backup"; }
+backup_has() { new_backup | grep -ac "$1"; }
 shown() { api volume list && api volume list -o json && api task list -o json && api events -o json; }
 
 check "a cluster of 0.2.0 begins" starts h1 cluster init --node-id h1 --manager-only
@@ -55,27 +56,29 @@ check "and in containerd" memos_have clear-one
 before=$(runs h2)
 
 check "the manager is upgraded" upgrade h1
-check "and seals it" eventually 20 not backup_has clear-one
+check "and seals it" eventually 20 lacks clear-one new_backup
 check "the same file deploys" deploy clear-one 1
 check "nothing was restarted" still_run h2 "$before"
 check "the worker of 0.2.0 starts another task" deploy clear-one 2
 before=$(runs h2)
 
 check "the worker is upgraded" upgrade h2
-check "its journal has it no more" eventually 20 not journal_has clear-one
-check "nor has containerd" eventually 20 not memos_have clear-one
+check "its journal has it no more" eventually 20 finds_nothing journal_has clear-one
+check "nor has containerd" eventually 20 lacks clear-one memos
 check "which still has the tasks" memos_have 'ann:\*\*\*@nas'
 check "a deploy takes another password" says 'new credentials' deploy clear-two 2
 check "nothing was restarted" eventually 20 still_run h2 "$before"
 check "a task starts after that" deploy clear-two 3
 check "the device is shown without it" grep -F 'ann:***@nas' <(shown)
-check "no answer has it" not grep clear- <(shown)
+check "no answer has it" lacks clear- shown
 
 fleet_power_off h2
 fleet_boot h2
 fleet_cut h2
 check "the worker starts with no manager" starts h2 start
 check "and mounts with the new password" eventually 60 mounted_with clear-two
-for host in h1 h2; do check "no file of $host has it" not on $host grep -rlaD skip clear-two /var/lib/warren; done
-check "nor has a log" not grep clear- "$log"/h?.log
+for host in h1 h2; do
+  check "no file of $host has it" finds_nothing on $host grep -rlaD skip clear-two /var/lib/warren
+done
+check "nor has a log" finds_nothing grep clear- "$log"/h?.log
 fleet_down

@@ -91,14 +91,19 @@ view() { visit "$url#/$1" && sees "$2" "$3" && screenshot "${1%%/*}"; }
 check "a log line stays text" view stack-logs/shop .log "$markup"
 check "nothing of it became an element" equal "$(evaluate 'document.querySelectorAll("main script, main img").length')" 0
 press 'input' script
-check "the filter hides other lines" eventually 10 not page_has .log checkpoint
+check "the filter hides other lines" eventually 10 lacks checkpoint page_text .log
 check "a stack has charts" view stack/shop .chart MiB
 check "the mesh has a relayed path" view network .mesh 'via h'
 screen 1280 800 dark
 check "services" view services table shop_agent
 check "volumes" view volumes table shop_data
 check "secrets" view secrets table shop_password
-check "without their values" not grep -a -e hunter2 -e aHVudGVyM <(on h5 curl -sN -m 3 "${url}feeds/cluster")
+# The feed has no end, so curl times out.
+feed_has_no_value() {
+  refuses 28 shop_password on h5 curl -sN -m 3 "${url}feeds/cluster" &&
+    finds_nothing grep -a -e hunter2 -e aHVudGVyM <<<"$last_output"
+}
+check "without their values" eventually 20 feed_has_no_value
 check "events" view events table shop_web
 screen 390 1400 dark
 for fragment in service/shop_web ''; do

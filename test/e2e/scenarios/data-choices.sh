@@ -8,10 +8,9 @@ check "a cluster with two workers" data_cluster_up
 echo "  -- a path with content on two nodes"
 for host in h2 h3; do put $host db/marker "of-$host"; done
 compose h2:old "$(svc db /srv/db:/d)"
-is_refused() { ! tell "$@"; }
-check "the deploy is refused" is_refused deploy h2:old old
+check "the deploy is refused" tell refuses 1 'may be on' deploy h2:old old
 check "with the candidates and the command" told 'h2 \([0-9].*B, modified 2.* h3 \(' 'adopt NODE:/srv/db --service old_db'
-check "a mistyped path is refused" is_refused api volume adopt h3:/srv/dbb --service old_db
+check "a mistyped path is refused" refuses 1 'lacks /srv/dbb' api volume adopt h3:/srv/dbb --service old_db
 check "one is chosen" api volume adopt h3:/srv/db --service old_db
 check "the deploy goes through" deploy h2:old old
 check "with that data" has old_db /d of-h3

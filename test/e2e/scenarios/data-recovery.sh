@@ -110,7 +110,8 @@ ends TERM h3
 servers=$(on h3 pgrep -x httpd | xargs)
 check "the machine leaves while its daemon is stopped" w h3 leave --force
 check "it joins under another name" join h3 e3
-have_ended() { [ -n "$servers" ] && ! on h3 ps -o stat= -p "$servers" | grep -v Z; }
+live_servers() { on h3 ps -o stat= -p "$servers" | grep -v Z; }
+have_ended() { [ -n "$servers" ] && finds_nothing live_servers; }
 check "its old containers end" eventually 30 have_ended
 check "the tasks wait" eventually 20 waits moved h3
 check "the stack is deployed again" says 'node e3' deploy laptop:lost lost

@@ -17,7 +17,7 @@ echo "  -- volume delete"
 fill rows one >/dev/null 2>&1
 check "it names the way back" says 'volume undelete' api volume delete rows
 check "the data is in the trash" is_trashed rows one
-check "and not in the list" not listed '.name == "rows"'
+check "and not in the list" is_unlisted '.name == "rows"'
 check "undelete" api volume undelete rows
 check "brings it back" is_in one h2:volume
 check "for a service" create db --mount rows:/d

@@ -42,7 +42,7 @@ api service delete named image >/dev/null 2>&1
 echo "  -- two stacks"
 compose laptop:common "$(svc db rows:/d)" 'volumes: {rows: {name: common}}'
 check "the first with a name" tell deploy laptop:common first
-check "is not warned" not told '^warning'
+check "is not warned" finds_nothing grep '^warning' "$log/told"
 mark first_db /d common
 check "the second with that name" tell deploy laptop:common second
 check "is warned" told '^warning: volume common was created by stack first'

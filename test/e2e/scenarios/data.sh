@@ -19,7 +19,7 @@ create ballast --replicas 2 --constraint "node.id==$home" >/dev/null 2>&1
 compose "$away:abs" "$(svc db /srv/db:/d)"
 check "the same deploy says that it is kept" says "/srv/db on node $home, with its data" deploy "$away:abs" abs
 check "and has the data" has abs_db /d abs
-check "the other node got no directory" not on "$away" test -e /srv/db
+check "the other node got no directory" on "$away" test ! -e /srv/db
 api stack delete abs >/dev/null 2>&1
 
 put "$home" old/marker old

@@ -80,7 +80,7 @@ check "it is told to ask for another" refuses 7 'ask an administrator for anothe
 as ci service logs -f shop_web >"$MACHINE/logs.out" 2>&1 &
 following=$!
 check "the other is revoked" api access revoke ci
-check "which ends its stream" not wait $following
+check "which ends its stream" exits_with 7 wait $following
 check "with the reason" grep revoked "$MACHINE/logs.out"
 for _ in 1 2 3; do as ci service list 2>/dev/null || true; done
 invalid_calls() {

@@ -24,7 +24,8 @@ address=$(addresses web)
 check "it sees the task of the other node" sees_web
 check "with its image's port" equal "$(ask '/containers/json?filters=%7B%22label%22:%5B%22tier%22%5D%7D' | jq -c '[.[].Ports[].PrivatePort]')" '[80]'
 check "and itself by its host name" says '"Name":"/proxy.1.' ask /containers/proxy-1/json
-check "but not its environment" not grep -a hunter2 <(ask /services && on h2 sh -c 'cat /var/lib/warren/worker.sqlite*')
+check "but not its environment" lacks hunter2 ask /services
+check "nor does its node store that" finds_nothing on h2 sh -c 'grep -a hunter2 /var/lib/warren/worker.sqlite*'
 check "a write is refused" says 'read-only' ask /services/create -d '{}'
 check "the other worker has no catalog" equal "$(catalog_rows h3)" 0
 check "a manager answers its administrators" says '"Name":"web"' on h1 curl -sS --unix-socket /run/warren/docker.sock http://docker/services
@@ -56,5 +57,5 @@ launches h2 start
 check "it answers after a reboot with no manager in reach" eventually 60 sees_web
 fleet_heal h2
 check "the client is deleted" api service delete proxy
-has_nothing() { equal "$(catalog_rows h2)" 0 && not on h2 pgrep -f 'sleep infinit[y]'; }
+has_nothing() { equal "$(catalog_rows h2)" 0 && finds_nothing on h2 pgrep -f 'sleep infinit[y]'; }
 check "and its node keeps neither catalog nor socket" eventually 10 has_nothing

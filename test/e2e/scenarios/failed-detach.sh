@@ -45,7 +45,7 @@ detach() {
   on h2 env "PATH=$log/bin:$PATH" "WARREN=$WARREN" "$WARREN" \
     worker start --manager h1:8080 --node-id h2 --token "$token" --detach >"$log/detach" 2>&1
 }
-check "the command fails" not detach
+check "the command fails" exits_with 6 detach
 check "with the session's error" says "last error: h1:8080: connection refused" cat "$log/detach"
 check "and what is left to do" says "warren node remove h2 --force" cat "$log/detach"
 check "the daemon had made rules" on h2 grep warren /run/systemd/tables

@@ -45,11 +45,8 @@ check "no container noticed" same_containers
 host=$(leading_host h1) && survivor=$(other_than "$host")
 fleet_cut "$host"
 check "a service is made although the leader was cut off without a word" creates "$survivor" silent
-refuses() {
-  if on "$host" timeout 20 "$WARREN" service create nowhere --image x --replicas 0 --detach >"$log/refused" 2>&1; then return 1; fi
-  grep -q "unreachable: m" "$log/refused" || { cat "$log/refused"; return 1; }
-}
-check "the leader that was cut off takes nothing, and names who is missing" refuses
+check "the leader that was cut off takes nothing, and names who is missing" refuses 5 'unreachable: m' \
+  on "$host" timeout 20 "$WARREN" service create nowhere --image x --replicas 0 --detach
 fleet_heal "$host"
 follows() { equal "$(leader "$host")" "$(leader "$survivor")"; }
 check "healed, it follows" eventually 15 follows
@@ -88,11 +85,7 @@ remote() { on h4 env "XDG_CONFIG_HOME=$log/config" "$WARREN" "$@"; }
 gets_context() {
   w h1 context export "$log/$1" && remote context import "$1" "$log/$1" && remote node list --context "$1"
 }
-is_denied() {
-  local code=0
-  remote node list --context "$1" || code=$?
-  equal $code 7
-}
+is_denied() { exits_with 7 remote node list --context "$1"; }
 check "a context works" gets_context ann
 check "the authority is replaced" w h1 cluster rotate-ca --timeout 200s
 check "which ends that context" eventually 30 is_denied ann

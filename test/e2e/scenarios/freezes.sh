@@ -27,7 +27,7 @@ fi
 freezer_is() { equal "$(on h1 cat "$control")" "$1"; }
 exports() { api volume export data - 2>"$log/export.err" | tar -x -C "$log" ./first ./second; }
 exports_one_moment() {
-  exports && not grep warning "$log/export.err" &&
+  exports && finds_nothing grep warning "$log/export.err" &&
     [[ $(($(wc -l <"$log/first") - $(wc -l <"$log/second"))) == [01] ]]
 }
 no_copy_is_left() { equal "$(on h1 ls $volumes)" "$(volume data .dataId)"; }

@@ -3,28 +3,20 @@
 # that is never ready is paused.
 check "the daemon starts" start_warren
 check "an image" warren image load "$MACHINE/web.tar"
-# refused PATTERN ARGUMENT...: with exit code 2.
-refused() {
-  local pattern=$1 code=0
-  shift
-  warren "$@" >"$MACHINE/refused" 2>&1 || code=$?
-  { equal "$code" 2 && grep -q -- "$pattern" "$MACHINE/refused"; } || { cat "$MACHINE/refused"; return 1; }
-}
 # field NAME JQ: of the newest task of a service that is wanted.
 field() { warren task inspect "$(warren service ps "$1" -q | head -1)" -o json | jq -r "$2"; }
 is() { equal "$(field "$1" "$2")" "$3"; }
 has() { field "$1" "$2" | grep -q -- "$3" || { field "$1" "$2"; return 1; }; }
 answers() { in_machine curl -s -m 2 -o /dev/null "http://127.0.0.1:$1/"; }
-refuses() { ! answers "$1"; }
 inside() { warren service exec "$1" -- sh -c "$2"; }
 
 echo "  -- bad input"
-create=(service create web --image web:demo --detach)
-check "an unknown kind" refused "not a health check type" "${create[@]}" --readiness udp://:53
-check "a port that is none" refused "not a port" "${create[@]}" --liveness tcp://:70000
-check "a host" refused "checks always go to the container" "${create[@]}" --liveness http://example.org:80/
-check "an interval without a check" refused "no liveness check" "${create[@]}" --liveness-interval 1s
-check "an interval that is too short" refused "interval" "${create[@]}" --readiness tcp://:80 --readiness-interval 1ms
+create=(warren service create web --image web:demo --detach)
+check "an unknown kind" refuses 2 "not a health check type" "${create[@]}" --readiness udp://:53
+check "a port that is none" refuses 2 "not a port" "${create[@]}" --liveness tcp://:70000
+check "a host" refuses 2 "checks always go to the container" "${create[@]}" --liveness http://example.org:80/
+check "an interval without a check" refuses 2 "no liveness check" "${create[@]}" --liveness-interval 1s
+check "an interval that is too short" refuses 2 "interval" "${create[@]}" --readiness tcp://:80 --readiness-interval 1ms
 
 echo "  -- readiness"
 check "a service that becomes ready later" warren service create web --stop-timeout 1s --image web:demo --publish 8088:80 --readiness http://:80/ready \
@@ -35,7 +27,7 @@ check "the list says so" has_replicas web 0/1
 listed() { warren service ps web | grep -q "running (not ready)"; }
 check "and the tasks" listed
 check "with what the probe found" eventually 10 has web .status.health.output "HTTP 404"
-check "nobody is led to it" refuses 8088
+check "nobody is led to it" cannot_connect answers 8088
 check "it gets ready" inside web 'echo yes >/www/ready'
 check "and counts" eventually 5 has_replicas web 1/1
 check "and is in its port" eventually 5 answers 8088
@@ -46,7 +38,7 @@ is_following() { warren network create probe && warren network delete probe && g
 check "events are followed" eventually 30 is_following
 check "it loses its readiness" inside web 'busybox rm /www/ready'
 check "and does not count" eventually 5 has_replicas web 0/1
-check "and is in no port" eventually 5 refuses 8088
+check "and is in no port" eventually 5 cannot_connect answers 8088
 check "it is the same process" is web .status.pid "$pid"
 check "events tell of it" eventually 10 grep -q "not-ready" "$MACHINE/events"
 check "it is ready again" inside web 'echo yes >/www/ready'
@@ -102,7 +94,8 @@ slow=(-- sh -c 'sleep 2; echo yes >/www/ready; exec httpd -f -p 80 -h /www')
 check "two replicas" warren service update web --replicas 2 --update-monitor 1s --readiness-start-period 20s --timeout 60s "${slow[@]}"
 check "are up" eventually 20 has_replicas web 2/2
 paused() {
-  ! warren service update web --readiness http://:80/none --readiness-start-period 0s --timeout 60s 2>"$MACHINE/paused" || return 1
+  exits_with 1 warren service update web --readiness http://:80/none --readiness-start-period 0s --timeout 60s \
+    2>"$MACHINE/paused" || return 1
   grep -q "is paused; web.1 failed: not ready in time: \(HTTP 404\|connection\)" "$MACHINE/paused" || { cat "$MACHINE/paused"; return 1; }
 }
 check "a version that is never ready is paused, and says why" paused

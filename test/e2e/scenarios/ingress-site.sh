@@ -63,7 +63,7 @@ check "the ingress sees the client's address" says "$(ipv6_of laptop) " fetch la
 check "a published port answers" says /b get laptop "http://[$(ipv6_of h1)]:8088/b"
 check "to a client that is not private" eval 'on h1 conntrack -L -p tcp --dport 8088 | grep " dst=240\."'
 on h1 iptables -A FORWARD ! -s 192.0.2.7 -p tcp -m conntrack --ctorigdstport 8088 --ctdir ORIGINAL -j REJECT
-check "a forward rule for some clients only holds" not get laptop "http://[$(ipv6_of h1)]:8088/b"
+check "a forward rule for some clients only holds" gets_no_answer get laptop "http://[$(ipv6_of h1)]:8088/b"
 check "the port answers at ::1" says /c get h1 'http://[::1]:8088/c'
 on h1 iptables -F FORWARD
 head -c 20M /dev/urandom >"$MACHINE/upload"
@@ -80,4 +80,4 @@ check "a port moves to one IPv4 address" api service update web --publish-rm 808
 check "and closes on IPv6" eventually 10 refuses 7 connect get laptop "http://[$(ipv6_of h1)]:8088/"
 ends TERM h1
 check "reset" w h1 reset --yes
-check "ends the relay" eventually 10 not on h1 pgrep -f 'warren.* relay '
+check "ends the relay" eventually 10 finds_nothing on h1 pgrep -f 'warren.* relay '

@@ -63,10 +63,10 @@ check "an internal network is reached, on the image's port" eventually 30 has_st
 check "a wildcard takes one label" has_status 200 a.shop.example.com
 check "and not two" has_status 404 a.b.shop.example.com
 check "the stack reaches its own database" reaches h2 shop_web db
-check "the proxy does not" not reaches h1 warren-ingress_proxy "$(addresses shop_db)"
-check "two published services do not reach each other" not reaches h2 app "$(addresses shop_web)"
+check "the proxy does not" cannot_connect reaches h1 warren-ingress_proxy "$(addresses shop_db)"
+check "two published services do not reach each other" cannot_connect reaches h2 app "$(addresses shop_web)"
 check "a published service reaches the outside" inside h2 app bash -c ": </dev/tcp/$(address_of ca)/8055"
-check "unless it is internal" not inside h2 shop_web timeout 5 bash -c ": </dev/tcp/$(address_of ca)/8055"
+check "unless it is internal" cannot_open_tcp inside h2 shop_web timeout 5 bash -c ": </dev/tcp/$(address_of ca)/8055"
 check "a second claim is refused" refuses 4 'service app has it' service thief --https APP.example.com
 check "also in an update" refuses 4 'service app has it' api service update shop_db --https-add app.example.com
 check "a service with the host's network" \
@@ -138,8 +138,9 @@ check "the proxy cannot be deleted alone" refuses 1 'ingress disable' api servic
 serial() { fetch ca h1 app.example.com / -o /dev/null -w '%{certs}' | grep -m1 Serial; }
 before=$(serial)
 check "disable" api ingress disable
-check "closes the ports" not proxy_is_healthy ca h2
-check "and takes the keys from the nodes" eventually 10 not on h2 grep -rq 'PRIVATE KEY' /run/warren/warren0.ingress
+check "closes the ports" cannot_connect proxy_health ca h2
+check "and takes the keys from the nodes" \
+  eventually 10 finds_nothing on h2 grep -rl 'PRIVATE KEY' /run/warren/warren0.ingress
 check "enable again" enable_ingress
 check "serves the same certificate at once" equal "$(serial)" "${before:-none}"
 check "deleting the stack" api stack delete warren-ingress

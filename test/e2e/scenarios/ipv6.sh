@@ -47,8 +47,8 @@ echo "  -- a port on the loopback addresses"
 for address in 127.0.0.1 '[::1]'; do check "answers the node at $address" gets h1 "$address:5432"; done
 on laptop ip route add 169.254.46.0/24 via "$(address_of h1)"
 for address in 169.254.46.1 169.254.46.2 169.254.46.3; do
-  check "is closed to the LAN at $address" not gets laptop $address:5432 -m 1
-  check "and to other tasks" not reaches h1 web $address:5432 1
+  check "is closed to the LAN at $address" cannot_connect gets laptop $address:5432 -m 1
+  check "and to other tasks" cannot_connect reaches h1 web $address:5432 1
 done
 check "and at the node's IPv6 address" is_refused gets laptop "$six:5432"
 check "a port on that address alone" service one --publish "$six:8089:80"
@@ -57,7 +57,7 @@ check "and not on IPv4" is_refused gets laptop h1:8089
 
 echo "  -- forward rules"
 check "a ban of the logged address" on h1 iptables -I FORWARD -s "$(clients | head -1)" -j REJECT
-check "keeps that client out" not gets laptop "$six:8088" --interface fd00:250::99
+check "keeps that client out" gets_no_answer gets laptop "$six:8088" --interface fd00:250::99
 check "and no other" gets laptop "$six:8088" --interface fd00:251::13
 on h1 iptables -F FORWARD
 firewall_is() { w h1 doctor -o json | jq -c '.[] | select(.name == "firewall")' | tee /dev/stderr | grep -q "\"outcome\":\"$1\""; }
@@ -66,14 +66,16 @@ on h1 iptables -I FORWARD -i eth0 ! -s 192.0.2.7 -p tcp -j REJECT
 check "but warns of a rule for one interface" firewall_is warning
 on h1 iptables -I FORWARD -i warren-ipv6 ! -s 192.0.2.7 -p tcp -j REJECT
 check "with the advised rule it is content" firewall_is ok
-check "and the client is kept out" not gets laptop "$six:8088"
+check "and the client is kept out" gets_no_answer gets laptop "$six:8088"
 on h1 iptables -F FORWARD
 on h1 iptables-legacy -t raw -I PREROUTING -i eth+ -p tcp --dport 8088 -j DROP
 check "it warns of such a rule in another table and backend" firewall_is warning
 on h1 iptables-legacy -t raw -F
 on h1 sh -ec 'iptables -A FORWARD -s 192.0.2.7 -j ACCEPT; iptables -A FORWARD -j DROP'
 sleep 2
-for address in h1 "$six"; do check "a list of clients that ends in DROP holds at $address" not gets laptop "$address:8088" -m 1; done
+for address in h1 "$six"; do
+  check "a list of clients that ends in DROP holds at $address" gets_no_answer gets laptop "$address:8088" -m 1
+done
 on h1 iptables -F FORWARD
 
 echo "  -- UDP, and a task on another node"
@@ -107,5 +109,5 @@ for change in "link delete warren-ipv6" "link set warren-ipv6 down" "netns delet
   check "is undone" eventually 30 eval 'on h1 test -e /run/netns/warren0.ipv6 && gets laptop "$six:8088"'
 done
 check "the services are deleted" api service delete private web db one echo
-check "and the relay's link goes" eventually 20 not on h1 ip link show warren-ipv6
-check "with its namespace" eventually 20 not on h1 test -e /run/netns/warren0.ipv6
+check "and the relay's link goes" eventually 20 has_no_link h1 warren-ipv6
+check "with its namespace" eventually 20 on h1 test ! -e /run/netns/warren0.ipv6

@@ -19,7 +19,8 @@ check "and so are replicas" refuses 2 'one replica' api service scale tick --rep
 
 run() { api service run "$@" </dev/null; }
 states() { api service ps "$1" --all -o json | jq -r '.[] | select(.run) | .status.state[11:]'; }
-last_is() { equal "$(states web | sed -n 1p)" "$1"; }
+last_state() { states web | sed -n 1p; }
+last_is() { equal "$(last_state)" "$1"; }
 check "a run reaches its service by name" equal "$(run web busybox wget -qO- http://web/cgi-bin/whoami)" web-1
 for size in 300000 30000000; do
   check "a slow reader gets all $size bytes" \
@@ -48,7 +49,7 @@ for host in h1 h2; do
   check "tells of the loss of $host" equal $code 0
   check "which comes back" starts $host start
   check "and the run is over" eventually 40 still_run h2 ""
-  eventually 40 not last_is RUNNING
+  eventually 40 lacks RUNNING last_state
 done
 task=$(run -d web sh -c "$counted")
 check "a detached run" eventually 30 says up api task logs "$task"

@@ -5,7 +5,7 @@ keepalived_version=current
 # shellcheck source=/dev/null
 source "$E2E/scenarios/https.sh"
 echo "        $(on "$backup" /usr/sbin/keepalived --version 2>&1 | sed -n 1p)"
-check "keepalived runs" not has_no_keepalived "$backup"
+check "keepalived runs" says keepalived keepalived_processes "$backup"
 ends KILL "$backup"
 check "reset" w "$backup" reset --yes
 check "removes the address" is_unheld

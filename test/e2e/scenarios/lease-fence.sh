@@ -52,7 +52,7 @@ only_vpn_runs() { equal "$(servers | wc -w)" 1; }
 check "which stops the writers" eventually 60 only_vpn_runs
 vpn=$(servers)
 check "and gives the shared network back" \
-  eventually 30 not on h2 nsenter -t "$vpn" -n nft list table inet warren_fence
+  eventually 30 lacks warren_fence on h2 nsenter -t "$vpn" -n nft list tables
 check "and says why they wait" logs 'lease.awaited.*volume rows: a manager or node h3'
 fleet_heal h3
 check "they start when the lease returns" eventually 90 all_paths fetches
@@ -68,6 +68,5 @@ echo "  -- without automatic failover"
 check "the manager returns" starts h1 start
 check "one standby is removed" api volume update rows --no-standby
 check "the other is manual" standby manual s_files
-has_no_fence() { not grep warren_fence <<<"$(on h2 ip -all netns exec nft list tables)"; }
-check "the fences go" eventually 60 has_no_fence
+check "the fences go" eventually 60 lacks warren_fence on h2 ip -all netns exec nft list tables
 check "all paths answer" eventually 60 all_paths fetches

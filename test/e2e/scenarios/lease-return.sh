@@ -18,7 +18,7 @@ check "the old node boots alone, and its task waits" logs 'lease.awaited.*waitin
 on h1 ip route add blackhole 10.250.0.12
 fleet_heal h2
 check "the new primary tells it why" logs 'lease.awaited.*is superseded'
-check "it has started nothing" not grep task.started "$log/h2.log"
+check "it has started nothing" finds_nothing grep task.started "$log/h2.log"
 
 fleet_power_off h2
 boot_h2
@@ -26,7 +26,7 @@ check "nor after another boot" logs lease.awaited
 on h1 ip route delete blackhole 10.250.0.12
 check "it reaches the manager" eventually 60 answers h2
 check "and becomes the standby" eventually 120 standby_is rows '.nodeId == "h2" and .state == "ok"'
-check "without having started anything" not grep task.started "$log/h2.log"
+check "without having started anything" finds_nothing grep task.started "$log/h2.log"
 check "a switchover" api volume failover rows
 check "brings the service back" eventually 60 runs_on db h2
 check "with its data" has db /d one

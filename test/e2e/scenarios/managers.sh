@@ -30,7 +30,7 @@ for n in 4 5; do
 done
 # From a manager that does not lead: to itself that runs none, and to those that do.
 refused() {
-  if w h2 image load "$MACHINE/web.tar" 2>"$log/refused"; then return 1; fi
+  exits_with 1 w h2 image load "$MACHINE/web.tar" 2>"$log/refused" || return 1
   grep -q "m2 runs no containers, so it has no images; .*--node" "$log/refused" || { cat "$log/refused"; return 1; }
 }
 check "a manager that runs no containers takes no image" refused
@@ -93,5 +93,5 @@ check "none of which was taken for gone" ready h2 5
 check "no container was touched" as_before
 secrets() { printf '%s\n' "$worker_token" "$manager_token" && on h1 cat /var/lib/warren/security/sealing-keys; }
 secrets >"$log/secrets"
-check "no token and no key is in a log" sh -c "! grep -F -f '$log/secrets' '$log'/*.log"
+check "no token and no key is in a log" finds_nothing grep -F -f "$log/secrets" "$log"/*.log
 fleet_down

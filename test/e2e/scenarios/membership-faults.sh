@@ -18,7 +18,7 @@ has_voters() { equal "$(api cluster info -o json | jq '[.servers[] | select(.suf
 has_roles() { equal "$(api node inspect h4 -o json | jq -r '"\(.roles | length) \(.state) \(.memberId != null)"')" "$1"; }
 # Only a node with a session can list its images.
 is_worker() { has_roles '1 NODE_STATE_READY false' && api image list --node h4; }
-is_gone() { not api node inspect h4; }
+is_gone() { refuses 3 'does not exist' api node inspect h4; }
 cut_off() { on h4 iptables -A INPUT -i eth0 -j DROP; }
 heal() { on h4 iptables -F INPUT; }
 
@@ -86,7 +86,7 @@ changes_role_badly() {
   check "as a worker" eventually 30 is_worker
 
   cut_off
-  check "cut off, it does not leave" not own leave --timeout 5s
+  check "cut off, it does not leave" refuses 5 'no manager answers' own leave --timeout 5s
   heal
   check "afterwards it does" eventually 60 own leave
   check "which leaves the cluster as it was" eval "eventually 30 is_gone && has_voters $1 && writes"

@@ -8,14 +8,11 @@ is() { equal "$(w "$1" service list | awk '$1 == "web" { print $2 }')" "$2"; }
 voters() { equal "$(w "$1" cluster info | grep -c 'Suffrage: Voter')" "$2"; }
 role() { equal "$(w "$1" node list | awk -v node="$2" '$1 == node { print $2, $3 }')" "$3"; }
 leader() { w "$1" cluster info | awk '/Leader ID:/ { print $3 }'; }
-# refuses PATTERN HOST ARGUMENTS...: says so in one line, exits with an error, and changes nothing.
-refuses() {
-  local pattern=$1 host=$2 before
-  shift 2
-  before=$(members "$host")
-  if w "$host" "$@" >"$log/refused" 2>&1; then cat "$log/refused"; return 1; fi
-  { grep -q "$pattern" "$log/refused" && equal "$(wc -l <"$log/refused")" 1; } || { cat "$log/refused"; return 1; }
-  equal "$(members "$host")" "$before"
+# is_declined TEXT HOST ARGUMENTS...: the command is refused in one line, and changes nothing.
+is_declined() {
+  local before
+  before=$(members "$2")
+  refuses 1 "$1" w "${@:2}" && equal "$(wc -l <<<"$last_output")" 1 && equal "$(members "$2")" "$before"
 }
 # Without their states: a lost node may be noticed between two looks.
 members() { w "$1" node list -o json | jq -c 'map({id, roles, availability, leaving, memberId})'; }
@@ -31,11 +28,11 @@ before2=$(runs h2) before3=$(runs h3) before4=$(runs h4)
 pid2=$(daemons h2)
 
 echo "  -- promoted, demoted"
-check "the only manager is not removed" refuses "only manager" h1 node remove m1
-check "nor demoted" refuses "only manager" h1 node demote m1
-check "a worker that is up is not removed" refuses "node n3 is up and runs 1 task" h1 node remove n3
+check "the only manager is not removed" is_declined "only manager" h1 node remove m1
+check "nor demoted" is_declined "only manager" h1 node demote m1
+check "a worker that is up is not removed" is_declined "node n3 is up and runs 1 task" h1 node remove n3
 check "another program on a worker listens where a manager would" on h4 busybox httpd -p 8080 -h /run
-stays_worker() { ! w h1 node promote n4 2>"$log/refused" && grep "stays a worker" "$log/refused"; }
+stays_worker() { exits_with 1 w h1 node promote n4 2>"$log/refused" && grep "stays a worker" "$log/refused"; }
 check "that worker does not become one" stays_worker
 check "its log says why" grep -q 'node.not-promoted.*another program listens there' "$log/h4.log"
 check "and it is heard of again" eventually 20 role h1 n4 "worker ready"
@@ -58,7 +55,7 @@ check "as a manager" eventually 20 role h2 n2 "manager,worker ready"
 check "the containers are as before" equal "$(runs h2)" "$before2"
 check "a manager that does not lead becomes a worker" w h1 node demote n3
 check "which says so" eventually 20 grep -q "Worker resumed: n3" "$log/h3.out"
-check "its log is gone" on h3 sh -c '! ls -d /var/lib/warren/raft 2>/dev/null'
+check "its log is gone" on h3 test ! -e /var/lib/warren/raft
 check "its containers did not notice" eventually 20 still_run h3 "$before3"
 check "it is a worker" eventually 20 role h1 n3 "worker ready"
 check "the others go on" voters h1 2
@@ -69,7 +66,7 @@ echo "  -- managers go, the leader among them"
 check "it is removed" w h2 node remove m1
 check "its daemon says so and ends" eventually 20 is_off h1
 check "in one line" grep -q "Node m1 was removed from cluster" "$log/h1.out"
-check "nothing of it is left" on h1 sh -c '! ls /var/lib/warren/security /var/lib/warren/raft 2>/dev/null'
+check "nothing of it is left" on h1 test ! -e /var/lib/warren/security -a ! -e /var/lib/warren/raft
 check "two are left" eventually 10 voters h2 2
 check "the service runs on" is h2 3/3
 old=$(leader h2)
@@ -96,12 +93,12 @@ done
 
 echo "  -- a manager is lost"
 fleet_power_off h1
-check "before anybody has noticed, a second one cannot go" refuses "remove it first: warren node remove m1" h2 node remove n3
+check "before anybody has noticed, a second one cannot go" is_declined "remove it first: warren node remove m1" h2 node remove n3
 check "the others go on" eventually 10 is h2 3/3
 lost() { role h2 m1 "manager down"; }
 check "it is seen to be lost" eventually 30 lost
-check "a second one cannot go: the third would be alone" refuses "remove it first: warren node remove m1" h2 node remove n3
-check "nor be demoted" refuses "remove it first: warren node remove m1" h2 node demote n3
+check "a second one cannot go: the third would be alone" is_declined "remove it first: warren node remove m1" h2 node remove n3
+check "nor be demoted" is_declined "remove it first: warren node remove m1" h2 node demote n3
 removed() { w h2 node remove m1 -o json | jq -e '.id == "m1" and has("removed")'; }
 check "the lost one is removed" removed
 check "two are left" eventually 10 voters h3 2

@@ -12,8 +12,8 @@ program_on() { echo env "LD_PRELOAD=$log/clock-shift.so" "CLOCK_SHIFT_SECONDS=$l
 info() { w "$1" cluster info --stale -o json | jq -r "$2"; }
 voters() { equal "$(info h1 '[.servers[] | select(.suffrage == "SUFFRAGE_VOTER")] | length')" 3; }
 node() { w "$1" node list -o json | jq -r --arg id "$2" ".[] | select(.id == \$id) | .$3"; }
-# says PATTERN COMMAND...: whatever its exit code.
-says() { { "${@:2}" 2>&1 || true; } | tee /dev/stderr | grep -- "$1" >/dev/null; }
+# mentions PATTERN COMMAND...: whatever its exit code.
+mentions() { { "${@:2}" 2>&1 || true; } | tee /dev/stderr | grep -- "$1" >/dev/null; }
 # drops HOST ADDRESS: its packets from and to the address, until `passes HOST`.
 drops() {
   on "$1" nft "add table ip cut; add chain ip cut in { type filter hook input priority 0; }; add rule ip cut in ip saddr $2 drop;
@@ -39,11 +39,11 @@ roles() {
 echo "  -- a follower is cut off from the leader alone"
 roles
 drops "h$follower" "10.250.0.1$leader"
-check "it says so, and names a manager to ask" eventually 30 says "cut off from the leader, m$leader .* but m$third .* has its quorum" \
+check "it says so, and names a manager to ask" eventually 30 mentions "cut off from the leader, m$leader .* but m$third .* has its quorum" \
   w "h$follower" service list
 healthy() { equal "$(info "h$follower" '[.servers[] | select(.healthy) | .id] | sort | join(" ")')" "$1"; }
 check "the third manager is healthy in its view" eventually 10 healthy "$(printf 'm%s\n' "$follower" "$third" | sort | xargs)"
-check "cluster info --stale advises against a recovery" says "Do not recover" w "h$follower" cluster info --stale
+check "cluster info --stale advises against a recovery" mentions "Do not recover" w "h$follower" cluster info --stale
 check "the third manager answers" w "h$third" service scale web --replicas 0
 passes "h$follower"
 check "healed, it answers again" eventually 30 w "h$follower" service list
@@ -56,8 +56,8 @@ echo $((731 * 86400)) >"$log/clock-h$leader"
 another_leads() { [[ $(info "h$follower" .leaderId) == m[$follower$third] ]]; }
 check "another manager leads" eventually 20 another_leads
 times="clock shows $(date -u -d '+731 days' +%Y)-.* most managers $year-"
-check "node list names both times" eventually 10 says "$times" w "h$follower" node list
-check "and so does an error" says "$times" w "h$leader" cluster join-token worker
+check "node list names both times" eventually 10 mentions "$times" w "h$follower" node list
+check "and so does an error" mentions "$times" w "h$leader" cluster join-token worker
 check "it does not renew its certificate" eventually 20 grep -q "certificate.not-renewed.*$times" "$log/h$leader.log"
 check "and keeps the one it has" equal "$(identity)" "$before"
 ends TERM h4

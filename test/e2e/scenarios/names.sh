@@ -30,7 +30,7 @@ check "a client" service client --constraint node.id==h1
 check "reaches it by name" reaches h1 client web
 check "and so does the node, by its virtual IP" on h1 curl -fsS -m 3 "http://$(virtual_ip web)/"
 check "a task reaches itself through its virtual IP" reaches h1 web web
-check "one node needs no WireGuard" not on h1 ip link show warren-mesh
+check "one node needs no WireGuard" has_no_link h1 warren-mesh
 
 echo "  -- two nodes"
 check "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -o json | jq -r .token)"
@@ -40,7 +40,8 @@ check "each task has its own address" equal "$(addresses web | xargs -n1 | sort 
 check "the virtual IP leads to all" eventually 20 answered_by h1 client web "web-1 web-2 web-3"
 check "the path is direct" eventually 10 has_path h1 h2 DIRECT '.mtu == 1420 and .lastHandshake and .roundTrip'
 check "tasks send packets of full size" grep 'mtu lock 1500' <(inside h1 client ip route get "$(virtual_ip web)")
-check "the private key is in no answer" not grep -F "$(on h2 base64 /var/lib/warren/security/mesh-key)" <(api node list -o json)
+check "the private key is in no answer" \
+  lacks "$(on h2 base64 /var/lib/warren/security/mesh-key)" api node list -o json
 
 echo "  -- names"
 vip=$(virtual_ip web) first=$(running web '.[] | select(.slot == 1).status.address')
@@ -128,18 +129,20 @@ check "an application in two" service app --network back --network default --con
 check "which reaches the database on both nodes" eventually 20 answered_by h1 app db "db-h1 db-h2"
 check "and the other network" reaches h1 app web
 check "a task outside cannot resolve it" equal "$(status_of h1 client db)" NXDOMAIN
-for address in $(virtual_ip db) $(addresses db); do check "nor reach $address" not reaches h1 client "$address" 1; done
-check "nor be reached by it" not reaches h2 db "$(addresses client)" 1
+for address in $(virtual_ip db) $(addresses db); do
+  check "nor reach $address" cannot_connect reaches h1 client "$address" 1
+done
+check "nor be reached by it" cannot_connect reaches h2 db "$(addresses client)" 1
 on h3 busybox httpd -p 8000 -h /usr/share/doc
 goes_out() { inside "$1" "$2" curl -sS -m 1 -o /dev/null http://10.250.0.13:8000/; }
-check "an internal network has no way out" not goes_out h1 db
+check "an internal network has no way out" cannot_connect goes_out h1 db
 check "not by DNS either" equal "$(status_of h1 db outside.lan)" SERVFAIL
 check "a second network gives one" goes_out h1 app
 on h3 ip route add 10.200.0.0/13 via 10.250.0.11
-check "a neighbour with a route reaches no task" not on h3 curl -fsS -m 1 "http://$(addresses client)/"
+check "a neighbour with a route reaches no task" cannot_connect on h3 curl -fsS -m 1 "http://$(addresses client)/"
 check "a network in use stays" refuses 1 'in use by services app, db' api network delete back
 check "a service leaves it" api service update app --network-rm back
-check "and no longer reaches the database" not reaches h1 app "$(virtual_ip db)" 1
+check "and no longer reaches the database" cannot_connect reaches h1 app "$(virtual_ip db)" 1
 api service delete db app >/dev/null
 check "now it can be deleted" api network delete back
 check "a service without a network" service alone --network none
@@ -161,8 +164,8 @@ check "[::] is accepted" service other --publish '[::]:8089:80' --replicas 0
 echo "  -- removal"
 ends KILL h2 >/dev/null
 check "a node is removed" api node remove h2 --force
-check "and is cut off" eventually 20 not reaches h2 front "$(addresses client)" 1
-check "the other cleans up its mesh" eventually 10 not on h1 ip link show warren-mesh
+check "and is cut off" eventually 20 cannot_connect reaches h2 front "$(addresses client)" 1
+check "the other cleans up its mesh" eventually 10 has_no_link h1 warren-mesh
 api service delete web client front other >/dev/null
 nothing_on() { equal "$(fleet_use "$1" && inventory | grep -v '^veth eth0@')" ""; }
 check "nothing of a task is left" eventually 20 nothing_on h1

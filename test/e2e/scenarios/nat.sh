@@ -36,7 +36,7 @@ captured() { [ "$(stat -c %s "$log/relay.pcap")" -gt 1000000 ]; }
 check "the relay carried it" eventually 20 captured
 on h1 pkill tcpdump
 wait $capture || true
-check "and saw it in clear on none of its interfaces" not grep -qa PLAINTEXT "$log/relay.pcap"
+check "and saw it in clear on none of its interfaces" finds_nothing grep -qa PLAINTEXT "$log/relay.pcap"
 
 echo "  -- a path that silently drops large packets"
 router 2 nft "add table ip narrow; add chain ip narrow drops { type filter hook prerouting priority -500; }; add rule ip narrow drops ip length gt 1400 drop"

@@ -53,7 +53,7 @@ check "a firewall that Warren cannot open is a condition" eventually 40 refuses 
 fix=$(w h1 doctor -o json | jq -r '.[] | select(.name == "firewall").fix | sub("and the same.*"; "")')
 check "doctor's advice is followed" on h1 sh -ec "$fix"
 check "the port answers again" gets laptop h1:9100
-check "and the condition ends" eventually 40 eval '! api status | grep firewall'
+check "and the condition ends" eventually 40 status_holds 'all(.conditions[]?; tostring | test("firewall") | not)'
 
 echo "  -- deleted links"
 works() { reaches h1 client web && gets laptop h1:9100 && gets h1 127.0.0.1:9100 && gets h1 "$vip"; }
@@ -61,7 +61,7 @@ vip=$(virtual_ip web)
 address=$(addresses web)
 link=$(on h1 ip -json route get "$address" | jq -r '.[0].dev')
 before=$(runs h1)
-check "nothing was repaired without need" not grep links-repaired "$log/h1.log"
+check "nothing was repaired without need" finds_nothing grep links-repaired "$log/h1.log"
 for change in "link delete warren0" "link set warren0 down" "address flush warren0" "route delete $address" \
   "link set $link down" "link delete $link"; do
   check "ip $change" on h1 sh -c "ip $change"

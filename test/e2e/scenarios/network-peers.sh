@@ -30,10 +30,10 @@ far=$(addresses web)
 asks() { inside h2 "$1" curl -fsS -m 2 "http://$2/"; }
 for target in 10.250.0.12:8088 10.250.0.12:8089 10.250.0.12:8000 "${near%.*}.1:8000"; do
   check "another task reaches $target" eventually 10 asks client "$target"
-  check "the internal one does not" not asks db "$target"
+  check "the internal one does not" cannot_connect asks db "$target"
 done
 check "a connection to the outside is refused at once" is_refused asks db 10.250.0.13:8000
-check "it does not reach the other node" not asks db "${far%.*}.1:8000"
+check "it does not reach the other node" cannot_connect asks db "${far%.*}.1:8000"
 
 echo "  -- without a manager"
 www=/proc/$(running web '.[0].status.pid')/root/www
@@ -70,7 +70,7 @@ fleet_power_off h3
 fleet_boot h3
 launches h3 start
 check "is reset after a quick reboot" connection_is rebooted reset
-check "which logs no error of the resolver" not grep resolver.not-restored "$log/h3.log"
+check "which logs no error of the resolver" finds_nothing grep resolver.not-restored "$log/h3.log"
 
 echo "  -- deleted links"
 on h2 ip link set warren-mesh mtu 1000

@@ -1,13 +1,6 @@
 # shellcheck shell=bash
 # The node's network as whoever keeps the machine meets it: addresses that are taken, another subnet, forwarding, a port on a wrong address.
 
-# code CODE COMMAND...: its exit code is that.
-code() {
-  local want=$1 actual=0
-  shift
-  "$@" || actual=$?
-  equal "$actual" "$want"
-}
 # resume ARGUMENTS...: 'warren start', until it answers.
 resume() {
   : >"$MACHINE/out"
@@ -20,12 +13,6 @@ stop_warren() {
   in_machine kill -TERM "$(pids_of warren)"
   eventually 20 stopped
 }
-said() { # said WORDS COMMAND...: it fails, and says so.
-  local words=$1 output
-  shift
-  output=$("$@" 2>&1) && { echo "it did not fail: $output"; return 1; }
-  grep -qF -- "$words" <<<"$output" || { echo "$output"; return 1; }
-}
 
 in_machine ip link add lan type veth peer name far
 in_machine ip addr add 10.99.0.129/25 dev lan
@@ -33,10 +20,10 @@ in_machine ip link set lan up
 in_machine ip link set far up
 in_machine sysctl -qw net.ipv4.ip_forward=0
 init() { in_machine timeout 20 "$WARREN" cluster init --cni-subnet 10.99.0.0/24; }
-check "a subnet that the machine has elsewhere is refused" said "overlaps 10.99.0.128/25, which this machine reaches over lan" init
+check "a subnet that the machine has elsewhere is refused" refuses 1 "overlaps 10.99.0.128/25, which this machine reaches over lan" init
 nothing_made() { equal "$(ls "$MACHINE/disk/warren")" ""; }
 check "and nothing is made" nothing_made
-check "doctor says so, too" code 1 warren doctor --cni-subnet 10.99.0.0/24
+check "doctor says so, too" exits_with 1 warren doctor --cni-subnet 10.99.0.0/24
 forwards() { equal "$(in_machine sysctl -n net.ipv4.ip_forward)" "$1"; }
 check "forwarding is as it was" forwards 0
 
@@ -73,7 +60,7 @@ in_machine kill "$(in_machine cat /run/dnsmasq.pid)"
 
 check "SIGTERM" stop_warren
 change() { in_machine timeout 20 "$WARREN" start --cni-subnet 10.98.0.0/24; }
-check "the subnet stays while the node has a container" said "1 container is still on warren0" change
+check "the subnet stays while the node has a container" refuses 1 "1 container is still on warren0" change
 in_machine ip route add 10.99.0.128/25 dev lan
 check "the daemon resumes as it was, also when another has a route there by now" resume
 in_machine ip route del 10.99.0.128/25 dev lan
@@ -88,8 +75,11 @@ check "stops again" stop_warren
 check "and resumes without being told" resume
 check "with that subnet" eventually 20 in_machine sh -c 'ip address show warren0 | grep -F 10.98.0.1/24'
 check "and the container as it was" equal "$(ctr tasks list)" "$before"
-doctor() { ! grep '^container subnet.*failure' <<<"$(warren doctor)"; }
-check "doctor knows the subnet" doctor
+# The exit code of doctor covers all of its checks.
+accepts_subnet() {
+  jq -en 'input | any(.name == "container subnet" and .outcome != "failure")' <<<"$(warren doctor -o json)"
+}
+check "doctor knows the subnet" accepts_subnet
 check "the service goes" warren service delete web
 in_machine ip link delete lan
 check "nothing is left" eventually 20 nothing_left

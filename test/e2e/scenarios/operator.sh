@@ -4,22 +4,14 @@ check "the daemon starts" start_warren
 check "an image loads" warren image load "$MACHINE/web.tar"
 check "a service" warren service create web --image web:demo --publish 8088:80 --stop-timeout 1s
 
-# code CODE COMMAND...: its exit code is that.
-code() {
-  local want=$1 actual=0
-  shift
-  "$@" || actual=$?
-  equal "$actual" "$want"
-}
-
 # What only one daemon can have is refused before anything is made.
 second() { in_machine "$WARREN" cluster init --data-dir "$MACHINE/second" --socket /run/second.sock --metrics-addr off "$@"; }
-check "a second daemon on the same bridge is refused" code 1 second
-check "and on the same socket" code 1 second --bridge other --socket /run/warren/warren.sock
+check "a second daemon on the same bridge is refused" exits_with 1 second
+check "and on the same socket" exits_with 1 second --bridge other --socket /run/warren/warren.sock
 nothing_made() { [ ! -e "$MACHINE/second" ]; }
 check "and left nothing" nothing_made
 mkdir -m 755 "$MACHINE/photos" && touch "$MACHINE/photos/one"
-check "a directory of something else is not taken" code 1 second --bridge other --data-dir "$MACHINE/photos"
+check "a directory of something else is not taken" exits_with 1 second --bridge other --data-dir "$MACHINE/photos"
 untouched() { equal "$(stat -c %a "$MACHINE/photos"; ls "$MACHINE/photos")" $'755\none'; }
 check "and stays as it was" untouched
 
@@ -33,7 +25,7 @@ interrupted() {
   in_machine kill -INT $(in_machine ps -eo pid=,args= | awk '$2 ~ /warren$/ && /service create lost/ { print $1 }') || return 1
   wait "$waiter"
 }
-check "Ctrl-C while waiting" code 130 interrupted
+check "Ctrl-C while waiting" exits_with 130 interrupted
 check "says what goes on" grep -q 'stays as declared' "$MACHINE/interrupted"
 check "the service it waited for is there" warren service delete lost
 
@@ -74,7 +66,7 @@ os.write(terminal, b"exit 9\n")
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 PY
 check "a terminal: its size follows, Ctrl-C reaches the command, its exit code comes back" \
-  code 9 in_machine python3 "$MACHINE/terminal.py" "$WARREN"
+  exits_with 9 in_machine python3 "$MACHINE/terminal.py" "$WARREN"
 # shellcheck disable=SC2016 # expanded in the machine
 is_as_before() {
   in_machine timeout 60 python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' \
@@ -98,11 +90,11 @@ check "/ready when it is back" eventually 20 answers ready 200
 check "doctor passes" warren doctor --cni-subnet 10.99.0.0/24
 # shellcheck disable=SC2016 # expanded in the machine
 in_machine sh -c 'for program in runc crun; do for file in $(which -a $program); do mount --bind /dev/null "$file"; done; done'
-check "doctor fails without runc" code 1 warren doctor --cni-subnet 10.99.0.0/24
+check "doctor fails without runc" exits_with 1 warren doctor --cni-subnet 10.99.0.0/24
 advised() { grep -q 'apt-get install runc' <<<"$(warren doctor)"; }
 check "and says what to install" advised
 
 in_machine kill -TERM "$(pids_of warren)"
 stopped() { [ -z "$(pids_of warren)" ]; }
 check "SIGTERM stops the daemon" eventually 20 stopped
-check "no daemon" code 5 warren service list
+check "no daemon" exits_with 5 warren service list

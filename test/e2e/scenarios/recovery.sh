@@ -9,8 +9,8 @@ workers_run() { runs h4 && runs h5; }
 is() { equal "$(w "$1" service list | awk -v name="$2" '$1 == name { print $2 }')" "$3"; }
 ready() { equal "$(w "$1" node list | awk '$3 == "ready"' | wc -l)" "$2"; }
 voters() { equal "$(w "$1" cluster info | grep -c 'Suffrage: Voter')" "$2"; }
-# refuses PATTERN COMMAND...: says so in one line, and exits with an error.
-refuses() {
+# fails_in_one_line PATTERN COMMAND...: says so in one line, and exits with an error.
+fails_in_one_line() {
   local pattern=$1
   shift
   if "$@" 2>"$log/refused"; then cat "$log/refused"; return 1; fi
@@ -61,14 +61,14 @@ touch "$log/enough"
 wait "$load"
 check "nobody else can read it" equal "$(stat -c %a "$log/backup")" 600
 sum=$(sha256sum "$log/backup")
-check "it is not overwritten" refuses 'is there already' w h2 cluster backup "$log/backup"
+check "it is not overwritten" fails_in_one_line 'is there already' w h2 cluster backup "$log/backup"
 check "and is as it was" equal "$(sha256sum "$log/backup")" "$sum"
 echo secret >"$log/password"
 seal() { openssl enc -aes-256-cbc -pbkdf2 -pass "file:$log/password" "$@"; }
 sealed() { w h2 cluster backup - | seal >"$log/backup.enc"; }
 check "another one is encrypted on its way" sealed
 on h2 sh -c 'mkdir /run/small && mount -t tmpfs -o size=64k tmpfs /run/small && cat /dev/zero >/run/small/other' 2>/dev/null || true
-full() { refuses 'No space left' w h2 cluster backup /run/small/backup && equal "$(on h2 ls -A /run/small)" other; }
+full() { fails_in_one_line 'No space left' w h2 cluster backup /run/small/backup && equal "$(on h2 ls -A /run/small)" other; }
 check "a full disk is named, and nothing is left of it" full
 check "a service that the backup does not know" w h1 service create late --image web:demo --replicas 2 --stop-timeout 1s --timeout 120s
 check "a worker that it does not know" starts h7 worker start --manager h1:8080 --token "$worker_token" --node-id w7 --cni-subnet 10.99.0.0/24
@@ -76,23 +76,23 @@ c h7 images import "$MACHINE/web.tar" >/dev/null
 check "which runs something" w h1 service scale late --replicas 4 --timeout 120s
 late=$(runs h7)
 
-check "nothing is restored while they can be reached" refuses 'managers to be removed still answer: m1' w h6 cluster restore "$log/backup" --node-id m6 --manager-only
+check "nothing is restored while they can be reached" fails_in_one_line 'managers to be removed still answer: m1' w h6 cluster restore "$log/backup" --node-id m6 --manager-only
 
 echo "  -- all managers burn"
 for host in h1 h2 h3; do fleet_power_off $host; done
-check "what is no backup is refused" unchanged refuses 'not a Warren cluster backup' w h6 cluster restore /etc/hostname
+check "what is no backup is refused" unchanged fails_in_one_line 'not a Warren cluster backup' w h6 cluster restore /etc/hostname
 head -c 1000 "$log/backup" >"$log/short"
-check "so is a part of one" unchanged refuses 'cut short after 1000 bytes' w h6 cluster restore "$log/short"
+check "so is a part of one" unchanged fails_in_one_line 'cut short after 1000 bytes' w h6 cluster restore "$log/short"
 LC_ALL=C sed 's/load-1/load-7/' "$log/backup" >"$log/changed"
-check "and one that was changed" unchanged refuses 'its checksum does not match' w h6 cluster restore "$log/changed"
-check "nothing is made where a worker runs" refuses 'its daemon runs' w h4 cluster restore "$log/backup"
+check "and one that was changed" unchanged fails_in_one_line 'its checksum does not match' w h6 cluster restore "$log/changed"
+check "nothing is made where a worker runs" fails_in_one_line 'its daemon runs' w h4 cluster restore "$log/backup"
 unsealed() { seal -d <"$log/backup.enc" | w h6 cluster restore - --data-dir /var/lib/warren/elsewhere --node-id m6 --manager-only; }
 check "the encrypted one can be restored" unsealed
 on h6 rm -r /var/lib/warren/elsewhere
-check "joining what is gone does not work" refuses 'h9 cannot be resolved' w h6 manager join --leader h9:8080 --token "$worker_token" --node-id m6
+check "joining what is gone does not work" fails_in_one_line 'h9 cannot be resolved' w h6 manager join --leader h9:8080 --token "$worker_token" --node-id m6
 # A worker that is started again on a busy machine is not to be missed.
 check "the cluster is restored on another machine" w h6 cluster restore "$log/backup" --node-id m6 --manager-only --node-down 60s
-check "once" unchanged refuses 'holds a manager already' w h6 cluster restore "$log/backup" --node-id m6 --manager-only
+check "once" unchanged fails_in_one_line 'holds a manager already' w h6 cluster restore "$log/backup" --node-id m6 --manager-only
 check "and starts" starts h6 start
 check "containers run on" untouched
 has_all() { [ "$(sort "$log/created-before" <(w h6 service list | awk '/^load-/ { print $1 }' | sort) | uniq -d | wc -l)" = "$(wc -l <"$log/created-before")" ]; }
@@ -128,13 +128,13 @@ before=$(workers_run)
 echo "  -- two of three are lost for ever"
 w h1 service create kept --image web:demo --replicas 0 --detach >/dev/null
 for host in h1 h3; do fleet_power_off $host; done
-check "nothing can be changed" refuses 'm1 (' w h6 service create x --image x --replicas 0 --detach
+check "nothing can be changed" fails_in_one_line 'm1 (' w h6 service create x --image x --replicas 0 --detach
 says_who() { equal "$(w h6 cluster info --stale | grep -c 'Status: no contact for')" 2; }
 check "who is missing is said" eventually 10 says_who
-check "no backup shows what nobody agrees on" refuses 'm1 (' w h6 cluster backup "$log/stale"
+check "no backup shows what nobody agrees on" fails_in_one_line 'm1 (' w h6 cluster backup "$log/stale"
 check "but for one who says so" w h6 cluster backup --stale "$log/stale"
-check "a manager that runs is not recovered" refuses 'in use' w h6 cluster recover --yes
-check "nor is a worker" refuses 'a worker of cluster' w h4 cluster recover --yes
+check "a manager that runs is not recovered" fails_in_one_line 'in use' w h6 cluster recover --yes
+check "nor is a worker" fails_in_one_line 'a worker of cluster' w h4 cluster recover --yes
 ends TERM h6
 is_told() { w h6 cluster recover --api-addr h6:8090 | grep -q "Nothing was changed"; }
 check "what recovering would do" unchanged is_told
@@ -142,7 +142,7 @@ fleet_boot h3
 launches h3 start
 listens() { on h3 sh -c 'grep -q ":1F0A .* 0A " /proc/net/tcp /proc/net/tcp6'; }
 check "one of the two comes back" eventually 20 listens
-check "then there is no need to" unchanged refuses 'answer: m3 (' w h6 cluster recover --bind-addr h6:7999 --api-addr h6:8090 --yes
+check "then there is no need to" unchanged fails_in_one_line 'answer: m3 (' w h6 cluster recover --bind-addr h6:7999 --api-addr h6:8090 --yes
 fleet_power_off h3
 check "the survivor is recovered, with a new address" w h6 cluster recover --bind-addr h6:7999 --api-addr h6:8090 --yes
 check "and starts" starts h6 start

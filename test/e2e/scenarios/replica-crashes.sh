@@ -12,7 +12,7 @@ check "half of the first copy arrives" eventually 60 has_sent $((before + 4500))
 check "its receiver is killed" ends KILL h3
 check "and starts again" starts h3 start
 check "the copy finishes" eventually 90 is_current
-check "without starting over" not has_sent $((before + 12000))
+check "without starting over" test "$(sent_kib)" -lt $((before + 12000))
 
 for host in h2 h3; do
   for fault in "ends KILL" cut_power; do

@@ -34,7 +34,7 @@ check "one page changes" run db 'cd /rows && : >busy &&
   busybox dd if=/dev/urandom of=table bs=8k seek=9 count=1 conv=notrunc &&
   busybox md5sum table >/sums/table && busybox rm busy'
 check "and arrives" eventually 60 is_current
-check "without the rest of its file" not has_sent $((before + 500))
+check "without the rest of its file" test "$(sent_kib)" -lt $((before + 500))
 
 # fill HOST: leaves less than the reserve.
 fill() { on "$1" sh -c 'fallocate -l $(($(df -k --output=avail "$0" | tail -1) - 10000))K "$0/filler"' "$volumes"; }
@@ -71,5 +71,4 @@ check "nodes that boot without it go on copying" eventually 90 is_current
 check "the manager starts" starts h1 start
 check "the standby is removed" api volume update rows --no-standby
 check "its copy is in the trash" eventually 60 listed '.name == "rows-standby"' --deleted
-has_no_copies() { not on h2 sh -c 'ls "$0" | grep -E "copy|sent"' "$volumes"; }
-check "and the primary's copies are removed" eventually 60 has_no_copies
+check "and the primary's copies are removed" eventually 60 lacks 'copy\|sent' on h2 ls "$volumes"

@@ -27,13 +27,14 @@ check "and copied" awaits_copy shop_rows
 check "a failover is possible" eventually 90 standby_is shop_rows .autoReady
 primary=$(node_of shop_db)
 standby=$(other "$primary")
-serves() { equal "$(on h1 curl -fsS -m 3 "http://$1:8088/marker")" copied; }
+marker_at() { on h1 curl -fsS -m 3 "http://$1:8088/marker"; }
+serves() { equal "$(marker_at "$1")" copied; }
 
 hold_role_change "$primary"
 api node promote "$primary" --timeout 5m >"$log/promotion" 2>&1 &
 promotion=$!
 check "the leader waits for the primary" is_awaited "$primary" 15
-check "whose lease has run out as usual" not serves "$primary"
+check "whose lease has run out as usual" cannot_connect marker_at "$primary"
 sleep 30
 check "its failover is still automatic" standby_is shop_rows '.policy.failover == "FAILOVER_MODE_AUTO"'
 check "the volume stays there" equal "$(volume shop_rows .nodeId)" "$primary"

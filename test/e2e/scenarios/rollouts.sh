@@ -23,13 +23,6 @@ the_same() {
   equal "$(jq -c --arg r "$1" '[.[] | select(.desiredState == "DESIRED_STATE_RUNNING" and .revision == $r and .status.health.ready) | .slot] | sort' \
     "$log/tasks")" "$(seq $REPLICAS | jq -sc .)"
 }
-# fails PATTERN COMMAND...: with that on standard error, and exit code 1.
-fails() {
-  local pattern=$1 code=0
-  shift
-  "$@" >"$log/fails" 2>&1 || code=$?
-  { equal $code 1 && grep -q -- "$pattern" "$log/fails"; } || { cat "$log/fails"; return 1; }
-}
 
 # What is looked at all the while, until $log/over is there, or this program has ended without it.
 hammer() {
@@ -170,7 +163,7 @@ killed between --update-parallelism 1 --update-delay 3s
 third_fails=(-- sh -c 'case $(hostname) in web-3) echo no third >&2 && exit 3 ;; web-4) sleep 10 ;; esac
   sleep 0.5; exec httpd -f -p 80 -h /www')
 before=$(revision h1)
-check "paused: until then" fails "paused; web.3 failed: exited with 3" w h1 service update web --env-add V=third --update-parallelism 2 \
+check "paused: until then" refuses_matching 1 "paused; web.3 failed: exited with 3" w h1 service update web --env-add V=third --update-parallelism 2 \
   --update-delay 0s --timeout 120s "${third_fails[@]}"
 old=$(ready 3) host=$(leading h1) survivor=$(other_than "$host")
 kills "$host"
@@ -197,13 +190,13 @@ bad() {
   local what=$1 pattern=$2 old before
   shift 2
   old=$(containers) before=$(revision h1)
-  check "$what: it is paused, and says why" fails "paused; web.[12] failed: $pattern" w h2 service update web --update-failure-action pause --timeout 120s "$@"
+  check "$what: it is paused, and says why" refuses_matching 1 "paused; web.[12] failed: $pattern" w h2 service update web --update-failure-action pause --timeout 120s "$@"
   check "$what: the store, too" is_paused h3 "web.[12] failed: $pattern"
   check "$what: the list of its revisions shows it" grep -q "^[0-9]* *update paused" <(w h3 service history web)
   check "$what: the old containers serve" untouched "$old"
   check "$what: it goes back" w h3 service rollback web --timeout 120s
   check "$what: which touched none of them" equal "$(containers)" "$old"
-  check "$what: it undoes itself" fails "was rolled back; web.[12] failed: $pattern.*; it is at revision $before again" w h2 service update web \
+  check "$what: it undoes itself" refuses_matching 1 "was rolled back; web.[12] failed: $pattern.*; it is at revision $before again" w h2 service update web \
     --update-failure-action rollback --timeout 120s "$@"
   check "$what: the store says that it did" undone h3 "web.[12] failed: $pattern"
   check "$what: which touched none of them, either" equal "$(containers)" "$old"

@@ -9,12 +9,6 @@ fleet_up h1 h2 h3 h4 h5
 
 # put KIND VERB NAME VALUE [OPTION...]
 put() { printf %s "$4" | w h2 "$1" "$2" "$3" - "${@:5}"; }
-# fails STATUS PATTERN COMMAND...
-fails() {
-  local status=0
-  "${@:3}" >"$log/refused" 2>&1 || status=$?
-  { equal "$status" "$1" && grep -q -- "$2" "$log/refused"; } || { cat "$log/refused" && return 1; }
-}
 voters() { equal "$(w h1 cluster info -o json | jq '[.servers[] | select(.suffrage == "SUFFRAGE_VOTER")] | length')" "$1"; }
 # pid_of HOST SERVICE: its running container's first process. This and `holds` need no manager.
 pid_of() {
@@ -48,10 +42,10 @@ echo "  -- a container reads them"
 check "a secret is created" put secret create db clear-one
 check "a config is created" put config create site $'#!/bin/sh\necho clear-script'
 check "a secret for memory only" put secret create key clear-key --no-offline
-check "a name is taken once" fails 4 "exists already" put secret create db other
-check "an empty secret is refused" fails 2 "is empty" put secret create empty ""
-check "an endless one is refused" fails 2 "500KiB" w h1 secret create big /dev/zero
-check "a service needs its secret to exist" fails 3 'secret "none" does not exist' service web --secret none
+check "a name is taken once" refuses 4 "exists already" put secret create db other
+check "an empty secret is refused" refuses 2 "is empty" put secret create empty ""
+check "an endless one is refused" refuses 2 "500KiB" w h1 secret create big /dev/zero
+check "a service needs its secret to exist" refuses 3 'secret "none" does not exist' service web --secret none
 check "a service uses a secret and a config" service web --constraint node.id==w4 --read-only --user www \
   --secret db,uid=33,gid=33,mode=0400 --config site,target=/etc/site.sh,mode=0555
 check "another uses the one for memory only" service vault --constraint node.id==w4 --secret key
@@ -63,7 +57,7 @@ check "the host keeps no mount of them" equal "$(on h4 grep -c /run/warren/secre
 check "only the node that needs them has them" eval 'journaled h4 3 && journaled h5 0'
 check "a config can be read back" equal "$(w h3 config inspect site --content | tail -1)" "echo clear-script"
 check "the list names its users" equal "$(w h3 secret list -o json | jq -c 'map([.name, .services])')" '[["db",["web"]],["key",["vault"]]]'
-check "one in use is not deleted" fails 1 "in use by service web" w h1 secret delete db
+check "one in use is not deleted" refuses 1 "in use by service web" w h1 secret delete db
 
 echo "  -- rotation"
 check "an update rolls the service" put secret update db clear-two --timeout 90s
@@ -103,9 +97,9 @@ private=127.0.0.1:5000/private:1
 push() { c h5 images push --plain-http --user deploy:clear-password "$private" docker.io/library/web:demo; }
 check "an image is in a private registry" eventually 20 push
 login() { echo "$1" | w h3 registry login 127.0.0.1:5000 --username deploy --password-stdin; }
-check "a pull without a login says what to do" fails 7 "warren registry login" w h1 image pull "$private" --node w5
+check "a pull without a login says what to do" refuses 7 "warren registry login" w h1 image pull "$private" --node w5
 check "a wrong password is stored" login wrong
-check "and is refused by the registry" fails 7 401 w h1 image pull "$private" --node w5
+check "and is refused by the registry" refuses 7 401 w h1 image pull "$private" --node w5
 check "another login replaces it" login clear-password
 check "it is listed" equal "$(w h1 registry list -o json | jq -r '.[] | .name + " " + .username')" "127.0.0.1:5000 deploy"
 check "a task pulls with it" service private --image "$private" --constraint node.id==w5
@@ -120,15 +114,15 @@ for command in events "secret list" "secret inspect db" "service inspect web" "t
   # shellcheck disable=SC2086 # words
   w h1 $command -o json >>"$log/answers"
 done
-nowhere() { ! grep -rlaE -D skip 'clear-(one|two|key|script|password)' "$FLEET"/*/disk "$log"/{*.log,answers,backup}; }
-check "no data directory, log, event or backup has a value" nowhere
+check "no data directory, log, event or backup has a value" \
+  finds_nothing grep -rlaE -D skip 'clear-(one|two|key|script|password)' "$FLEET"/*/disk "$log"/{*.log,answers,backup}
 
 echo "  -- as a variable, and in a file"
 printf 'name: env\nimage: web:demo\nstop-timeout: 1s\nconstraint: node.id==w5\nsecret-env: {PASSWORD: db}\n' >"$log/env.yaml"
 check "a file sets a variable from a secret" w h1 apply -f "$log/env.yaml" --timeout 90s
 check "the container has it" equal "$(inside env 'echo $PASSWORD')" clear-two
 check "the same file changes nothing" equal "$(w h1 apply -f "$log/env.yaml")" "✓ Service unchanged: env"
-check "a --no-offline secret is no variable" fails 1 "--no-offline" w h1 service update env --secret-env-add KEY=key
+check "a --no-offline secret is no variable" refuses 1 "--no-offline" w h1 service update env --secret-env-add KEY=key
 check "an update takes the secret away" w h1 service update env --secret-env-rm PASSWORD --update-monitor 1s --timeout 90s
 check "and the node forgets it" eventually 10 journaled h5 0
 

@@ -41,7 +41,7 @@ if [ "$leader" = h1 ]; then API=h2; fi
 check "without the leader a third version deploys" deploy 3
 touch "$log/stop"
 wait $customer
-check "no order failed" not grep -B 1 failed "$log/orders"
+check "no order failed" finds_nothing grep -B 1 failed "$log/orders"
 check "and none is lost" has_every_order 3
 echo "        $(wc -l <"$log/orders") orders"
 check "the stack is deleted" says "volume shop_data on node" api stack rm shop

@@ -12,7 +12,9 @@ check "a cluster begins" starts h1 cluster init --node-id h1
 token=$(api cluster join-token worker -o json | jq -r .token)
 # pause HOST SECONDS
 pause() { signals STOP "$1" && sleep "$2" && signals CONT "$1"; }
-one_session() { equal "$(grep -c 'session\.manager ' "$log/h2.log")" 1 && not grep session.lost "$log/h2.log"; }
+one_session() {
+  equal "$(grep -c 'session\.manager ' "$log/h2.log")" 1 && finds_nothing grep session.lost "$log/h2.log"
+}
 shape() {
   ip netns exec "$FABRIC" tc qdisc replace dev h2 root tbf rate "$1" burst 16k latency 100ms
   ip netns exec "$FABRIC" tc qdisc replace dev h1 root tbf rate "$1" burst 16k latency 100ms

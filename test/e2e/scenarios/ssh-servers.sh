@@ -58,13 +58,13 @@ said() { tr -d '\r' <"$log/create" | grep "$@"; }
 check "it waits for another apt" eventually 120 said 'first: waiting for another apt'
 check "and meanwhile reports a failed update on the other" eventually 300 said "'apt-get update' failed on me@second"
 on h1 touch /run/apt-done
-check "the command fails" not wait $creation
+check "the command fails" exits_with 1 wait $creation
 check "after the first has been prepared" said 'Machine checked: h1'
 on h2 sh -c 'rm /etc/apt/sources.list; cat >>/var/lib/dpkg/status' < <(echo && dpkg-query -s conntrack)
 typed "$password" "${create[@]}" >"$log/create" 2>&1
 check "the same command goes on" said 'Cluster created'
 check "with one question" equal "$(said -c 'Password for')" 1
-check "the password is not shown" not said secret
+check "the password is not shown" finds_nothing said secret
 check "a later command asks too" says h2 typed "$password" node list
 check "the note says how to avoid that" said 'sudo usermod -aG warren'
 on h1 usermod -aG warren me
@@ -81,7 +81,6 @@ check "and demoted" laptop node demote h2
 echo "  -- a worker from elsewhere"
 on h1 ufw allow from 10.250.0.13 >/dev/null
 check "it joins at the manager's public address" says 'uses 10.250.0.11:8080' laptop node add me@home --yes
-is_ready() { equal "$(laptop node inspect "$1" -o json | jq -r .state)" NODE_STATE_READY; }
 for host in h1 h2 h3; do on $host systemctl restart warren.service; done
 # Only a node with a session can list its images.
 for node in h2 h3; do check "$node finds the manager after a restart" eventually 60 laptop image list --node $node; done
@@ -97,12 +96,13 @@ check "the worker has a session" eventually 60 laptop image list --node h3
 check "the first takes over again" eval 'laptop node promote h1 && laptop node demote h2'
 check "and the worker follows" laptop node add me@home --manager-addr 10.250.0.11 --yes
 check "a node is removed" laptop node remove h2 --force
-check "and so are its rules" not on h1 sh -c 'ufw status | grep 192.168.1.12'
+check "and so are its rules" lacks 192.168.1.12 on h1 ufw status
 
 echo "  -- an upgrade while it is off"
 on h3 systemctl stop warren.service
 on h3 iptables -A INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset
-check "it counts as down" eventually 60 not is_ready h3
+is_down() { equal "$(laptop node inspect "$1" -o json | jq -r .state)" NODE_STATE_DOWN; }
+check "it counts as down" eventually 60 is_down h3
 upgrade() { laptop cluster upgrade --reinstall --yes; }
 before=$(on h1 cat /run/systemd/pid)
 check "the upgrade names it, and fails" refuses 5 'were not upgraded: h3' upgrade

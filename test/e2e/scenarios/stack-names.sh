@@ -55,7 +55,7 @@ services:
   broken: {<<: *h2, command: /nothing}
 END
 check "the first is reached by its name" eventually 30 reaches h1 shop_left sick
-for host in h1 h2; do check "but not by its port on $host" not on h3 curl -fsS -m 2 http://$host:8088/; done
+for host in h1 h2; do check "but not by its port on $host" cannot_connect on h3 curl -fsS -m 2 http://$host:8088/; done
 check "the second refuses connections" eventually 10 refuses 7 connect reaches h1 shop_left broken 1
 api service delete shop_broken shop_db >/dev/null
 
@@ -84,7 +84,7 @@ check "the name resolves to it" resolves h1 site_client 172.28.0.2 server
 check "the second network has its own" resolves h1 site_plain 172.29.0.2 server
 check "which is reached, too" reaches h1 site_plain 172.29.0.2:81
 check "so is the published port" on h3 curl -fsS -m 3 http://h1:8089/
-check "another stack does not reach it" not reaches h1 shop_left 172.28.0.2 1
+check "another stack does not reach it" cannot_connect reaches h1 shop_left 172.28.0.2 1
 on h3 busybox httpd -p 8000 -h /usr/share/doc
 check "the task has a way out" inside h2 site_server curl -sS -m 3 -o /dev/null http://10.250.0.13:8000/
 check "it cannot be scaled" refuses 2 '2 replicas cannot share it' api service scale site_server --replicas 2

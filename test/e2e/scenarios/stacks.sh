@@ -113,7 +113,7 @@ api context export "$MACHINE/admin" >/dev/null
 on h3 env "XDG_CONFIG_HOME=$MACHINE/config" "$WARREN" context import admin "$MACHINE/admin" >/dev/null
 check "it deploys from a worker" on h3 env "XDG_CONFIG_HOME=$MACHINE/config" "$WARREN" stack deploy -c "$MACHINE/other.yaml" other --context admin
 check "with a db of its own" prints other_web 'wget -qO- db/cgi-bin/whoami; echo here >/local/file' other
-check "and cannot see the first" not run other_web 'wget -qO- blog_db'
+check "and cannot see the first" refuses 1 'bad address' run other_web 'wget -qO- blog_db'
 check "there a relative path is that machine's" equal "$(cat "$MACHINE/local/file") $(node_of other_web)" "here h3"
 check "and stays so when it is deployed from elsewhere" says 'Service unchanged: other_web' api stack deploy -c "$MACHINE/other.yaml" other
 check "both are listed" equal "$(names stack ls)" "blog other"

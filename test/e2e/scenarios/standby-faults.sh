@@ -63,7 +63,7 @@ for round in $(seq "${FAILOVER_ROUNDS:-2}"); do
   "fleet_$fault" "$old"
   check "after the $fault of $old it answers on $API" eventually 180 answers
   took=$(($(now_ms) - began))
-  [ $fault = power_off ] || check "and no longer on $old" not accepts "$old" "$address"
+  [ $fault = power_off ] || check "and no longer on $old" cannot_open_tcp accepts "$old" "$address"
   check "with equal sums" has_equal_sums
   check "and every commit up to the reported time" has_what_was_reported
   [ "$failed" = 0 ] || break

@@ -24,10 +24,12 @@ check "a destination is added" api backup add local "$FLEET/backups" --password-
 check "and gets a backup" api backup run
 run shop_db 'echo mistake >/d/marker'
 api volume update shop_rows --every 2h >/dev/null 2>&1
-standby_has() { on h3 sh -c "grep -x $1 /var/lib/warren/volumes/*.replica/incoming/*/data/marker"; }
-check "the standby gets a mistake" eventually 60 standby_has mistake
+standby_markers() {
+  on h3 find /var/lib/warren/volumes -maxdepth 5 -path '*.replica/incoming/*/data/marker' -exec cat {} +
+}
+check "the standby gets a mistake" eventually 60 says mistake standby_markers
 check "the path is restored" api backup restore ./data --alone --yes
-check "which renews the standby" eventually 60 not standby_has mistake
+check "which renews the standby" eventually 60 lacks mistake standby_markers
 check "the service runs again" eventually 60 holds h2 copied
 write lost
 api cluster backup "$FLEET/before" >/dev/null 2>&1

@@ -35,5 +35,5 @@ has_old_data() { api volume export shop_pgdata-superseded-1 - | tar -t | grep PG
 check "its data can be exported" eventually 60 has_old_data
 check "and it runs nothing" still_run "$old" ""
 check "deleting that data" api volume delete shop_pgdata-superseded-1
-check "ends the condition" not has_condition failed-over .
+check "ends the condition" has_no_condition failed-over .
 fleet_down

@@ -24,18 +24,18 @@ for host in h2 h3; do
   on $host mount -t overlay -o "lowerdir=$FLEET/$host-usr:/usr" usr /usr
 done
 has_row() { equal "$(on h3 cat "$(whole_tree)/$rows/data/row")" "$1"; }
-# refuses HOST COMMAND OLD NEW
-refuses() {
+# is_caught HOST COMMAND OLD NEW
+is_caught() {
   with_rsync "$1" "$2" && run db "echo $4 >/rows/row" &&
     eventually 60 reason_has 'differs from the data in .rows/row' &&
     has_row "$3" && with_rsync "$1" 'exec "$0.real" "$@"' && eventually 60 has_row "$4"
 }
-check "a file that rsync skips is caught" refuses h2 'exec "$0.real" --exclude=row "$@"' one two
+check "a file that rsync skips is caught" is_caught h2 'exec "$0.real" --exclude=row "$@"' one two
 flip='"$0.real" "$@" && { [ ! -f /volume/data/row ] || printf X | dd of=/volume/data/row conv=notrunc 2>/dev/null; }'
-check "and a byte that it changes" refuses h3 "$flip" two six
+check "and a byte that it changes" is_caught h3 "$flip" two six
 check "a difference stays a condition" has_condition standby-differed rows
 check "until a verification passes" api volume verify rows
-check "which clears it" not has_condition standby-differed rows
+check "which clears it" has_no_condition standby-differed rows
 
 # rot HOST FILE: changes a byte of the file on its disk, but not in the page cache.
 rot() {
@@ -55,7 +55,7 @@ api volume update rows --every 1h >/dev/null
 for stage in "h2 $volumes/$rows.copy" "h3 $replica/incoming/$rows" "h3 $replica/spare/$rows"; do
   api volume verify rows >/dev/null
   check "a byte rots in ${stage##*volumes/}" rot "${stage% *}" "${stage#* }/data/table"
-  check "verify fails" not tell api volume verify rows
+  check "verify fails" tell refuses 1 'differed in' api volume verify rows
   check "and names the file" told 'differed: rows/table'
   check "the repair is proven" api volume verify rows
 done
@@ -63,10 +63,10 @@ done
 table=$volumes/$rows/data/table
 good=$(run db 'busybox md5sum </rows/table')
 check "a byte rots in the volume itself" rot h2 "$table"
-check "verify fails" not tell api volume verify rows
+check "verify fails" tell refuses 1 'differed in' api volume verify rows
 check "and names that disk" told "rows/table .on the volume's own disk"
 on h2 dd if="$table" iflag=nocache count=0 status=none
-check "once the service reads it too" not api volume verify rows
+check "once the service reads it too" refuses 1 'differed in' api volume verify rows
 check "the earlier version is in the trash" equal \
   "$(on h2 sh -c 'md5sum <"$(dirname "$(grep -lx rows-differed "$0"/*.trash/name)")/data/table"' "$volumes")" "$good"
 check "and the copies go on" api volume verify rows

@@ -21,7 +21,7 @@ check "it is copied" eventually 60 has_standby rows h2
 check "status asks for that backup" has_condition standby-needs-backup rows
 check "a destination" api backup add nas "$FLEET/backups" --password-file "$FLEET/password" --schedule '0 0 29 2 *'
 check "a backup" api backup run
-check "ends the condition" eventually 10 not has_condition standby-needs-backup rows
+check "ends the condition" eventually 10 has_no_condition standby-needs-backup rows
 check "a row is written after the backup" mark db /rows newer
 check "and copied" awaits_copy rows
 
@@ -29,7 +29,7 @@ running=$(runs h2)
 fleet_power_off h1
 API=h2
 restore=(cluster restore --from "$FLEET/backups" --password-file "$FLEET/password")
-check "a restore is refused while the worker runs" not tell api "${restore[@]}"
+check "a restore is refused while the worker runs" tell refuses 1 'cannot become the manager' api "${restore[@]}"
 check "with the reason" told 'its daemon runs'
 check "the worker stops" ends TERM h2
 check "and becomes the manager" tell api "${restore[@]}"

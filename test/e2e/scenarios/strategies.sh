@@ -20,29 +20,17 @@ pids() {
 }
 standing_by() { equal "$(warren service ps web | grep -c 'running (staged)')" "$1"; }
 phase() { equal "$(warren service inspect web -o json | jq -r '.rollout.state')" "ROLLOUT_STATE_$1"; }
-prints() {
-  local pattern=$1
-  shift
-  { "$@" >"$MACHINE/prints" 2>&1 && grep -q -- "$pattern" "$MACHINE/prints"; } || { cat "$MACHINE/prints"; return 1; }
-}
-# refused CODE PATTERN COMMAND...
-refused() {
-  local code=0 expected=$1 pattern=$2
-  shift 2
-  "$@" >"$MACHINE/refused" 2>&1 || code=$?
-  { equal "$code" "$expected" && grep -q -- "$pattern" "$MACHINE/refused"; } || { cat "$MACHINE/refused"; return 1; }
-}
 update() { warren service update web --timeout 60s "$@"; }
 is_dead() { [ -z "$(pids_of warren)" ]; }
 restart() { kill_processes warren; eventually 10 is_dead; start_warren; }
 
 echo "  -- bad input"
 create=(warren service create bad --image web:demo --detach)
-check "a share that is none" refused 2 "not a share" "${create[@]}" --strategy canary --canary-weight 0
-check "shares that fall" refused 2 "larger than the one before" "${create[@]}" --strategy canary --canary-weight 50,10
-check "a share without a canary" refused 2 "strategy is rolling" "${create[@]}" --canary-weight 10
-check "blue-green with the host's network" refused 2 "with the host's network" "${create[@]}" --strategy blue-green --network host --publish 8090:80
-check "nothing was made" refused 3 "bad" warren service inspect bad
+check "a share that is none" refuses 2 "not a share" "${create[@]}" --strategy canary --canary-weight 0
+check "shares that fall" refuses 2 "larger than the one before" "${create[@]}" --strategy canary --canary-weight 50,10
+check "a share without a canary" refuses 2 "strategy is rolling" "${create[@]}" --canary-weight 10
+check "blue-green with the host's network" refuses 2 "with the host's network" "${create[@]}" --strategy blue-green --network host --publish 8090:80
+check "nothing was made" refuses 3 "bad" warren service inspect bad
 
 echo "  -- blue-green"
 check "two replicas" warren service create web --image web:demo --replicas 2 --publish 8088:80 --readiness http://:80/ready --readiness-interval 200ms --readiness-start-period 30s \
@@ -52,10 +40,10 @@ first=$(pids)
 rm -f "$MACHINE/over"
 hammer &
 hammering=$!
-check "there is nothing to promote" refused 1 "waits to be promoted" warren service promote web
-check "the plan says what would happen" prints "2 tasks would start beside the old ones" update --env-add V=2 --strategy blue-green --plan
-check "an update is staged" prints "✓ Update staged: web" update --env-add V=2 --strategy blue-green --blue-green-keep 1h
-check "and says what to do" grep -q "Next: 'warren service promote web', or undo with 'warren service rollback web'" "$MACHINE/prints"
+check "there is nothing to promote" refuses 1 "waits to be promoted" warren service promote web
+check "the plan says what would happen" says "2 tasks would start beside the old ones" update --env-add V=2 --strategy blue-green --plan
+check "an update is staged" says "✓ Update staged: web" update --env-add V=2 --strategy blue-green --blue-green-keep 1h
+check "and says what to do" grep -q "Next: 'warren service promote web', or undo with 'warren service rollback web'" <<<"$last_output"
 check "the new tasks stand by" standing_by 2
 check "the list counts those that serve" has_replicas web 2/2
 check "the old ones answer" answers_are 1
@@ -63,7 +51,7 @@ check "the daemon is killed, and is back" restart
 check "the new tasks still stand by" standing_by 2
 check "the old ones still answer" answers_are 1
 both=$(pids)
-check "it is promoted" prints "✓ Rollout promoted: web" warren service promote web --timeout 60s
+check "it is promoted" says "✓ Rollout promoted: web" warren service promote web --timeout 60s
 check "the new ones answer" eventually 5 answers_are 2
 check "the old ones are kept" equal "$(pids)" "$both"
 check "aside" standing_by 2
@@ -72,7 +60,7 @@ check "the new ones still answer" answers_are 2
 check "and back, at once" warren service rollback web --timeout 10s
 check "the old ones answer" eventually 5 answers_are 1
 check "they are those that were there first" eventually 10 equal "$(pids)" "$first"
-check "once more, and not kept" prints "✓ Update staged: web" update --env-add V=3 --strategy blue-green --blue-green-keep 0s
+check "once more, and not kept" says "✓ Update staged: web" update --env-add V=3 --strategy blue-green --blue-green-keep 0s
 check "it is promoted" warren service promote web --timeout 60s
 check "it is over" eventually 10 phase COMPLETED
 check "the new ones answer" answers_are 3
@@ -83,15 +71,15 @@ check "no request failed" all_answered
 
 echo "  -- a bad version"
 third=$(pids)
-check "one that ends at its start goes" refused 1 "was rolled back; web.[12] failed: exited with 3" update --update-failure-action rollback -- \
+check "one that ends at its start goes" refuses_matching 1 "was rolled back; web.[12] failed: exited with 3" update --update-failure-action rollback -- \
   sh -c 'echo cannot read the configuration >&2; exit 3'
-check "and its last words are shown" grep -q "web.[12] | cannot read the configuration" "$MACHINE/refused"
+check "and its last words are shown" grep -q "web.[12] | cannot read the configuration" <<<"$last_output"
 check "and kept" equal "$(warren service inspect web -o json | jq -r '.rollout.lastLines[-1]')" "cannot read the configuration"
 check "the others served" answers_are 3
 check "and are the same" equal "$(pids)" "$third"
-check "one that is never ready" refused 1 "is paused; web.[12] failed: not ready in time" update --update-failure-action pause --readiness-start-period 0s -- \
+check "one that is never ready" refuses_matching 1 "is paused; web.[12] failed: not ready in time" update --update-failure-action pause --readiness-start-period 0s -- \
   sh -c 'echo waiting for the database; exec httpd -f -p 80 -h /www'
-check "its last words are shown, too" grep -q "web.[12] | waiting for the database" "$MACHINE/refused"
+check "its last words are shown, too" grep -q "web.[12] | waiting for the database" <<<"$last_output"
 check "the others served" answers_are 3
 check "back" warren service rollback web --timeout 60s
 check "they are the same" eventually 10 equal "$(pids)" "$third"
@@ -101,14 +89,14 @@ check "four replicas" warren service scale web --replicas 4 --timeout 60s
 rm -f "$MACHINE/over"
 hammer &
 hammering=$!
-check "a quarter of it" prints "1 of 4 tasks run revision" update --env-add V=4 --strategy canary --canary-weight 25,50
+check "a quarter of it" says "1 of 4 tasks run revision" update --env-add V=4 --strategy canary --canary-weight 25,50
 check "both versions answer" eventually 5 answers_are "3 4"
-check "a second step" prints "2 of 4 tasks run revision" warren service promote web --timeout 60s
+check "a second step" says "2 of 4 tasks run revision" warren service promote web --timeout 60s
 check "the daemon is killed, and is back" restart
 check "it waits as before" phase STAGED
-check "the last step" prints "✓ Rollout completed: web" warren service promote web --timeout 60s
+check "the last step" says "✓ Rollout completed: web" warren service promote web --timeout 60s
 check "the new version answers" answers_are 4
-check "a canary that goes back" prints "✓ Update staged: web" update --env-add V=5 --canary-weight 50
+check "a canary that goes back" says "✓ Update staged: web" update --env-add V=5 --canary-weight 50
 check "is taken back" warren service rollback web --timeout 60s
 check "and does not answer" answers_are 4
 touch "$MACHINE/over"

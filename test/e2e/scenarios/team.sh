@@ -45,7 +45,6 @@ issue() {
     as default context import "$2" "$file"
 }
 audit() { api audit -o json "${@:2}" | jq -r "$1"; }
-lacks() { local text && text=$("${@:2}" 2>&1) && ! grep -e "$1" <<<"$text"; }
 
 check "root issues an administrator's context" issue root alice
 check "a deployer needs a stack that exists" refuses 3 'deploy it first' issue alice ci --role deployer --stack shop

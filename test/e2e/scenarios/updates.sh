@@ -23,14 +23,6 @@ values() {
 phase() { w "$1" service inspect web -o json | jq -r '.rollout | "\(.kind) \(.state)" | ascii_downcase | gsub("rollout_(kind|state)_"; "")'; }
 is_phase() { equal "$(phase "$1")" "$2"; }
 revision() { w "$1" service inspect web -o json | jq -r .revision; }
-# fails PATTERN COMMAND...: with that on standard error, and the exit code EXIT (1).
-fails() {
-  local pattern=$1 code=0
-  shift
-  "$@" >"$log/fails" 2>&1 || code=$?
-  [ $code = "${EXIT:-1}" ] || { echo "exit code $code"; cat "$log/fails"; return 1; }
-  grep -q -- "$pattern" "$log/fails" || { cat "$log/fails"; return 1; }
-}
 
 check "a manager starts" starts h1 cluster init --node-id m1 --manager-only --node-down 4s --metrics-addr off
 token=$(w h1 cluster join-token manager -q)
@@ -45,7 +37,7 @@ for number in 4 5; do
 done
 check "a service" w h1 service create web --image web:demo --replicas 4 --stop-timeout 1s --env V=1 --update-monitor 1s --rollback-monitor 1s \
   --timeout 120s
-check "there is nothing to roll back" fails "never had another revision" w h1 service rollback web
+check "there is nothing to roll back" refuses 1 "never had another revision" w h1 service rollback web
 first=$(containers)
 
 echo "  -- good updates"
@@ -76,22 +68,22 @@ check "who watched it saw the third come" equal "$(xargs <"$log/watched")" "2 1 
 echo "  -- bad updates"
 third=$(containers)
 broken() { w h1 service update web --update-order start-first --update-parallelism 1 "$@" --timeout 120s -- sh -c 'echo this is broken >&2; exit 3'; }
-check "an update that crashes is paused, and says why" fails "paused; web.1 failed: exited with .*3" broken
-check "with the container's last words" grep -q "this is broken" "$log/fails"
+check "an update that crashes is paused, and says why" refuses_matching 1 "paused; web.1 failed: exited with .*3" broken
+check "with the container's last words" grep -q "this is broken" <<<"$last_output"
 undisturbed() { equal "$(comm -23 <(echo "$third") <(containers))" ""; }
 check "the old containers serve" undisturbed
 check "the store says that it is paused" is_phase h3 "update paused"
 check "it is rolled back by hand" w h3 service rollback web --timeout 120s
 check "which touched none of the old containers" equal "$(containers)" "$third"
-check "an update that crashes undoes itself if asked to" fails "was rolled back; web.1 failed" broken --update-failure-action rollback
+check "an update that crashes undoes itself if asked to" refuses 1 "was rolled back; web.1 failed" broken --update-failure-action rollback
 check "and touched none of the old containers" equal "$(containers)" "$third"
-check "an image that is not there" fails "paused; web.1 failed" w h1 service update web --image 127.0.0.1:1/none:1 --update-failure-action pause --timeout 120s
+check "an image that is not there" refuses 1 "paused; web.1 failed" w h1 service update web --image 127.0.0.1:1/none:1 --update-failure-action pause --timeout 120s
 check "the old containers serve on" undisturbed
 check "a newer update wins over the one that is paused" w h2 service update web --image web:demo --env-add V=4 --timeout 120s
 check "all have come to the newer one" equal "$(values)" "V=4*4"
 check "back to a revision by its number" w h2 service rollback web --to 1 --timeout 120s
 check "all have come back to it" equal "$(values)" "V=1*4"
-EXIT=3 check "no revision of that number" fails "no revision 99" w h2 service rollback web --to 99
+check "no revision of that number" refuses 3 "no revision 99" w h2 service rollback web --to 99
 
 echo "  -- the leader is killed in the middle"
 over() { equal "$(phase "$1")" "update completed"; }
@@ -113,7 +105,7 @@ before=$(revision h1)
 check "it is resumed, and waited for" w h3 service resume web --timeout 120s
 check "all have come to it" equal "$(values)" "V=p*4"
 check "as the same revision" equal "$(revision h1)" "$before"
-EXIT=6 check "who waits for less long than it takes is told" fails "did not converge within 1s; .*; rollout continues" w h2 service update web \
+check "who waits for less long than it takes is told" refuses_matching 6 "did not converge within 1s; .*; rollout continues" w h2 service update web \
   --env-add V=s --timeout 1s
 check "an update while a worker is drained" w h1 service update web --env-add V=d --detach
 check "the worker drains" w h1 node drain w5 --timeout 120s

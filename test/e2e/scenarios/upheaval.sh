@@ -51,7 +51,7 @@ for round in $(seq "${PROMOTION_ROUNDS:-1}"); do
   check "and is a worker ($round)" eventually 30 role n3 "worker ready"
   check "of which no vote is left ($round)" eventually 20 members 2
 done
-check "it has no log" eventually 20 on h3 sh -c '! ls -d /var/lib/warren/raft 2>/dev/null'
+check "it has no log" eventually 20 on h3 test ! -e /var/lib/warren/raft
 check "its containers did not notice" eventually 20 still_run h3 "$before3"
 
 echo "  -- leaving"
@@ -72,11 +72,8 @@ check "a third manager" w h1 node promote n3
 fleet_power_off h3
 seen() { w h1 cluster info | grep -q 'Status:'; }
 check "which is lost" eventually 20 seen
-refused() {
-  if w h1 node demote n2 >"$log/refused" 2>&1; then cat "$log/refused" && return 1; fi
-  grep -q "nothing could be changed until more of n3 are back; start n3 again, or remove it first" "$log/refused" || { cat "$log/refused"; return 1; }
-}
-check "the second has to stay" refused
+check "the second has to stay" \
+  refuses 1 "nothing could be changed until more of n3 are back; start n3 again, or remove it first" w h1 node demote n2
 forced() { w h1 node demote n2 --force --detach 2>&1 | grep "it was forced: .* until more of n3 are back"; }
 check "by force it goes, and what that means is said" forced
 no_quorum() {

@@ -26,7 +26,7 @@ home=$(node_of app) away=$(other "$home")
 run app 'echo mine >/www/index.html'
 check "a service that shares it runs there" create reader --mount site:/site:ro
 check "and reads it" prints reader 'cat /site/index.html' mine
-check "but cannot write" not run reader 'echo >/site/x'
+check "but cannot write" refuses 1 Read-only run reader 'echo >/site/x'
 check "the list has node, users and size" grep -E "^site +$home +app,reader +[0-9.]+ ?KiB" <(api volume list)
 check "an update stops first" says stop-first api service update app --force --plan
 check "a volume on the other node" api volume create far --node "$away"
@@ -48,7 +48,8 @@ describe() { on "$1" python3 -c 'import os, sys; s = os.stat(p := sys.argv[1]); 
 check "with owners, holes and attributes" equal "$(describe "$away" "$(data copy)")" "33 0 b'kept'"
 check "data is not overwritten" refuses 4 'has data already' api volume import copy "$MACHINE/site.tar"
 head -c 3000 "$MACHINE/site.tar" >"$MACHINE/cut.tar"
-check "an archive that is cut off is refused" not api volume import site "$MACHINE/cut.tar" --replace
+check "an archive that is cut off is refused" \
+  refuses 2 'nothing was imported' api volume import site "$MACHINE/cut.tar" --replace
 check "and the volume is as it was" eventually 20 prints app 'cat /www/link' mine
 check "a move takes along what is used with it" says "moved to $away: scratch" api volume move site --to "$away"
 check "and their users" runs_on reader "$away"
@@ -106,7 +107,8 @@ check "are mounted" prints mounts 'busybox stat -fc %T /memory' tmpfs
 check "and filled" on h2 test -e /var/lib/warren/bound/index.html
 create remote --mount share:/share --detach >/dev/null
 check "a mount that fails says so" eventually 60 says 'volume share' api service ps remote
-check "no password is shown" not grep s3cret <(api volume list -o json; api task list -o json; api volume inspect share; cat "$log"/*.log)
+shown() { api volume list -o json && api task list -o json && api volume inspect share && cat "$log"/*.log; }
+check "no password is shown" lacks s3cret shown
 
 echo "  -- removal"
 ends KILL "$lost"

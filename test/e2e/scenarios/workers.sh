@@ -28,11 +28,10 @@ check "a token of another cluster is refused before anything is said" refused h2
 check "a manager that is not there is named" refused h2 "h9:8080" worker start --manager h9:8080 --token "$token" --node-id w2
 check "nothing to resume" refused h2 "holds no worker" worker start
 check "a worker joins" works h2 worker start --manager h1:8080 --token "$token" --node-id w2 --label zone=a
-hidden() { ! on h2 ps -eo args= | grep "$token"; }
-check "which nobody reads among its arguments" hidden
+check "which nobody reads among its arguments" lacks "$token" on h2 ps -eo args=
 check "another joins" works h3 worker start --manager h9:8080,h1:8080 --token "$token" --node-id w3 --label zone=b
 check "the manager knows both" eventually 10 equal "$(w h1 node list | awk '$2 == "worker" && $3 == "ready"' | wc -l)" 2
-check "the token is nowhere in a log" sh -c "! grep -q $token $log/*.log"
+check "the token is nowhere in a log" finds_nothing grep -q "$token" "$log"/*.log
 ends TERM h3
 check "its directory is no manager's" refused h3 "belongs to node w3" cluster init
 check "nor another node's" refused h3 "belongs to node w3, not w9" worker start --node-id w9
@@ -154,7 +153,7 @@ serves() { availability ACTIVE && equal "$(w h1 service list | awk '$1 == "pinne
 check "and the node serves" eventually 20 serves
 check "with the container that ran all the while" equal "$(runs h3)" "$kept"
 { eventually 30 availability DRAIN; w h1 node activate w3; } >/dev/null 2>&1 &
-ended() { ! w h1 node drain w3 --timeout 60s 2>"$log/ended" && grep -q 'it was activated' "$log/ended"; }
+ended() { exits_with 1 w h1 node drain w3 --timeout 60s 2>"$log/ended" && grep -q 'it was activated' "$log/ended"; }
 check "a drain that somebody else ends is not waited for" ended
 wait $!
 # Ctrl-C again and again, so that one arrives while the drain is undone.

@@ -2,8 +2,8 @@
 # functions.sh FUNCTION ARGUMENT...: the part of the VM test that runs in the VM. A function fails with a message.
 set -euo pipefail
 state=/var/lib/vm-test
-
-equal() { [ "$1" = "$2" ] || { echo "expected '$2', got '$1'" && return 1; }; }
+# shellcheck source=test/e2e/assertions.sh
+source "$(dirname "$0")/assertions.sh"
 
 # eventually COMMAND...: repeats the command until it succeeds. The deadline only ends a test that would hang.
 eventually() {
@@ -25,27 +25,20 @@ has_no_ipv6() { equal "$(ip -6 -o address)" ''; }
 
 # shellcheck disable=SC2120 # the steps pass its arguments
 install_package() { apt-get install -y --no-install-recommends "$@" /srv/warren_*.deb && getent group warren; }
-remove_and_install() { apt-get remove -y warren && ! systemctl is-active warren && install_package; }
-
-# fails_with WORDS COMMAND...
-fails_with() {
-  local output
-  if output=$("${@:2}" 2>&1); then echo "it succeeded: $output" && return 1; fi
-  echo "$output" | tee /dev/stderr | grep -qF -- "$1"
-}
+remove_and_install() { apt-get remove -y warren && exits_with '3|4' systemctl is-active warren && install_package; }
 
 failed_init_leaves_nothing() {
   local failure=/run/systemd/system/warren.service.d/failure.conf
-  fails_with 'cannot serve metrics' warren cluster init --detach --metrics-addr 192.0.2.1:9090
+  refuses 1 'cannot serve metrics' warren cluster init --detach --metrics-addr 192.0.2.1:9090
   # This one fails only under systemd, when the node has been made.
   mkdir -p "${failure%/*}"
   printf '[Service]\nExecStartPre=/bin/false\n' >$failure
   systemctl daemon-reload
-  fails_with 'the new node was removed again' warren cluster init --detach
+  refuses 1 'the new node was removed again' warren cluster init --detach
   rm $failure
   systemctl daemon-reload
   equal "$(systemctl is-enabled warren) $(systemctl is-active warren)" "disabled inactive"
-  fails_with 'holds no node' warren start
+  refuses 3 'holds no node' warren start
 }
 
 init_cluster() {
@@ -72,8 +65,8 @@ failing_unit_is_explained() {
   systemctl stop warren
   mv /var/lib/warren/settings.json /tmp
   echo broken >/var/lib/warren/settings.json
-  fails_with 'failed' systemctl start warren
-  fails_with 'journalctl -u warren' warren node list
+  refuses 1 'failed' systemctl start warren
+  refuses 5 'journalctl -u warren' warren node list
   journalctl -u warren -o cat -p err | grep '^error: .*settings.json'
   mv /tmp/settings.json /var/lib/warren
   systemctl restart warren
@@ -88,7 +81,7 @@ traces() {
   pgrep -a 'warren|httpd' || true
   ls -A /var/lib/warren
 }
-reset_asks() { echo no | fails_with 'not confirmed' warren reset && systemctl is-active warren; }
+reset_asks() { echo no | refuses 1 'not confirmed' warren reset && systemctl is-active warren; }
 reset_keeps_volumes() { warren reset --yes && eventually has_traces volumes && equal "$(systemctl is-enabled warren)" disabled; }
 reset_removes_all() { warren reset --yes --volumes && eventually has_traces ''; }
 has_traces() { equal "$(traces)" "$1"; }
@@ -167,7 +160,7 @@ events_are() { equal "$(grep -xE "$1" $state/events | paste -sd,)" "$(IFS=, && e
 # Mesh
 
 has_kernel_wireguard() { ip -details link show warren-mesh | grep -w wireguard; }
-has_no_mesh() { ! ip link show warren-mesh; }
+has_no_mesh() { refuses 1 'does not exist' ip link show warren-mesh; }
 # fetches SERVICE URL
 fetches() { warren service exec --timeout 5m "$1" -- busybox timeout 60 wget -qO- "$2"; }
 peer_is_direct() { warren network peers --node second -o json | jq -e '.[0] | .path == "PEER_PATH_DIRECT" and .lastHandshake'; }

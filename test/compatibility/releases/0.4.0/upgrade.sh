@@ -14,8 +14,7 @@ is_verified() { new_cli h1 volume verify "$1"; }
 
 viewer_is_limited() {
   old_cli h1 service list --context wall --manager "$1:8080" &&
-    is_refused old_cli h1 service scale web --replicas 0 --context wall --manager "$1:8080" &&
-    grep 'role viewer' "$log/refusal"
+    refuses 7 'role viewer' old_cli h1 service scale web --replicas 0 --context wall --manager "$1:8080"
 }
 
 before_upgrade() {
@@ -52,5 +51,5 @@ after_upgrade() {
   check "the audit log has the export of the viewer's context by 0.4.0" \
     holds 'any(.action == "context export" and (.object | test("wall")))' new_cli h1 audit
   check "the old CLI revokes it" old_cli h1 access revoke wall
-  check "and it is refused" is_refused old_cli h1 service list --context wall
+  check "and it is refused" refuses 7 revoked old_cli h1 service list --context wall
 }

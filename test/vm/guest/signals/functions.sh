@@ -21,4 +21,4 @@ health_check_signals() {
   warren compose -f /srv/test/guest/signals/compose.yaml down
   return $status
 }
-denied_no_signal() { ! journalctl --boot --quiet --grep 'DENIED.*operation="(signal|ptrace)".*warren-default'; }
+denied_no_signal() { lacks 'DENIED.*operation="\(signal\|ptrace\)".*warren-default' journalctl --boot --quiet; }
