@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 # What the scenarios of status and alerts share.
 machine_power_off
 # shellcheck source=test/e2e/fleet.sh

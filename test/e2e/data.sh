@@ -58,9 +58,7 @@ create() {
 }
 # put HOST FILE TEXT: writes a file below /srv.
 put() { install -D -m 644 /dev/stdin "$(disk "$1")/srv/$2" <<<"$3"; }
-other() { if [ "$1" = h2 ]; then echo h3; else echo h2; fi; }
 
-run() { api service exec "$1" -- sh -c "$2" </dev/null; }
 prints() { equal "$(run "$1" "$2")" "$3"; }
 # mark SERVICE DIRECTORY MARKER
 mark() { run "$1" "echo $3 >$2/marker"; }

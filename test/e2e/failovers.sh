@@ -1,8 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # What the scenarios of standbys and failovers share. Needs fleet.sh and probes.sh.
 
-# standby_is VOLUME FILTER: the jq filter holds for its status.
-standby_is() { api volume inspect "$1" -o json | jq -c .standbyStatus | tee /dev/stderr | jq -e "$2"; }
 has_standby() { standby_is "$1" ".state == \"ok\" and .nodeId == \"$2\""; }
 # copied_since VOLUME MILLISECONDS: its standby has all writes up to that time.
 copied_since() { standby_is "$1" ".age != null and (.age | rtrimstr(\"s\") | tonumber) * 1000 < $(($(now_ms) - $2))"; }

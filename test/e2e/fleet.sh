@@ -154,8 +154,34 @@ runs() { c "$1" tasks list | awk '$3 == "RUNNING" { print $1, $2 }' | sort; }
 
 # still_run HOST CONTAINERS: the same, with the same processes. Nothing can be said while containerd comes back with its daemon.
 still_run() { equal "$(runs "$1")" "$2"; }
+# runs_containers HOST COUNT
+runs_containers() { equal "$(runs "$1" | wc -l)" "$2"; }
 # has_no_link HOST LINK
 has_no_link() { refuses 1 'does not exist' on "$1" ip link show "$2"; }
+
+# These ask the manager on HOST, and read its tables.
+# voters_are HOST COUNT
+voters_are() { equal "$(w "$1" cluster info | grep -c 'Suffrage: Voter')" "$2"; }
+# leader_id HOST
+leader_id() { w "$1" cluster info | awk '/Leader ID:/ { print $3 }'; }
+# ready_nodes_are HOST COUNT
+ready_nodes_are() { equal "$(w "$1" node list | awk '$3 == "ready"' | wc -l)" "$2"; }
+# node_state_is HOST NODE STATE
+node_state_is() { equal "$(w "$1" node list | awk -v node="$2" '$1 == node { print $3 }')" "$3"; }
+# node_role_is HOST NODE "ROLES STATE"
+node_role_is() { equal "$(w "$1" node list | awk -v node="$2" '$1 == node { print $2, $3 }')" "$3"; }
+# replicas_are HOST SERVICE RUNNING/DESIRED
+replicas_are() { equal "$(w "$1" service list | awk -v name="$2" '$1 == name { print $2 }')" "$3"; }
+
+# revision_of HOST SERVICE
+revision_of() { w "$1" service inspect "$2" -o json | jq -r .revision; }
+# doctor_check HOST NAME FILTER: a jq filter over that check. The exit code of doctor covers all checks, and is ignored.
+doctor_check() { jq -er ".[] | select(.name == \"$2\") | $3" <<<"$(w "$1" doctor -o json | tee /dev/stderr)"; }
+
+# other_than HOST: another of h1, h2 and h3.
+other_than() { if [ "$1" = h1 ]; then echo h2; else echo h1; fi; }
+# other HOST: the other of the workers h2 and h3.
+other() { if [ "$1" = h2 ]; then echo h3; else echo h2; fi; }
 
 fleet_power_off() (
   fleet_use "$1"

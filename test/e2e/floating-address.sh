@@ -15,7 +15,6 @@ lan_up() {
   ip -n "$FABRIC" link set br0 address 02:00:00:00:00:01
   check "Pebble runs" acme_up ca "$FLOATING"
 }
-joins() { starts "$1" worker start --manager h1:8080 --node-id "$1" --token "$(api cluster join-token worker -q)"; }
 
 # holders [ADDRESS]: the hosts that have it on an interface.
 holders() {

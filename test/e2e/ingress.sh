@@ -85,6 +85,9 @@ enable_ingress() {
     --acme-ca "$MACHINE/pebble.crt" "$@"
 }
 
+# trust_cluster_ca: from now on `fetch` trusts the cluster's authority for private names, in place of Pebble.
+trust_cluster_ca() { api certificate ca >"$MACHINE/root.pem"; }
+
 # fetch FROM TARGET NAME [PATH [CURL-OPTIONS...]]: over HTTPS, trusting only Pebble.
 fetch() {
   on "$1" curl -fsS -m 15 --cacert "$MACHINE/root.pem" --resolve "$3:443:$(address_of "$2")" \

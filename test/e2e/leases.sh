@@ -9,10 +9,7 @@ lease_cluster_up() {
   starts h1 cluster init --node-id h1 --manager-only && add_worker h2 &&
     create db --mount rows:/d --publish 8088:80 "$@" && mark db /d one && add_worker h3
 }
-add_worker() {
-  starts "$1" worker start --manager h1:8080 --node-id "$1" --token "$(api cluster join-token worker -q)" &&
-    load_image "$1"
-}
+add_worker() { joins "$1" && load_image "$1"; }
 
 # standby MODE [VOLUME]: returns when it could take over.
 standby() {

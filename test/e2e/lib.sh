@@ -61,6 +61,7 @@ pids_of() {
     in_machine ps -eo pid=,stat=,comm= | awk -v name="$1" '$3 == name && $2 !~ /^Z/ { print $1 }'
   fi
 }
+is_stopped() { equal "$(pids_of warren)" ""; }
 kill_processes() {
   local pids
   pids=$(pids_of "$1")
@@ -73,6 +74,7 @@ ctr() { in_machine ctr --address "$(socket)" --namespace warren "$@"; }
 
 running_containers() { ctr tasks list 2>/dev/null | awk '$3 == "RUNNING" { print $1 }' | sort; }
 has_replicas() { equal "$(warren service list | awk -v name="$1" '$1 == name { print $2 }')" "$2"; }
+has_no_services() { equal "$(warren service list)" "No services found"; }
 
 # inventory: everything on the machine that exists because of a task. Empty when there is no task.
 inventory() {

@@ -6,13 +6,8 @@ source "$E2E/fleet.sh"
 source "$E2E/probes.sh"
 API=h1
 
-joins() {
-  starts "$1" worker start --manager h1:8080 --node-id "$1" \
-    --token "$(api cluster join-token worker -o json | jq -r .token)"
-}
-
-# gets HOST ADDRESS
-gets() { on "$1" curl -fsS -m 3 "http://$2/"; }
+# gets HOST ADDRESS [CURL-OPTIONS...]
+gets() { on "$1" curl -gfsS --noproxy '*' -m 3 "http://$2/" "${@:3}"; }
 
 # is_refused COMMAND...: curl fails at once, and not by its timeout.
 is_refused() { refuses 7 connect "$@"; }

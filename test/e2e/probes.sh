@@ -7,6 +7,9 @@ api() { w "$API" "$@"; }
 # service NAME OPTIONS...: a web server. It is ready when it answers.
 service() { api service create "$1" --image web:demo --stop-timeout 1s --update-monitor 500ms "${@:2}"; }
 
+# joins HOST: as a worker of the manager h1.
+joins() { starts "$1" worker start --manager h1:8080 --node-id "$1" --token "$(api cluster join-token worker -q)"; }
+
 load_image() {
   local node
   for node in "$@"; do api image load "$MACHINE/web.tar" --node "$node" || return 1; done
@@ -78,10 +81,19 @@ debian_image() {
   flock "$file.lock" sh -c '[ "$2" -nt "$0" ] || "$0" "$1" "$2" >&2' "$script" "$1" "$file" && echo "$file"
 }
 
+# run SERVICE SCRIPT: in one of its containers.
+run() { api service exec "$1" -- sh -c "$2" </dev/null; }
+# prints_words SERVICE SCRIPT WORDS: the script prints these words, on one line or several.
+prints_words() { equal "$(run "$1" "$2" | xargs)" "$3"; }
+# names LIST-ARGUMENTS...: the names in that list, on one line.
+names() { api "$@" -o json | jq -r '[.[] | .spec.name // .name] | join(" ")'; }
+
 node_of() { running "$1" '.[0].nodeId'; }
 # runs_on SERVICE NODE
 runs_on() { equal "$(running "$1" '[.[].nodeId] | join(" ")')" "$2"; }
 volume() { api volume inspect "$1" -o json | jq -r "$2"; }
+# standby_is VOLUME FILTER: the jq filter holds for its standby's status.
+standby_is() { api volume inspect "$1" -o json | jq -c .standbyStatus | tee /dev/stderr | jq -e "$2"; }
 
 # status_holds FILTER [JQ-OPTIONS...]: the jq filter holds for the output of `status`, which exits with 1 while there
 # is a condition. Plain `jq -e` would accept an empty output.

@@ -17,8 +17,7 @@ check "and the application" load_image h1 h2 h3
 check "a database has a name" service db --mount rows:/d --https db.lan:80
 check "and a standby" api volume update rows --standby --every 2s --failover auto
 check "the address is set" enable_ingress --address "$FLOATING"
-prints_root() { api certificate ca >"$MACHINE/root.pem"; }
-check "the client trusts the cluster" eventually 30 prints_root
+check "the client trusts the cluster" eventually 30 trust_cluster_ca
 
 # settle on|off: the database is on the address's holder, or not. Sets $holder and $others.
 settle() {

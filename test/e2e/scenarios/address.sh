@@ -10,7 +10,6 @@ check "a cluster begins" starts h1 cluster init --node-id h1
 check "a node of another LAN joins" joins h3
 check "Traefik is loaded" load_traefik h1 h3
 keepalived=$(PATH=$PATH:/usr/sbin command -v keepalived)
-doctor() { jq -er ".[] | select(.name == \"floating address\") | $2" <<<"$(w "$1" doctor -o json | tee /dev/stderr)"; }
 
 echo "  -- refusals"
 check "IPv6" refuses 2 'IPv6 is not supported' enable_ingress --address fd00::50
@@ -60,11 +59,12 @@ echo "  -- a firewall"
 for host in h1 h2; do on "$host" iptables -A INPUT -p 112 -j DROP; done
 check "two holders are a condition" eventually 90 conditions_are address-conflict
 check "and fail the command" refuses 1 'several nodes hold it: h1, h2' enable_ingress --address "$FLOATING"
-check "doctor names the chain" doctor h2 '.outcome == "warning" and (.detail | test("chain INPUT .* VRRP"))'
-for host in h1 h2; do on "$host" sh -c "$(doctor "$host" .fix 2>/dev/null)"; done
+check "doctor names the chain" \
+  doctor_check h2 'floating address' '.outcome == "warning" and (.detail | test("chain INPUT .* VRRP"))'
+for host in h1 h2; do on "$host" sh -c "$(doctor_check "$host" 'floating address' .fix 2>/dev/null)"; done
 check "its fix leaves one holder" eventually 30 has_one_holder
 check "and ends the condition" eventually 30 conditions_are ''
-check "and the warning" doctor h2 '.outcome == "ok"'
+check "and the warning" doctor_check h2 'floating address' '.outcome == "ok"'
 
 echo "  -- beside the owner's keepalived, which has the same router id"
 cat >"$MACHINE/own.conf" <<END

@@ -15,8 +15,7 @@ on h4 mkdir /run/flags
 # shellcheck disable=SC2016 # the container's variable
 check "a service runs" w h1 service create web --image web:demo --mount /run/flags:/flags:ro --restart-delay 100ms \
   --env KEY=PRIVATE -- sh -c 'until [ -e /flags/crash ]; do sleep 0.2; done; echo $KEY; exit 3'
-three_vote() { w h1 cluster info -o json | holds '[.servers[] | select(.suffrage == "SUFFRAGE_VOTER")] | length == 3'; }
-check "three managers vote" eventually 60 three_vote
+check "three managers vote" eventually 60 voters_are h1 3
 formats=(json ntfy slack discord)
 for format in "${formats[@]}"; do
   check "an alert is added for $format" w h1 alert add "$format" "http://h4:8000/$format/HOOKSECRET" \

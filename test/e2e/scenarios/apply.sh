@@ -19,7 +19,6 @@ prints() {
   warren "$@" >"$MACHINE/stdout" 2>"$MACHINE/stderr" || { cat "$MACHINE/stderr"; return 1; }
   grep -qE -- "$pattern" "$MACHINE/stdout" || { cat "$MACHINE/stdout"; return 1; }
 }
-nothing() { equal "$(warren service list)" "No services found"; }
 state() { warren service list -q | sort | while read -r id; do warren service inspect "$id" -o json | jq -c '[.meta.version, .spec]'; done; }
 pids() { warren service ps "$1" -o json | jq -r '.[] | select(.desiredState == "DESIRED_STATE_RUNNING") | .status.pid' | sort; }
 
@@ -55,7 +54,7 @@ check "a file that is not there" fails 2 'nothing.yaml does not exist' apply -f 
 check "a file without end" fails 2 'is too large' apply -f /dev/zero
 mkdir "$files/empty"
 check "a directory without files" fails 2 'has no file to apply' apply -f "$files/empty"
-check "nothing was made" nothing
+check "nothing was made" has_no_services
 
 echo "  -- services from files"
 cat >"$files/services/20-db.json" <<'Y'
@@ -64,7 +63,7 @@ Y
 check "a dry run tells of both" prints '^web is new:$' apply -f "$files/services" --dry-run
 told() { grep -q '^  task.container.env: COLOUR=blue$' "$MACHINE/stdout" && grep -q '^db is new:$' "$MACHINE/stdout"; }
 check "with all that is not the default" told
-check "and makes nothing" nothing
+check "and makes nothing" has_no_services
 check "a directory" prints '^✓ Service created: web$' apply -f "$files/services" --timeout 120s
 check "both run" eventually 5 has_replicas web 2/2
 check "both run" has_replicas db 1/1
@@ -138,7 +137,7 @@ printf 'LEVEL=info\n' >"$files/front.env"
 check "a variable that is required" fails 2 'compose.yaml:3:12: variable IMAGE is required: which' apply -f "$files/compose.yaml"
 printf 'IMAGE=web:demo\n' >"$files/.env"
 check "what does not map is refused" fails 2 "compose.yaml:18:15: 'services.back.platform: windows/amd64' has no counterpart" apply -f "$files/compose.yaml"
-check "and nothing was made" nothing
+check "and nothing was made" has_no_services
 check "without it" prints '^✓ Service created: front$' apply -f "$files/compose.yaml" --ignore-unsupported --detach
 check "what was left out was told" grep -q "left out: .*platform" "$MACHINE/stderr"
 waits() { grep -q '^front .*0/2 (starts after back)' <<<"$(warren service list)"; }

@@ -21,8 +21,7 @@ check "an unknown constraint" refused 2 'node.color' service create a --image we
 check "an unknown flag" refused 2 'bogus' service create a --image web --bogus
 check "a service that is not there" refused 3 'nope' service inspect nope
 check "a daemon that is not there" refused 5 'nowhere' service list --socket /run/nowhere.sock
-nothing() { equal "$(warren service list)" "No services found"; }
-check "nothing was created" nothing
+check "nothing was created" has_no_services
 
 check "a service" warren service create Web --image web:demo --replicas 0
 check "its name in other letters" refused 4 'web' service create wEB --image web:demo --replicas 0

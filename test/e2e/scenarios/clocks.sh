@@ -17,8 +17,6 @@ refused() {
   equal "$(grep -c '^error' "$log/refused")" 1
   equal "$(w h1 node list | grep -c .)" "$known"
 }
-is_ready() { equal "$(w h1 node list | awk -v name="$1" '$1 == name { print $3 }')" ready; }
-voters() { equal "$(w "$1" cluster info | grep -c 'Suffrage: Voter')" "$2"; }
 
 check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
 manager_token=$(w h1 cluster join-token manager -q) worker_token=$(w h1 cluster join-token worker -q)
@@ -31,14 +29,14 @@ check "and a manager" refused h3 1 "node m3 is .* ahead of that of manager m1" "
 seconds=-172800
 check "a worker two days behind is told so" refused h2 7 "behind that of manager m1" "${worker[@]}"
 check "and a manager" refused h3 7 "behind that of manager m1" "${manager[@]}"
-check "nobody has joined, or votes" voters h1 1
+check "nobody has joined, or votes" voters_are h1 1
 
 seconds=300
 check "five minutes are no obstacle for a worker" starts h2 "${worker[@]}"
-check "which is ready" eventually 20 is_ready w2
+check "which is ready" eventually 20 node_state_is h1 w2 ready
 seconds=-300
 check "nor for a manager" starts h3 "${manager[@]}"
-check "which votes" eventually 20 voters h1 2
+check "which votes" eventually 20 voters_are h1 2
 c h2 images import "$MACHINE/web.tar" >/dev/null
 check "and a service runs" w h3 service create web --image web:demo --replicas 2 --timeout 60s
 
@@ -59,8 +57,7 @@ signed() { equal "$(grep -c certificate.signed-here "$log/h4.log")" "$1"; }
 check "with a certificate of that time" signed 2
 echo 0 >"$log/clock"
 check "and signs another when its clock is set" eventually 30 signed 3
-fifth_is_ready() { equal "$(w h4 node list | awk '$1 == "w5" { print $3 }')" ready; }
-check "so that its worker comes back" eventually 30 fifth_is_ready
+check "so that its worker comes back" eventually 30 node_state_is h4 w5 ready
 
 ends TERM h2
 seconds=-172800

@@ -82,12 +82,12 @@ check "the stack is deleted" api stack delete db
 check "with the last files" eventually 10 layers 0
 
 echo "  -- a network's host address"
-# joins STACK NETWORK-KEYS
-joins() {
+# joins_network STACK NETWORK-KEYS
+joins_network() {
   echo "services: {app: {image: 'web:demo', ports: ['80'], scale: 0}}
 networks: {default: {name: private, $2}}" >"$MACHINE/$1.yaml"
   api stack deploy -c "$MACHINE/$1.yaml" "$1" &&
     equal "$(api service inspect "$1_app" -o json | jq -r '.spec.task.ports[0].hostIp')" 127.0.0.1
 }
-check "holds in its own stack" joins owner 'driver_opts: {com.docker.network.bridge.host_binding_ipv4: 127.0.0.1}'
-check "and in one that joins it" joins guest 'external: true'
+check "holds in its own stack" joins_network owner 'driver_opts: {com.docker.network.bridge.host_binding_ipv4: 127.0.0.1}'
+check "and in one that joins it" joins_network guest 'external: true'

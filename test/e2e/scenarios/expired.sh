@@ -13,9 +13,6 @@ runs() { on "$1" ps -eo pid=,comm= | awk '$2 ~ /httpd|busybox|web/ { print $1 }'
 has_containers() { [ -n "$before" ]; }
 # What ran before runs on, whatever else does.
 untouched() { equal "$(runs h4 | grep -c -xF "$before")" "$(wc -l <<<"$before")"; }
-is_whole() { equal "$(w h1 service list | awk '$1 == "web" { print $2 }')" 2/2; }
-voters() { equal "$(w "$1" cluster info | grep -c 'Suffrage: Voter')" 3; }
-is_ready() { equal "$(w h1 node list | awk -v name="$1" '$1 == name { print $3 }')" ready; }
 logged() { grep -q "$2" "$log/$1.log" || { tail -3 "$log/$1.log"; return 1; }; }
 
 check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
@@ -25,7 +22,7 @@ for n in 4 5; do
   check "a worker joins" starts h$n worker start --manager h1:8080 --token "$worker_token" --node-id w$n --cni-subnet 10.99.0.0/24
   c h$n images import "$MACHINE/web.tar" >/dev/null
 done
-check "three vote" eventually 20 voters h1
+check "three vote" eventually 20 voters_are h1 3
 check "a service" w h1 service create web --image web:demo --replicas 2 --stop-timeout 1s --timeout 120s
 before=$(runs h4)
 check "whose containers are seen" has_containers
@@ -38,10 +35,10 @@ for n in 1 2; do
 done
 check "managers start" starts h3 start
 check "with certificates of their own signature" eventually 20 logged h3 certificate.signed-here
-check "and agree" eventually 30 voters h3
+check "and agree" eventually 30 voters_are h3 3
 check "a change is made" w h3 service create after --image web:demo --replicas 0 --detach
 check "a worker renews its certificate" starts h4 start
-check "which counts" eventually 30 is_ready w4
+check "which counts" eventually 30 node_state_is h1 w4 ready
 check "its containers were not touched" untouched
 
 echo "  -- 250 days later"
@@ -51,9 +48,9 @@ for n in 1 2; do
   launches h$n start
 done
 check "managers start again" starts h3 start
-check "and agree again" eventually 30 voters h3
+check "and agree again" eventually 30 voters_are h3 3
 check "the worker that had renewed does so again" starts h4 start
-check "and is back" eventually 30 is_ready w4
+check "and is back" eventually 30 node_state_is h1 w4 ready
 launches h5 start
 check "the one that was off all the time is too late" eventually 30 logged h5 certificate.lost
 ends TERM h5
@@ -64,10 +61,10 @@ check "the others have given it up" eventually 30 is_down w5
 check "so that it is removed" w h1 node remove w5
 worker_token=$(w h1 cluster join-token worker -q)
 check "it joins again, under its name" starts h5 worker start --manager h1:8080 --token "$worker_token" --node-id w5 --cni-subnet 10.99.0.0/24
-check "and is there" eventually 30 is_ready w5
+check "and is there" eventually 30 node_state_is h1 w5 ready
 nothing_runs() { equal "$(runs h5)" ""; }
 check "a person gets another context" w h1 context export "$log/context"
 check "what was left of it is removed" eventually 30 nothing_runs
-check "the service is whole" is_whole
+check "the service is whole" replicas_are h1 web 2/2
 check "the other worker's containers were not touched" untouched
 fleet_down

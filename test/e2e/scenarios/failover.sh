@@ -6,12 +6,8 @@ machine_power_off
 # shellcheck source=test/e2e/fleet.sh
 source "$E2E/fleet.sh"
 fleet_up h1 h2 h3 h4
-voters() { equal "$(w "$1" cluster info | grep -c 'Suffrage: Voter')" 3; }
-leader() { w "$1" cluster info | awk '/Leader ID:/ { print $3 }'; }
 # The host of the manager that leads, as the host given first sees it.
-leading_host() { leader "$1" | sed 's/^m/h/'; }
-other_than() { local other; for other in h1 h2 h3; do [ "$other" = "$1" ] || { echo "$other" && return; }; done; }
-is() { equal "$(w "$1" service list | awk '$1 == "web" { print $2 }')" "$2"; }
+leading_host() { leader_id "$1" | sed 's/^m/h/'; }
 creates() { w "$1" service create "$2" --image web:demo --replicas 0 --detach; }
 has() { w "$1" service list -q | wc -l; }
 same_containers() { equal "$(runs h4)" "$before"; }
@@ -22,8 +18,8 @@ check "a second joins" starts h2 manager join --leader h1:8080 --token "$token" 
   --metrics-addr off
 check "a third joins, through the second" starts h3 manager join --leader h9:8080,h2:8080 --token "$token" --node-id m3 \
   --manager-only --node-down 4s --metrics-addr off
-for host in h1 h2 h3; do check "all vote, as $host sees it" eventually 10 voters "$host"; done
-check "all know the same leader" equal "$(for host in h1 h2 h3; do leader "$host"; done | sort -u | wc -l)" 1
+for host in h1 h2 h3; do check "all vote, as $host sees it" eventually 10 voters_are "$host" 3; done
+check "all know the same leader" equal "$(for host in h1 h2 h3; do leader_id "$host"; done | sort -u | wc -l)" 1
 check "a worker joins, through a follower" starts h4 worker start --manager h3:8080 --token "$(w h2 cluster join-token worker -q)" \
   --node-id w4 --cni-subnet 10.99.0.0/24
 c h4 images import "$MACHINE/web.tar" >/dev/null
@@ -36,7 +32,7 @@ for round in 1 2; do
   host=$(leading_host h1) && survivor=$(other_than "$host")
   signals KILL "$host"
   check "a service is made although the leader was killed ($round)" creates "$survivor" "killed-$round"
-  check "the service runs on ($round)" eventually 10 is "$survivor" 2/2
+  check "the service runs on ($round)" eventually 10 replicas_are "$survivor" web 2/2
   check "the killed manager resumes ($round)" starts "$host" start
   check "and knows what happened meanwhile ($round)" equal "$(has "$host")" "$(has "$survivor")"
 done
@@ -48,9 +44,9 @@ check "a service is made although the leader was cut off without a word" creates
 check "the leader that was cut off takes nothing, and names who is missing" refuses 5 'unreachable: m' \
   on "$host" timeout 20 "$WARREN" service create nowhere --image x --replicas 0 --detach
 fleet_heal "$host"
-follows() { equal "$(leader "$host")" "$(leader "$survivor")"; }
+follows() { equal "$(leader_id "$host")" "$(leader_id "$survivor")"; }
 check "healed, it follows" eventually 15 follows
-check "the service runs on" eventually 10 is "$survivor" 2/2
+check "the service runs on" eventually 10 replicas_are "$survivor" web 2/2
 
 host=$(leading_host h1) && survivor=$(other_than "$host")
 signals TERM "$host"
@@ -68,7 +64,7 @@ before=$(runs h4)
 for host in h1 h2 h3; do launches $host start; done
 all_there() { equal "$(has h1)" "$expected"; }
 check "all managers return at once, with all that was acknowledged" eventually 20 all_there
-back() { is h2 2/2 && w h3 node list | awk '$1 == "w4" { print $3 }' | grep -q ready; }
+back() { replicas_are h2 web 2/2 && w h3 node list | awk '$1 == "w4" { print $3 }' | grep -q ready; }
 check "the worker is back" eventually 15 back
 check "and its containers were left alone" same_containers
 

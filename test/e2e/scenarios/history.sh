@@ -46,12 +46,10 @@ deploy() {
   on h1 env "RELEASE=$1" "STATUS=$2" "ON_FAILURE=$3" "$WARREN" stack deploy shop --timeout 2m \
     -c "$MACHINE/shop.yaml" "${@:4}"
 }
-prints() { equal "$(api service exec "$1" -- sh -c "$2" </dev/null | xargs)" "$3"; }
-runs_release() { prints shop_web 'echo $RELEASE; cat /run/secrets/key' "$1 key-$1"; }
-has_started() { prints shop_web 'cat /data/started' "$1"; }
-other_has() { prints other_web 'cat /run/secrets/key' "$1"; }
+runs_release() { prints_words shop_web 'echo $RELEASE; cat /run/secrets/key' "$1 key-$1"; }
+has_started() { prints_words shop_web 'cat /data/started' "$1"; }
+other_has() { prints_words other_web 'cat /run/secrets/key' "$1"; }
 history_is() { equal "$(api stack history shop -o json | jq -r '[.[].number] | join(" ")')" "$1"; }
-names() { api "$@" -o json | jq -r '[.[] | .spec.name // .name] | join(" ")'; }
 job_is_rolled_back() {
   api service inspect shop_migrate -o json |
     jq -e '.rollout | .kind == "ROLLOUT_KIND_ROLLBACK" and .state == "ROLLOUT_STATE_COMPLETED"'
@@ -86,7 +84,7 @@ check "the same file adds nothing to the history" deploy 4 0 pause --prune
 check "which has five deploys" history_is "5 4 3 2 1"
 check "a rollback" api stack rollback shop
 check "returns to the release" runs_release 1
-check "and brings back what was pruned" prints shop_extra 'cat /settings' first
+check "and brings back what was pruned" prints_words shop_extra 'cat /settings' first
 check "a deploy that is not kept is not found" refuses 3 'has no deploy 99' api stack rollback shop --to 99
 check "--to goes forward again" says 'Service shop_extra is deleted' api stack rollback shop --to 5
 check "to that release" runs_release 4

@@ -78,7 +78,6 @@ in_machine rm -f /var/lib/warren/stops/log
 mkdir -p "$MACHINE/systemd"
 printf '#!/bin/sh\ncat %s\n' "$MACHINE/systemd/state" >"$MACHINE/systemd/systemctl"
 chmod +x "$MACHINE/systemd/systemctl"
-is_stopped() { equal "$(pids_of warren)" ""; }
 stop_while() {
   echo "$1" >"$MACHINE/systemd/state"
   in_machine kill "$(pids_of warren)"

@@ -22,8 +22,7 @@ check "a service has private names and a port" \
   echo_service web --https nas.lan:8000 --https nas:8000 --http plain.lan:8000 --publish 8088:8000
 check "the ingress is enabled" api ingress enable --email admin@example.com --trusted-proxy 10.250.0.12 \
   --trusted-proxy 127.0.0.1 --acme-server https://127.0.0.1:1/dir
-prints_root() { api certificate ca >"$MACHINE/root.pem"; }
-check "the cluster has an authority" eventually 30 prints_root
+check "the cluster has an authority" eventually 30 trust_cluster_ca
 for name in nas.lan nas; do
   check "a client that trusts it gets https://$name" eventually 30 says 10.250.0.12 fetch laptop h1 $name
 done

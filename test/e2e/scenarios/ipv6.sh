@@ -21,7 +21,6 @@ check "a site for private clients" service private --publish 8081:80 -- \
 check "a site that logs its clients" service web --publish 8088:80,mode=mesh
 check "a database on both loopback addresses" service db --publish 127.0.0.1:5432:80 --publish '[::1]:5432:80'
 six="[$(ipv6_of h1)]"
-gets() { on "$1" curl -gfsS --noproxy '*' -m 3 "http://$2/" "${@:3}"; }
 check "that release takes an IPv6 client for a private one" eventually 20 gets laptop "$six:8081"
 ends TERM h1
 WARREN=$current

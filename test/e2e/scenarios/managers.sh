@@ -5,18 +5,14 @@ machine_power_off
 # shellcheck source=test/e2e/fleet.sh
 source "$E2E/fleet.sh"
 fleet_up h1 h2 h3 h4 h5
-count() { equal "$(runs "$1" | wc -l)" "$2"; }
 workers_run() { runs h4 && runs h5; }
 as_before() { equal "$(workers_run)" "$before"; }
-leads() { w "$1" cluster info | sed -n 's/^  Leader ID: //p'; }
 # another_leads HOST OLD
 another_leads() {
   local now
-  now=$(leads "$1")
+  now=$(leader_id "$1")
   if [ -z "$now" ] || [ "$now" = "$2" ]; then echo "$now leads" && return 1; fi
 }
-is() { equal "$(w "$1" service list | awk '$1 == "web" { print $2 }')" "$2"; }
-ready() { equal "$(w "$1" node list | awk '$3 == "ready"' | wc -l)" "$2"; }
 sessions() { grep -c 'session.open ' "$log/$1.log"; }
 has_more() { [ "$(sessions "$1")" -gt "$2" ] || { tail -3 "$log/$1.log" && return 1; }; }
 
@@ -38,7 +34,7 @@ check "an image for every node that does, through it" w h2 image load "$MACHINE/
 check "it is there" equal "$(c h5 images list -q | grep -c web:demo)" 1
 check "the manager that is asked is meant where none is named" equal "$(w h1 image list -q | grep -c web:demo)" 1
 check "a service, made at one that does not lead" w h2 service create web --image web:demo --replicas 6 --stop-timeout 1s --timeout 120s
-spread() { count h1 2 && count h4 2 && count h5 2; }
+spread() { runs_containers h1 2 && runs_containers h4 2 && runs_containers h5 2; }
 check "two tasks on each machine that runs any" spread
 before=$(workers_run)
 # Each manager can ask each worker, whichever manager that one has its session with.
@@ -59,37 +55,37 @@ check "another leads" eventually 10 another_leads h2 m1
 moved() { has_more h4 "$opened4" && has_more h5 "$opened5"; }
 check "within 2 s both workers have a session again" eventually 2 moved
 echo "        after $(($(now_ms) - start)) ms"
-check "the tasks of its machine are replaced" eventually 30 is h3 6/6
+check "the tasks of its machine are replaced" eventually 30 replicas_are h3 web 6/6
 elsewhere() { equal "$(w h3 service ps web | awk '/ running /' | grep -c ' m1 ')" 0; }
 check "elsewhere" eventually 30 elsewhere
 check "it returns" starts h1 start
-check "as one that follows, whose worker has a session" eventually 15 ready h3 5
-check "the duplicates are gone" eventually 10 count h1 0
+check "as one that follows, whose worker has a session" eventually 15 ready_nodes_are h3 5
+check "the duplicates are gone" eventually 10 runs_containers h1 0
 untouched() { equal "$(workers_run | grep -c -F "$before")" 4; }
 check "what ran on the workers was left alone" untouched
 before=$(workers_run)
 
 echo "  -- the leader's network is cut"
-leader=$(leads h1) cut=h${leader#m}
+leader=$(leader_id h1) cut=h${leader#m}
 rest=$([ "$cut" = h3 ] && echo h2 || echo h3)
 opened4=$(sessions h4) opened5=$(sessions h5) start=$(now_ms)
 fleet_cut "$cut"
 check "another leads" eventually 10 another_leads "$rest" "$leader"
 check "soon both workers have a session again" eventually 3 moved
 echo "        after $(($(now_ms) - start)) ms"
-check "all is known to run" eventually 10 is "$rest" 6/6
+check "all is known to run" eventually 10 replicas_are "$rest" web 6/6
 fleet_heal "$cut"
-check "all are ready again" eventually 20 ready "$rest" 5
+check "all are ready again" eventually 20 ready_nodes_are "$rest" 5
 check "no container was touched" as_before
 
 echo "  -- all managers at once"
 for host in h1 h2 h3; do ends KILL $host; done
 check "containers run on" as_before
 for host in h1 h2 h3; do launches $host start; done
-check "the cluster is back" eventually 30 ready h2 5
-check "with all its workers" eventually 15 is h2 6/6
+check "the cluster is back" eventually 30 ready_nodes_are h2 5
+check "with all its workers" eventually 15 replicas_are h2 web 6/6
 sleep 7
-check "none of which was taken for gone" ready h2 5
+check "none of which was taken for gone" ready_nodes_are h2 5
 check "no container was touched" as_before
 secrets() { printf '%s\n' "$worker_token" "$manager_token" && on h1 cat /var/lib/warren/security/sealing-keys; }
 secrets >"$log/secrets"

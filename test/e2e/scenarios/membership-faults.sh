@@ -14,7 +14,6 @@ manager_token=$(api cluster join-token manager -q)
 worker_token=$(api cluster join-token worker -q)
 
 writes() { api node label h1 "write=$RANDOM" --timeout 30s; }
-has_voters() { equal "$(api cluster info -o json | jq '[.servers[] | select(.suffrage == "SUFFRAGE_VOTER")] | length')" "$1"; }
 has_roles() { equal "$(api node inspect h4 -o json | jq -r '"\(.roles | length) \(.state) \(.memberId != null)"')" "$1"; }
 # Only a node with a session can list its images.
 is_worker() { has_roles '1 NODE_STATE_READY false' && api image list --node h4; }
@@ -35,7 +34,7 @@ joins_badly() {
   on h4 touch /run/never-ready
   check "a join that never gets ready fails" refuses 6 'has joined and stays' join
   on h4 rm /run/never-ready
-  check "but the manager votes" eventually 30 has_voters $(($1 + 1))
+  check "but the manager votes" eventually 30 voters_are h1 $(($1 + 1))
   check "and the cluster takes a write" writes
   unit stop
   cut_off
@@ -46,7 +45,7 @@ joins_badly() {
   check "it starts again" unit start
   check "and the cluster takes a write" eventually 60 writes
   check "the advice takes it out" own leave --force
-  check "which leaves the cluster as it was" eval "eventually 30 is_gone && has_voters $1 && writes"
+  check "which leaves the cluster as it was" eval "eventually 30 is_gone && voters_are h1 $1 && writes"
 }
 
 # changes_role_badly MANAGERS
@@ -74,7 +73,7 @@ changes_role_badly() {
   release_role_change h4
   check "it is killed there, and the cluster takes a write" writes
   check "it starts again" starts h4 start
-  check "and votes" eventually 60 has_voters $(($1 + 1))
+  check "and votes" eventually 60 voters_are h1 $(($1 + 1))
 
   hold_role_change h4
   api node demote h4 --detach >/dev/null
@@ -89,7 +88,7 @@ changes_role_badly() {
   check "cut off, it does not leave" refuses 5 'no manager answers' own leave --timeout 5s
   heal
   check "afterwards it does" eventually 60 own leave
-  check "which leaves the cluster as it was" eval "eventually 30 is_gone && has_voters $1 && writes"
+  check "which leaves the cluster as it was" eval "eventually 30 is_gone && voters_are h1 $1 && writes"
 }
 
 for managers in 1 2 3; do
@@ -97,7 +96,7 @@ for managers in 1 2 3; do
   if [ $managers != 1 ]; then
     check "a manager joins" starts h$managers manager join --leader h1:8080 --token "$manager_token" \
       --node-id h$managers --manager-only
-    check "and votes" eventually 30 has_voters $managers
+    check "and votes" eventually 30 voters_are h1 $managers
   fi
   joins_badly $managers
   changes_role_badly $managers

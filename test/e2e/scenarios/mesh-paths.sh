@@ -63,12 +63,11 @@ for host in h1 h2; do
     iptables -A INPUT -p udp --dport 51820 -j ACCEPT
     iptables -P INPUT DROP; conntrack -D -p icmp || true' >/dev/null 2>&1
 done
-doctor() { jq -er ".[] | select(.name == \"mesh\") | $2" <<<"$(w "$1" doctor -o json | tee /dev/stderr)"; }
 check "the path settles" eventually 50 is_steady
 check "both tasks answer" eventually 20 answered_by h1 web web "web-h1 web-h2"
-check "doctor names the chain" eventually 20 doctor h1 '.detail | test("chain INPUT .* probes")'
-repair() { fix=$(doctor "$1" '.fix | select(startswith("iptables "))') && on "$1" sh -c "$fix"; }
+check "doctor names the chain" eventually 20 doctor_check h1 mesh '.detail | test("chain INPUT .* probes")'
+repair() { fix=$(doctor_check "$1" mesh '.fix | select(startswith("iptables "))') && on "$1" sh -c "$fix"; }
 check "its fix runs" repair h1
-check "it then names the peer" eventually 20 doctor h1 '.detail | test("firewall on h2 .* probes")'
+check "it then names the peer" eventually 20 doctor_check h1 mesh '.detail | test("firewall on h2 .* probes")'
 check "where the fix runs too" repair h2
-check "and then nothing" eventually 20 doctor h1 '.detail | startswith("UDP port")'
+check "and then nothing" eventually 20 doctor_check h1 mesh '.detail | startswith("UDP port")'

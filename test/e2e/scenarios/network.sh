@@ -8,10 +8,9 @@ resume() {
   disown
   eventually 20 grep -q 'Node resumed' "$MACHINE/out"
 }
-stopped() { [ -z "$(pids_of warren)" ]; }
 stop_warren() {
   in_machine kill -TERM "$(pids_of warren)"
-  eventually 20 stopped
+  eventually 20 is_stopped
 }
 
 in_machine ip link add lan type veth peer name far

@@ -18,9 +18,7 @@ for host in h4 h5; do
 done
 load_image h4 h5 >/dev/null
 
-run() { api service exec "$1" -- sh -c "$2" </dev/null; }
 prints() { equal "$(run "$1" "$2")" "$3"; }
-names() { api "$@" -o json | jq -r '[.[] | .spec.name // .name] | join(" ")'; }
 newest() { api operation list -o json | jq -r ".[0].$1"; }
 newest_is() { equal "$(newest "$1")" "$2"; }
 directories() { on "$1" ls /var/lib/warren/volumes | xargs; }

@@ -95,6 +95,5 @@ advised() { grep -q 'apt-get install runc' <<<"$(warren doctor)"; }
 check "and says what to install" advised
 
 in_machine kill -TERM "$(pids_of warren)"
-stopped() { [ -z "$(pids_of warren)" ]; }
-check "SIGTERM stops the daemon" eventually 20 stopped
+check "SIGTERM stops the daemon" eventually 20 is_stopped
 check "no daemon" exits_with 5 warren service list

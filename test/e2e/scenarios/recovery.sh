@@ -6,9 +6,6 @@ machine_power_off
 source "$E2E/fleet.sh"
 fleet_up h1 h2 h3 h4 h5 h6 h7
 workers_run() { runs h4 && runs h5; }
-is() { equal "$(w "$1" service list | awk -v name="$2" '$1 == name { print $2 }')" "$3"; }
-ready() { equal "$(w "$1" node list | awk '$3 == "ready"' | wc -l)" "$2"; }
-voters() { equal "$(w "$1" cluster info | grep -c 'Suffrage: Voter')" "$2"; }
 # fails_in_one_line PATTERN COMMAND...: says so in one line, and exits with an error.
 fails_in_one_line() {
   local pattern=$1
@@ -40,7 +37,7 @@ for n in 4 5; do
   check "a worker joins" starts h$n worker start --manager h1:8080 --token "$worker_token" --node-id w$n --cni-subnet 10.99.0.0/24
   c h$n images import "$MACHINE/web.tar" >/dev/null
 done
-check "three vote" eventually 20 voters h1 3
+check "three vote" eventually 20 voters_are h1 3
 check "a service" w h1 service create web --image web:demo --replicas 4 --stop-timeout 1s --timeout 120s
 before=$(workers_run)
 
@@ -101,15 +98,15 @@ for n in 4 5; do
   ends TERM h$n
   check "a worker is told of the new manager" starts h$n worker start --manager h6:8080
 done
-check "both are back, with the certificates that they have" eventually 20 ready h6 3
-check "the service is as it was" eventually 20 is h6 web 4/4
+check "both are back, with the certificates that they have" eventually 20 ready_nodes_are h6 3
+check "the service is as it was" eventually 20 replicas_are h6 web 4/4
 check "what the backup does not know is stopped" eventually 20 as_before
 check "and nothing else was touched" as_before
 check "what runs on the worker that it does not know goes on" equal "$(runs h7)" "$late"
 ends TERM h7
 check "that forgets what it was" w h7 leave --force
 check "and joins again" starts h7 worker start --manager h6:8080 --token "$worker_token" --node-id w7 --cni-subnet 10.99.0.0/24
-check "it is there" eventually 20 ready h6 4
+check "it is there" eventually 20 ready_nodes_are h6 4
 empty() { equal "$(runs "$1")" ""; }
 check "what nobody knows there is removed" eventually 20 empty h7
 fleet_power_off h7
@@ -121,7 +118,7 @@ fleet_boot h3
 check "a manager of before is told that it is none any more" is_fenced h3
 check "and stays so" is_fenced h3
 check "its machine joins anew" starts h3 manager join --leader h1:8080 --token "$manager_token" --node-id m3 --manager-only
-check "three vote again" eventually 20 voters h6 3
+check "three vote again" eventually 20 voters_are h6 3
 check "the service is scaled" w h3 service scale web --replicas 6 --timeout 120s
 before=$(workers_run)
 
@@ -146,16 +143,16 @@ check "then there is no need to" unchanged fails_in_one_line 'answer: m3 (' w h6
 fleet_power_off h3
 check "the survivor is recovered, with a new address" w h6 cluster recover --bind-addr h6:7999 --api-addr h6:8090 --yes
 check "and starts" starts h6 start
-check "alone" voters h6 1
-check "with what it had" is h6 kept 0/0
+check "alone" voters_are h6 1
+check "with what it had" replicas_are h6 kept 0/0
 for n in 4 5; do
   ends KILL h$n
   check "a worker is told of the new address" starts h$n worker start --manager h6:8090
 done
-check "both are back" eventually 20 ready h6 3
+check "both are back" eventually 20 ready_nodes_are h6 3
 ends TERM h5
 check "the new address is kept" starts h5 start
-check "it is back" eventually 20 ready h6 3
+check "it is back" eventually 20 ready_nodes_are h6 3
 fleet_boot h1
 fleet_boot h3
 is_fenced h1 &
@@ -165,7 +162,7 @@ check "neither of them" wait "$first"
 check "the cluster goes on" w h6 service create onwards --image web:demo --replicas 0 --detach
 check "no container was touched" as_before
 check "one joins anew" starts h1 manager join --leader h6:8090 --token "$manager_token" --node-id m1 --manager-only
-check "and votes" eventually 20 voters h6 2
-check "the workers know it" eventually 20 ready h6 4
+check "and votes" eventually 20 voters_are h6 2
+check "the workers know it" eventually 20 ready_nodes_are h6 4
 check "no container was touched at all" as_before
 fleet_down

@@ -32,8 +32,6 @@ deploy() { on h1 env -C "$directory" "HOME=$MACHINE/home" "$WARREN" stack deploy
 deploy_on_node() {
   on h2 env -C "$directory" "XDG_CONFIG_HOME=$MACHINE/config" "$WARREN" stack deploy --context admin --timeout 2m "$@"
 }
-run() { api service exec "$1" -- sh -c "$2" </dev/null; }
-prints() { equal "$(run "$1" "$2" | xargs)" "$3"; }
 
 echo "  -- a path around another"
 project nest 'db=["./data/db:/d"]'
@@ -41,7 +39,7 @@ check "the inner one is deployed" deploy
 run nest_db 'echo rows >/d/file'
 project nest 'db=["./data/db:/d"]' 'backup=["./data:/all:ro"]'
 check "a reader of the outer one is added" deploy
-check "and sees the inner one's data" prints nest_backup 'cat /all/db/file' rows
+check "and sees the inner one's data" prints_words nest_backup 'cat /all/db/file' rows
 check "the next deploy changes nothing" equal "$(deploy nest 2>/dev/null | grep -vc unchanged)" 0
 
 echo "  -- a writer that is not deployed"
@@ -51,7 +49,7 @@ echo seed >"$directory/certs/readme"
 check "with its profile" deploy --profile tools
 run certs_issuer 'echo issued >/c/cert'
 check "without it" deploy
-check "the reader keeps what it wrote" prints certs_web 'cat /c/cert' issued
+check "the reader keeps what it wrote" prints_words certs_web 'cat /c/cert' issued
 
 echo "  -- a path in the home directory"
 project one 'web=["~/notes:/n"]'
@@ -60,21 +58,21 @@ run home_web 'echo kept >/n/file'
 check "and deleted" api stack delete home
 project deep/er/two 'web=["~/notes:/n"]'
 check "a checkout at another depth" deploy home
-check "finds its data" prints home_web 'cat /n/file' kept
+check "finds its data" prints_words home_web 'cat /n/file' kept
 
 echo "  -- a file that was missing"
 project late 'web=["./app.db:/app.db", "/var/cache"]'
 check "is a directory at first" deploy
 echo rows >"$directory/app.db"
 check "the next deploy has the file" deploy
-check "and mounts it" prints late_web 'cat /app.db' rows
+check "and mounts it" prints_words late_web 'cat /app.db' rows
 
 echo "  -- an anonymous volume below a path"
 project modules 'web=[".:/code", "/code/node_modules"]'
 check "is deployed" deploy
 run modules_web 'echo installed >/code/node_modules/file'
 check "an update" api service update modules_web --force
-check "keeps it" prints modules_web 'cat /code/node_modules/file' installed
+check "keeps it" prints_words modules_web 'cat /code/node_modules/file' installed
 
 echo "  -- a checkout that is replaced"
 project releases/1 'web=["./data:/d"]'
@@ -91,7 +89,7 @@ mv "$directory" "$MACHINE/releases/3"
 directory=$MACHINE/releases/3
 check "is deployed" deploy_on_node site
 check "and rolled back" api stack rollback site --timeout 2m
-check "with its data" prints site_web 'cat /d/file' new
+check "with its data" prints_words site_web 'cat /d/file' new
 
 echo "  -- a machine that joins under another name"
 pid=$(running site_web '.[0].status.pid')

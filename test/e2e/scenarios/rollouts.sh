@@ -11,8 +11,6 @@ REPLICAS=4
 # The host of the manager that leads; on a busy machine there may be none for a moment.
 leading() { eventually 30 leads "$1" && cat "$log/leading"; }
 leads() { w "$1" cluster info | awk '/Leader ID:/ { sub("m", "h", $3); print $3 }' >"$log/leading" && grep -q '^h[123]$' "$log/leading"; }
-other_than() { local other; for other in h1 h2 h3; do [ "$other" = "$1" ] || { echo "$other" && return; }; done; }
-voters() { equal "$(w "$1" cluster info | grep -c 'Suffrage: Voter')" 3; }
 containers() { { runs h4 && runs h5; } | sort; }
 rollout() { w "$1" service inspect web -o json | jq -r '.rollout | "\(.kind) \(.state)" | ascii_downcase | gsub("rollout_(kind|state)_"; "")'; }
 is_rollout() { equal "$(rollout "$1")" "$2"; }
@@ -80,13 +78,12 @@ begins_after() {
     while read -r made; do [ "$(date -d "$made" +%s%N)" -gt "$3" ] || { echo "$made" && return 1; }; done
 }
 is_paused() { is_rollout "$1" "update paused" && why "$1" | grep -q -- "^$2"; }
-newest() { revision h1; }
+newest() { revision_of h1 web; }
 # ready [NUMBER...]: the tasks that serve, of all slots or of those, with the processes of their containers.
 ready() {
   w h1 task list --service web -o json | jq -r '.[] | select(.desiredState == "DESIRED_STATE_RUNNING" and .status.health.ready and
     ($ARGS.positional == [] or (.slot | IN($ARGS.positional[] | tonumber)))) | "\(.id) \(.status.pid)"' --args "$@" | sort
 }
-revision() { w "$1" service inspect web -o json | jq -r .revision; }
 kills() { on "$1" kill -9 "$(daemons "$1")"; }
 
 # once REVISION: each slot got one task of that revision, at one time or another, and its container was started once.
@@ -97,7 +94,7 @@ once() {
 }
 historical() { equal "$(w h1 service history web | awk '$1 ~ /^[0-9]+$/ && $2 ~ /current|previous/ { print $1, $2 }' | xargs)" "$1 current $2 previous"; }
 # rejoins HOST: the killed daemon starts again, and all vote.
-rejoins() { starts "$1" start && eventually 30 voters "$1"; }
+rejoins() { starts "$1" start && eventually 30 voters_are "$1" 3; }
 # untouched CONTAINERS: they still run, with the same processes.
 untouched() { equal "$(comm -23 <(echo "$1") <(containers))" ""; }
 
@@ -106,7 +103,7 @@ killed() {
   local moment=$1 host survivor before daemon
   shift
   host=$(leading h1) survivor=$(other_than "$host")
-  before=$(revision h1) daemon=$(daemons "$host")
+  before=$(revision_of h1 web) daemon=$(daemons "$host")
   until_moment "$survivor" $((before + 1)) "$moment" &
   updates "$survivor" "$@"
   check "$moment: until then" wait $!
@@ -145,7 +142,7 @@ observe &
 
 echo "  -- the leader is killed"
 # What an update does first is to make a task, at once. One that replaces another has to wait until the other's new task has stopped.
-before=$(revision h1) host=$(leading h1) survivor=$(other_than "$host") daemon=$(daemons "$host")
+before=$(revision_of h1 web) host=$(leading h1) survivor=$(other_than "$host") daemon=$(daemons "$host")
 updates "$survivor" --update-parallelism 1 --update-monitor 60s
 check "accepted: another update is on its way" until_moment "$survivor" $((before + 1)) unproven
 updates "$survivor" --update-monitor 1s && on "$host" kill -9 "$daemon"
@@ -162,7 +159,7 @@ killed between --update-parallelism 1 --update-delay 3s
 # Slot 4 is updated beside slot 3. It starts slowly, so that it is not through before the failure is reported.
 third_fails=(-- sh -c 'case $(hostname) in web-3) echo no third >&2 && exit 3 ;; web-4) sleep 10 ;; esac
   sleep 0.5; exec httpd -f -p 80 -h /www')
-before=$(revision h1)
+before=$(revision_of h1 web)
 check "paused: until then" refuses_matching 1 "paused; web.3 failed: exited with 3" w h1 service update web --env-add V=third --update-parallelism 2 \
   --update-delay 0s --timeout 120s "${third_fails[@]}"
 old=$(ready 3) host=$(leading h1) survivor=$(other_than "$host")
@@ -189,7 +186,7 @@ echo "  -- bad versions"
 bad() {
   local what=$1 pattern=$2 old before
   shift 2
-  old=$(containers) before=$(revision h1)
+  old=$(containers) before=$(revision_of h1 web)
   check "$what: it is paused, and says why" refuses_matching 1 "paused; web.[12] failed: $pattern" w h2 service update web --update-failure-action pause --timeout 120s "$@"
   check "$what: the store, too" is_paused h3 "web.[12] failed: $pattern"
   check "$what: the list of its revisions shows it" grep -q "^[0-9]* *update paused" <(w h3 service history web)
@@ -210,7 +207,7 @@ bad "ready, then unwell" "unhealthy: " --update-monitor 8s --liveness 'shell:! b
   --liveness-retries 1 -- sh -c "{ sleep 2; echo >/www/unwell; } & $serve"
 
 echo "  -- changes of mind"
-before=$(revision h1) old=$(ready 4)
+before=$(revision_of h1 web) old=$(ready 4)
 updates h1 --update-monitor 1s --update-parallelism 1
 check "half of an update is done" until_moment h2 "$(newest)" half
 check "it is rolled back" w h3 service rollback web --timeout 120s

@@ -9,7 +9,6 @@ fleet_up h1 h2 h3 h4 h5
 
 # put KIND VERB NAME VALUE [OPTION...]
 put() { printf %s "$4" | w h2 "$1" "$2" "$3" - "${@:5}"; }
-voters() { equal "$(w h1 cluster info -o json | jq '[.servers[] | select(.suffrage == "SUFFRAGE_VOTER")] | length')" "$1"; }
 # pid_of HOST SERVICE: its running container's first process. This and `holds` need no manager.
 pid_of() {
   local id
@@ -36,7 +35,7 @@ for n in 4 5; do
     --cni-subnet 10.99.0.0/24 --log-level debug
   c h$n images import "$MACHINE/web.tar" >/dev/null
 done
-check "three vote" eventually 20 voters 3
+check "three vote" eventually 20 voters_are h1 3
 
 echo "  -- a container reads them"
 check "a secret is created" put secret create db clear-one

@@ -89,8 +89,8 @@ upgrade_succeeds() { wait $upgrade && grep 'Every node runs' "$log/upgrade" || !
 check "it restarts each daemon in turn" upgrade_succeeds
 check "and no container" equal "$(containers)" "$before"
 check "the leader is no longer waited for" restart_is_over "$leader"
-other() { sed 's/"cluster" *: *"/&x/' "$MACHINE/laptop/.config/warren/contexts/prod.json" >"$1" && chmod 600 "$1"; }
-other "$MACHINE/laptop/.config/warren/contexts/other.json"
+write_foreign_context() { sed 's/"cluster" *: *"/&x/' "$MACHINE/laptop/.config/warren/contexts/prod.json" >"$1" && chmod 600 "$1"; }
+write_foreign_context "$MACHINE/laptop/.config/warren/contexts/other.json"
 check "a context refuses the managers of another cluster" refuses 5 'not of x' laptop service list --context other
 check "also when it is named before the command" refuses 5 'not of x' laptop --context other service list
 on h1 iptables -A INPUT -s 10.250.0.12,10.250.0.13 -j DROP

@@ -65,9 +65,6 @@ secrets: {password: {file: password}}
 END
 # shellcheck disable=SC2120 # check passes its arguments
 deploy() { on h1 env -C "$project" ${SET:+"$SET"} "$WARREN" stack deploy --timeout 2m "$@"; }
-run() { api service exec "$1" -- sh -c "$2" </dev/null; }
-prints() { equal "$(run "$1" "$2" | xargs)" "$3"; }
-names() { api "$@" -o json | jq -r '[.[] | .spec.name // .name] | join(" ")'; }
 changes() { deploy 2>/dev/null | grep -v 'unchanged\|Port'; }
 
 echo "  -- deploy"
@@ -75,14 +72,14 @@ check "the plan says where data will live" says 'volume blog_data is on node h2'
 check "and changes nothing" equal "$(names service list)$(names volume list)$(names secret list)" ""
 check "the directory's file deploys" deploy
 check "with prefixed names, and without the profile" equal "$(names stack services blog)" "blog_db blog_migrate blog_sidecar blog_web"
-check "every kind of name leads to db" prints blog_web 'for name in db store keeper database blog_db; do wget -qO- $name/cgi-bin/whoami; done' \
+check "every kind of name leads to db" prints_words blog_web 'for name in db store keeper database blog_db; do wget -qO- $name/cgi-bin/whoami; done' \
   "keeper keeper keeper keeper keeper"
 check "variables, templates and the secret arrive" grep -E '^#hash [12] \{\{.Other\}\} hunter2$' <(run blog_web 'echo $WORD $SLOT $OTHER $(cat /run/secrets/password)')
-check "a read-only directory travels" prints blog_web 'cat /site/index.html; ls /site; echo 2>/dev/null >/site/x || echo read-only' "one empty index.html read-only"
-check "writable paths become volumes, with their content" prints blog_db 'cat /uploads/first /etc/app.conf; echo kept >/new/file' "seed setting"
-check "the options are set" prints blog_db 'cat /proc/sys/net/core/somaxconn; busybox grep -c legacy /etc/hosts; busybox grep -c example.test /etc/resolv.conf;
+check "a read-only directory travels" prints_words blog_web 'cat /site/index.html; ls /site; echo 2>/dev/null >/site/x || echo read-only' "one empty index.html read-only"
+check "writable paths become volumes, with their content" prints_words blog_db 'cat /uploads/first /etc/app.conf; echo kept >/new/file' "seed setting"
+check "the options are set" prints_words blog_db 'cat /proc/sys/net/core/somaxconn; busybox grep -c legacy /etc/hosts; busybox grep -c example.test /etc/resolv.conf;
   busybox grep -c "Groups:.*4242" /proc/1/status; busybox grep -c "/dev/shm.*size=8192k" /proc/mounts; busybox readlink /proc/1/fd/0' "777 1 1 1 1 /dev/pts/0"
-check "a sidecar shares the network of db" prints blog_sidecar 'wget -qO- 127.0.0.1/cgi-bin/whoami' keeper
+check "a sidecar shares the network of db" prints_words blog_sidecar 'wget -qO- 127.0.0.1/cgi-bin/whoami' keeper
 check "and, as asked, the node's processes" run blog_sidecar 'ps | busybox grep -q "[c]ontainerd" && busybox mount -t tmpfs none /tmp'
 port=$(api service inspect blog_web -o json | jq '.spec.task.ports[0].hostPort')
 check "the assigned port answers" eventually 10 on h1 curl -fsS -m 2 "http://h2:$port/"
@@ -96,10 +93,10 @@ check "the same file in another order changes nothing" equal "$(changes)" ""
 echo two >"$project/site/index.html"
 check "a changed file rolls its service only" equal "$(changes | cut -d' ' -f2,3 | xargs)" "Config $(names config list) Service updated:"
 check "also onto the new node, which gets the image from the other" eventually 20 says h3 running blog_web '.[].nodeId'
-check "with the new content and the same port" prints blog_web 'cat /site/index.html' two
+check "with the new content and the same port" prints_words blog_web 'cat /site/index.html' two
 check "the port is kept" on h1 curl -fsS -m 2 "http://h3:$port/"
 SET=STEP=2 check "a changed migration runs again" deploy
-check "once" prints blog_db 'cat /data/steps' "1 2"
+check "once" prints_words blog_db 'cat /data/steps' "1 2"
 SET=STATUS=3 check "one that fails ends the deploy" refuses 1 blog_migrate deploy
 check "and the file deploys again when it is repaired" deploy
 
@@ -112,7 +109,7 @@ END
 api context export "$MACHINE/admin" >/dev/null
 on h3 env "XDG_CONFIG_HOME=$MACHINE/config" "$WARREN" context import admin "$MACHINE/admin" >/dev/null
 check "it deploys from a worker" on h3 env "XDG_CONFIG_HOME=$MACHINE/config" "$WARREN" stack deploy -c "$MACHINE/other.yaml" other --context admin
-check "with a db of its own" prints other_web 'wget -qO- db/cgi-bin/whoami; echo here >/local/file' other
+check "with a db of its own" prints_words other_web 'wget -qO- db/cgi-bin/whoami; echo here >/local/file' other
 check "and cannot see the first" refuses 1 'bad address' run other_web 'wget -qO- blog_db'
 check "there a relative path is that machine's" equal "$(cat "$MACHINE/local/file") $(node_of other_web)" "here h3"
 check "and stays so when it is deployed from elsewhere" says 'Service unchanged: other_web' api stack deploy -c "$MACHINE/other.yaml" other
@@ -128,7 +125,7 @@ check "with its secrets and configs" equal "$(names stack services blog)/$(names
 check "delete keeps the volumes" says 'volume blog_data on node h2 is kept' api stack rm blog other
 check "and nothing else" equal "$(names service list)$(names network list)" default
 check "a new deploy" deploy
-check "finds its data" prints blog_db 'cat /new/file' kept
+check "finds its data" prints_words blog_db 'cat /new/file' kept
 check "--volumes deletes them" api stack delete blog --volumes
 kept_paths() { api volume list -o json | jq -r '[.[].origin.path // "other"] | sort | join(" ")'; }
 check "but not the copies of relative paths" equal "$(kept_paths)" "./app.conf ./local ./new ./uploads"
@@ -140,7 +137,7 @@ echo "  -- habits from Docker"
 printf 'A=#b\r\n' >"$MACHINE/a.env"
 check "--name and --env-file" api service create --name solo --env-file "$MACHINE/a.env" --stop-timeout 0s web:demo
 check "scale NAME=N" says '1 → 2' api service scale solo=2
-check "the variable is set" prints solo 'echo $A' '#b'
+check "the variable is set" prints_words solo 'echo $A' '#b'
 for name in a b; do printf 'name: %s\nservices: {db: {image: "web:demo", hostname: %s}}\n' $name $name >"$MACHINE/$name.yaml"; done
 api apply -f "$MACHINE/a.yaml" --detach >/dev/null
 check "apply does not replace another project's service" refuses 4 'belongs to project a' api apply -f "$MACHINE/b.yaml"

@@ -8,7 +8,6 @@ for library in data browser; do
 done
 fleet_up h1 h2 h3
 mount_srv h1
-standby_is() { api volume inspect "$1" -o json | jq -c .standbyStatus | tee /dev/stderr | jq -e "$2"; }
 becomes() { eventually 90 standby_is "$@"; }
 has_condition() { { api status -o json || true; } | tee /dev/stderr | jq -e ".conditions | any($1)"; }
 has_image() { api image list --node "$1" -o json | jq -e 'any(.reference | test("web:demo"))'; }

@@ -7,7 +7,6 @@ for library in fleet probes failovers; do
   source "$E2E/$library.sh"
 done
 API=h1
-run() { api service exec db -- sh -c "$1" </dev/null; }
 
 fleet_up h1 h2 h3
 check "a cluster begins" starts h1 cluster init --node-id h1
@@ -21,12 +20,12 @@ check "a service runs" api service create db --image web:demo --mount data:/data
   -- sh -c 'trap "echo last >>/data/rows; exit" TERM; echo started >>/data/rows; while :; do sleep 0.1; done'
 check "with a standby" api volume update data --standby --standby-node h3 --every 10m --failover auto
 check "which can take over" eventually 60 standby_is data .autoReady
-run 'echo later >>/data/rows'
+run db 'echo later >>/data/rows'
 
 begin_shutdown h2
 check "h2 shuts down" eventually 60 is_off h2
 fleet_power_off h2
-has_rows() { runs_on db h3 && equal "$(run 'cat /data/rows' | xargs)" "started later last started"; }
+has_rows() { runs_on db h3 && equal "$(run db 'cat /data/rows' | xargs)" "started later last started"; }
 check "the service runs on h3, with all that it wrote" eventually 90 has_rows
 
 begin_shutdown h3

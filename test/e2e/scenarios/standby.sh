@@ -6,7 +6,6 @@ for library in fleet probes failovers; do
   source "$E2E/$library.sh"
 done
 API=h1
-run() { api service exec db -- sh -c "$1" </dev/null; }
 
 fleet_up h1 h2
 check "a cluster begins" starts h1 cluster init --node-id h1
@@ -18,9 +17,9 @@ check "a service runs" api service create db --image web:demo --mount data:/data
 check "there is no failover without a standby" refuses 1 'has no standby' api volume failover data
 check "the volume gets one" api volume update data --standby --every 1h
 check "which is copied" eventually 60 has_standby data h2
-run 'echo later >>/data/rows'
+run db 'echo later >>/data/rows'
 check "a switchover asks nothing" api volume failover data --timeout 2m </dev/null
-has_rows() { runs_on db h2 && equal "$(run 'cat /data/rows' | xargs)" "started later last started"; }
+has_rows() { runs_on db h2 && equal "$(run db 'cat /data/rows' | xargs)" "started later last started"; }
 check "the service runs on h2, with what it wrote while it stopped" eventually 30 has_rows
 check "and h1 has the standby" eventually 60 has_standby data h1
 fleet_down

@@ -18,8 +18,7 @@ check "it moves" api node rebalance
 check "and the other stays" equal "$(running web '.[0].nodeId + .[1].id')" "h2$second"
 api service delete web >/dev/null 2>&1
 
-run() { api service exec db -- sh -c "$1" </dev/null; }
-has_started() { equal "$(run 'busybox wc -l </starts') $(running db '.[0].id')" "$1 $task"; }
+has_started() { equal "$(run db 'busybox wc -l </starts') $(running db '.[0].id')" "$1 $task"; }
 check "a service on the worker" service db --constraint node.id==h2 --mount type=volume,source=data,target=/data \
   -- sh -c 'echo >>/starts; echo hello; sleep 999'
 task=$(running db '.[0].id')
@@ -43,7 +42,7 @@ check "and stays down" equal "$(api service ps db -o json | jq -c '.[].status | 
 check "an update says that it is stopped" says 'db is stopped' api service update db --env-add A=1
 check "nothing is copied into the outdated task" refuses 1 'is replaced' api service cp /etc/hostname db:/name
 check "and takes effect at the start" api service start db
-check "in a new task" equal "$(run 'echo $A $(busybox wc -l </starts)')" "1 1"
+check "in a new task" equal "$(run db 'echo $A $(busybox wc -l </starts)')" "1 1"
 check "a server is not made a job" refuses 2 'cannot become' api service update db --schedule @daily
 api service run -d db -- sleep 999 >/dev/null
 check "an export does not kill a run" refuses 1 'a run of db uses it' api volume export data "$MACHINE/two.tar" --stop

@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 # shellcheck disable=SC2016
 # Blue-green and canary: which version answers at each step, that no request fails on the way, and that the daemon may be killed at any of them.
 check "the daemon starts" start_warren
@@ -21,8 +21,7 @@ pids() {
 standing_by() { equal "$(warren service ps web | grep -c 'running (staged)')" "$1"; }
 phase() { equal "$(warren service inspect web -o json | jq -r '.rollout.state')" "ROLLOUT_STATE_$1"; }
 update() { warren service update web --timeout 60s "$@"; }
-is_dead() { [ -z "$(pids_of warren)" ]; }
-restart() { kill_processes warren; eventually 10 is_dead; start_warren; }
+restart() { kill_processes warren; eventually 10 is_stopped; start_warren; }
 
 echo "  -- bad input"
 create=(warren service create bad --image web:demo --detach)

@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 # shellcheck disable=SC2016,SC2034
 # suite: test-all
 # Rolling updates on three managers and two workers: good and bad ones, a rollback, and the leader killed at a
@@ -7,12 +7,9 @@ machine_power_off
 # shellcheck source=test/e2e/fleet.sh
 source "$E2E/fleet.sh"
 fleet_up h1 h2 h3 h4 h5
-leader() { w "$1" cluster info | awk '/Leader ID:/ { print $3 }'; }
-other_than() { local other; for other in h1 h2 h3; do [ "$other" = "$1" ] || { echo "$other" && return; }; done; }
 containers() { { runs h4 && runs h5; } | sort; }
 # Any moment of a rollout that takes about that long.
 moment() { sleep "$((RANDOM % 4)).$(printf '%03d' $((RANDOM % 1000)))"; }
-run_on() { equal "$(runs "$1" | wc -l)" "$2"; }
 running() { equal "$(containers | wc -l)" "$1"; }
 # values: what each container has for V, and how often.
 values() {
@@ -22,7 +19,6 @@ values() {
 }
 phase() { w "$1" service inspect web -o json | jq -r '.rollout | "\(.kind) \(.state)" | ascii_downcase | gsub("rollout_(kind|state)_"; "")'; }
 is_phase() { equal "$(phase "$1")" "$2"; }
-revision() { w "$1" service inspect web -o json | jq -r .revision; }
 
 check "a manager starts" starts h1 cluster init --node-id m1 --manager-only --node-down 4s --metrics-addr off
 token=$(w h1 cluster join-token manager -q)
@@ -88,7 +84,7 @@ check "no revision of that number" refuses 3 "no revision 99" w h2 service rollb
 echo "  -- the leader is killed in the middle"
 over() { equal "$(phase "$1")" "update completed"; }
 for round in $(seq "${UPDATE_ROUNDS:-1}"); do
-  host=$(leader h1 | sed s/m/h/) && survivor=$(other_than "$host")
+  host=$(leader_id h1 | sed s/m/h/) && survivor=$(other_than "$host")
   check "an update begins ($round)" w "$survivor" service update web --env-add "V=k$round" --detach
   moment
   signals KILL "$host"
@@ -101,16 +97,16 @@ done
 echo "  -- paused and resumed by hand"
 check "an update begins" w h1 service update web --env-add V=p --detach
 check "it is paused" w h2 service pause web
-before=$(revision h1)
+before=$(revision_of h1 web)
 check "it is resumed, and waited for" w h3 service resume web --timeout 120s
 check "all have come to it" equal "$(values)" "V=p*4"
-check "as the same revision" equal "$(revision h1)" "$before"
+check "as the same revision" equal "$(revision_of h1 web)" "$before"
 check "who waits for less long than it takes is told" refuses_matching 6 "did not converge within 1s; .*; rollout continues" w h2 service update web \
   --env-add V=s --timeout 1s
 check "an update while a worker is drained" w h1 service update web --env-add V=d --detach
 check "the worker drains" w h1 node drain w5 --timeout 120s
 check "it comes to its end" eventually 60 over h1
-check "all run on the other worker" eventually 30 run_on h4 4
+check "all run on the other worker" eventually 30 runs_containers h4 4
 check "the service goes" w h1 service delete web --timeout 60s
 check "nothing of it runs" eventually 15 running 0
 fleet_down

@@ -5,11 +5,8 @@ machine_power_off
 # shellcheck source=test/e2e/fleet.sh
 source "$E2E/fleet.sh"
 fleet_up h1 h2 h3 h4
-voters() { equal "$(w h1 cluster info | grep -c 'Suffrage: Voter')" "$1"; }
 members() { equal "$(w h1 cluster info | grep -c 'Suffrage:')" "$1"; }
-role() { equal "$(w h1 node list | awk -v node="$1" '$1 == node { print $2, $3 }')" "$2"; }
 gone() { equal "$(w h1 node list -q | grep -c "^$1$")" 0; }
-is() { equal "$(w h1 service list | awk '$1 == "web" { print $2 }')" "$1"; }
 # Again and again, since a daemon that becomes something else is named by nothing for a moment.
 is_killed() { signals KILL "$1" && sleep 0.1 && is_off "$1"; }
 # A moment of a seeded length, up to so many milliseconds.
@@ -36,7 +33,7 @@ manager_token=$(w h1 cluster join-token manager -q) worker_token=$(w h1 cluster 
 check "a manager joins, killed three times" interrupted h2 900 manager join --leader h1:8080 --token "$manager_token" --node-id n2 --cni-subnet 10.99.0.0/24
 check "a worker joins, killed three times" interrupted h3 900 worker start --manager h1:8080 --token "$worker_token" --node-id n3 --cni-subnet 10.99.0.0/24
 check "another" interrupted h4 900 worker start --manager h1:8080 --token "$worker_token" --node-id n4 --cni-subnet 10.99.0.0/24
-check "both managers vote" eventually 20 voters 2
+check "both managers vote" eventually 20 voters_are h1 2
 check "nobody was taken in twice" equal "$(w h1 node list -q | sort | tr '\n' ' ')" "m1 n2 n3 n4 "
 for host in h2 h3 h4; do c "$host" images import "$MACHINE/web.tar" >/dev/null; done
 check "a service" w h1 service create web --image web:demo --replicas 3 --stop-timeout 1s --timeout 120s
@@ -45,10 +42,10 @@ before3=$(runs h3)
 for round in $(seq "${PROMOTION_ROUNDS:-1}"); do
   w h1 node promote n3 --detach >/dev/null 2>&1
   check "a worker that is promoted is killed ($round)" killed h3
-  check "and votes ($round)" eventually 30 voters 3
+  check "and votes ($round)" eventually 30 voters_are h1 3
   w h1 node demote n3 --detach >/dev/null
   check "a manager that is demoted is killed ($round)" killed h3
-  check "and is a worker ($round)" eventually 30 role n3 "worker ready"
+  check "and is a worker ($round)" eventually 30 node_role_is h1 n3 "worker ready"
   check "of which no vote is left ($round)" eventually 20 members 2
 done
 check "it has no log" eventually 20 on h3 test ! -e /var/lib/warren/raft
@@ -64,7 +61,7 @@ leaves() {
   return 1
 }
 check "and has left, or leaves then" eventually 60 leaves
-check "what it ran runs elsewhere" eventually 30 is 3/3
+check "what it ran runs elsewhere" eventually 30 replicas_are h1 web 3/3
 check "nothing of it is left there" equal "$(on h4 sh -c 'ls /var/lib/warren/security 2>/dev/null; ps -eo comm= | grep -c "^containerd-shim"')" 0
 
 echo "  -- by force"
@@ -83,13 +80,13 @@ no_quorum() {
 check "nothing is changed then, and who is missing is named" eventually 20 no_quorum
 fleet_boot h3
 check "who was lost returns" starts h3 start
-check "the other is a worker" eventually 30 role n2 "worker ready"
-check "two are left" eventually 20 voters 2
-check "what ran there runs on" eventually 30 is 3/3
+check "the other is a worker" eventually 30 node_role_is h1 n2 "worker ready"
+check "two are left" eventually 20 voters_are h1 2
+check "what ran there runs on" eventually 30 replicas_are h1 web 3/3
 check "a worker that is up is removed by force" w h1 node remove n2 --force
 # The containers first: it may still be restarting as a worker, and looks off for that moment.
 has_no_containers() { equal "$(on h2 sh -c 'ps -eo comm= | grep -c "^containerd-shim"')" 0; }
 check "its containers end" eventually 30 has_no_containers
 check "and its daemon" eventually 30 is_off h2
-check "they run elsewhere" eventually 30 is 3/3
+check "they run elsewhere" eventually 30 replicas_are h1 web 3/3
 fleet_down

@@ -14,10 +14,8 @@ for host in h2 h3; do
   check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
   for image in web volume; do c $host images import "$MACHINE/$image.tar" >/dev/null; done
 done
-run() { api service exec "$1" -- sh -c "$2" </dev/null; }
 prints() { equal "$(run "$1" "$2")" "$3"; }
 create() { api service create "$1" --image "${IMAGE:-web:demo}" --stop-timeout 0s --update-monitor 0s --restart-delay 200ms "${@:2}"; }
-other() { if [ "$1" = h2 ]; then echo h3; else echo h2; fi; }
 
 echo "  -- named volumes"
 check "one is made on first use" create app --mount site:/www --mount type=volume,source=bare,target=/etc/x,nocopy --mount scratch:/tmp
