@@ -59,6 +59,13 @@ lint_scenarios() {
     echo "error: a scenario's suite must be test-all or soak" >&2
     status=1
   fi
+  # The patterns: a helper `not` or its call, a check that negates in a string, and a function that only negates.
+  if files 'test/*.sh' ':!test/lima' | xargs -d '\n' grep -HnE \
+    -e '(^ *|[{|&] |check "[^"]*" |eventually [0-9]+ )not[ (]' \
+    -e "check .*(eval|sh -c) ['\"]! " -e '\(\) \{ ! [^&]*; \}$'; then
+    echo "error: a negated command also passes when it crashes; use an assertion of test/e2e/assertions.sh" >&2
+    status=1
+  fi
 }
 
 lint_docs() {
