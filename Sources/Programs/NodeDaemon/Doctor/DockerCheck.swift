@@ -12,7 +12,7 @@ enum DockerCheck {
     let records = (try? FileManager.default.contentsOfDirectory(atPath: "\(dataDirectory)/takeovers")) ?? []
     if let project = records.sorted().first(where: { $0.hasSuffix(".json") })?.dropLast(".json".count) {
       let detail = "the takeover of \(project) has not finished, so it may run neither in Docker nor in Warren"
-      return [.warning("docker", detail, fix: "run 'warren compose up -d --from-docker' again")]
+      return [.warning("docker", detail, fix: "run 'warren takeover \(project)', or add --undo to go back")]
     }
     let installations = DockerInstallation.all().filter(\.isReadable)
     if installations.isEmpty { return [] }
@@ -49,7 +49,6 @@ enum DockerCheck {
       written.contains { $0 == path || $0.overlaps(path: path) && $0.split(separator: "/").count > 1 }
     }
     if let path { return "\(path) of \(task.serviceName)" }
-    return task.serviceName == "\(container.project ?? "")_\(container.service)"
-      ? "its copy of \(task.serviceName)" : nil
+    return task.serviceName == container.serviceName ? "its copy of \(task.serviceName)" : nil
   }
 }

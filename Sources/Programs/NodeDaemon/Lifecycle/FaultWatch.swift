@@ -9,7 +9,7 @@ import ProgramSupport
 import ServiceLifecycle
 import Worker
 
-/// Checks what only this node can see: its disk, its certificate, its firewall and its paths in the mesh.
+/// Checks what only this node can see: its disk, its certificate, its firewall, its paths in the mesh, and Docker.
 struct FaultWatch: Service {
   private static let interval = Duration.seconds(10)
 
@@ -17,6 +17,7 @@ struct FaultWatch: Service {
   /// Nil when the mesh does not work on this node.
   private let peers: @Sendable () async -> [MeshPeerStatus]?
   private let isFirewallClosed: @Sendable (_ hasPeers: Bool) async -> Bool
+  private let serviceNames: @Sendable () async -> Set<String>
   /// Called after every check. It passes on only changes.
   private let report: @Sendable (NodeFaults) async -> Void
 
@@ -24,6 +25,7 @@ struct FaultWatch: Service {
     self.role = role
     peers = { try? await worker.operations.listPeers() }
     isFirewallClosed = { await worker.firewall.isBlocked(hasPeers: $0) }
+    serviceNames = { await worker.agent.serviceNames }
     report = { await worker.agent.report($0) }
   }
 
@@ -33,6 +35,7 @@ struct FaultWatch: Service {
     self.role = role
     peers = { [] }
     isFirewallClosed = { _ in false }
+    serviceNames = { [] }
     report = { faults in
       if faults == store.view.node(id)?.faults ?? NodeFaults() { return }
       // The next check tries again.
@@ -60,9 +63,16 @@ struct FaultWatch: Service {
         faults.unreachablePeers = Array(confirmed.sorted().prefix(NodeFaults.mostPeers))
         faults.isMeshDown = statuses == nil
         faults.isFirewallClosed = await isFirewallClosed(statuses?.isEmpty == false)
+        faults.dockerCopies = Self.dockerCopies(of: await serviceNames())
         suspects = unreachable
         await report(faults)
       }
     }
+  }
+
+  private static func dockerCopies(of services: Set<String>) -> [String] {
+    if services.isEmpty { return [] }
+    let running = DockerInstallation.all().flatMap(\.runningContainers).filter { !$0.isOneOff }
+    return Array(services.intersection(running.map(\.serviceName)).sorted().prefix(NodeFaults.mostDockerCopies))
   }
 }

@@ -20,32 +20,56 @@ package struct DockerContainer: Sendable {
     package var isAnonymous: Bool { volume.map { $0.count == 64 && $0.allSatisfy(\.isHexDigit) } ?? false }
   }
 
+  package enum Health: String, Codable, Sendable {
+    /// The container has no health check, or does not run.
+    case unknown
+    case starting, healthy, unhealthy
+    /// The container exits again and again.
+    case restarting
+
+    package var isFailing: Bool { self == .unhealthy || self == .restarting }
+  }
+
   package var id: String
   package var name: String
   /// The image that it runs, which its tag may no longer mean.
   package var imageID: String
   package var image: String
   package var labels: [String: String]
-  /// `KEY=VALUE`, with those of its image.
-  package var environment: [String]
   package var mounts: [Mount]
   package var networks: [String]
   package var ports: [PublishedPort]
   package var isRunning: Bool
+  package var isPaused: Bool
+  package var health: Health
   package var startedAt: String
+  /// `docker run --rm`: stopping the container deletes it, with its anonymous volumes.
+  package var isRemovedOnStop: Bool
+  /// The id or name of the container whose network namespace it shares.
+  package var networkOwner: String?
   /// As `docker update --restart` takes it.
   package var restartPolicy: String
   /// Only the daemon's files say.
   package var wasStoppedManually: Bool?
 
-  package var project: String? { labels[ServiceSpec.projectLabel] }
-  package var service: String { labels["com.docker.compose.service"] ?? "" }
+  /// Nil for a container of `docker run`, also if it inherits the labels of an image that Compose has built.
+  package var project: String? {
+    let isInherited = labels["com.docker.compose.version"] != nil && labels["com.docker.compose.config-hash"] == nil
+    return isInherited ? nil : labels[ServiceSpec.projectLabel]
+  }
+
+  /// The stack that a takeover makes of it. A container of `docker run` becomes a stack with one service.
+  package var stack: String { project ?? name.lowercased().replacing(".", with: "-") }
+  /// The key of its service in the Compose file.
+  package var service: String { project == nil ? stack : labels["com.docker.compose.service"] ?? "" }
+  package var serviceName: String { "\(stack)_\(service)" }
   package var number: Int { labels["com.docker.compose.container-number"].flatMap { Int($0) } ?? 1 }
   package var isOneOff: Bool { labels["com.docker.compose.oneoff"] == "True" }
   package var projectDirectory: String? { labels["com.docker.compose.project.working_dir"] }
-  package var composeFiles: [String] {
-    labels["com.docker.compose.project.config_files", default: ""].split(separator: ",").map(String.init)
-  }
+  package var composeFiles: [String] { paths(in: "com.docker.compose.project.config_files") }
+  package var environmentFiles: [String] { paths(in: "com.docker.compose.project.environment_file") }
+
+  private func paths(in label: String) -> [String] { labels[label, default: ""].split(separator: ",").map(String.init) }
 
   /// `always` and `on-failure` also start a container that `docker stop` has stopped.
   package var startsAtBoot: Bool {
@@ -72,11 +96,14 @@ package struct DockerContainer: Sendable {
     imageID = document.Image
     image = document.Config.Image ?? ""
     labels = document.Config.Labels ?? [:]
-    environment = document.Config.Env ?? []
     mounts = (document.Mounts ?? Array((document.MountPoints ?? [:]).values)).sorted { $0.target < $1.target }
     networks = document.NetworkSettings?.Networks?.keys.sorted() ?? []
     isRunning = document.State.Running
+    isPaused = document.State.Paused == true
+    health = Self.health(of: document)
     startedAt = document.State.StartedAt
+    isRemovedOnStop = host?.AutoRemove == true
+    networkOwner = host?.NetworkMode?.wholeMatch(of: /container:(.+)/).map { String($0.1) }
     wasStoppedManually = document.HasBeenManuallyStopped
     let policy = host?.RestartPolicy?.Name ?? ""
     let retries = host?.RestartPolicy?.MaximumRetryCount ?? 0
@@ -92,16 +119,29 @@ package struct DockerContainer: Sendable {
     }
   }
 
+  private static func health(of document: Document) -> Health {
+    let state = document.State
+    guard state.Running else { return .unknown }
+    // Between two crashes a container is running like any other.
+    let age = (try? Date("\(state.StartedAt.prefix(19))Z", strategy: .iso8601)).map { -$0.timeIntervalSinceNow }
+    let hasJustCrashed = document.RestartCount ?? 0 >= 3 && age ?? .infinity < 60
+    let checked = Health(rawValue: state.Health?.Status ?? "") ?? .unknown
+    return state.Restarting == true || hasJustCrashed && checked != .healthy ? .restarting : checked
+  }
+
   // The names are Docker's.
 
   private struct Document: Decodable {
     struct Configuration: Decodable {
       let Image: String?
       let Labels: [String: String]?
-      let Env: [String]?
     }
+    struct Check: Decodable { let Status: String? }
     struct Status: Decodable {
       let Running: Bool
+      let Paused: Bool?
+      let Restarting: Bool?
+      let Health: Check?
       let StartedAt: String
     }
     struct Endpoint: Decodable {}
@@ -111,6 +151,7 @@ package struct DockerContainer: Sendable {
     let Image: String
     let Config: Configuration
     let State: Status
+    let RestartCount: Int?
     let NetworkSettings: Settings?
     // Of the API.
     let Id: String?
@@ -133,6 +174,8 @@ package struct DockerContainer: Sendable {
     }
 
     let RestartPolicy: Policy?
+    let AutoRemove: Bool?
+    let NetworkMode: String?
     let PortBindings: [String: [Binding]?]?
   }
 }

@@ -34,9 +34,17 @@ package struct DockerInstallation: Sendable {
   package var isReadable: Bool { access(root, R_OK | X_OK) == 0 }
 
   /// `isRunning` stays true after a power cut, and with `live-restore` it is true.
-  package var storedContainers: [DockerContainer] {
+  package var storedContainers: [DockerContainer] { containers { _ in true } }
+
+  /// Empty unless the daemon runs. Stopped containers are not decoded, because a node asks every few seconds.
+  package var runningContainers: [DockerContainer] {
+    if socket == nil { return [] }
+    return containers { $0.firstRange(of: Data(#""Running":true"#.utf8)) != nil }.filter(\.isRunning)
+  }
+
+  private func containers(whoseConfig isWanted: (Data) -> Bool) -> [DockerContainer] {
     entries(of: "containers").compactMap { directory in
-      guard let config = FileManager.default.contents(atPath: "\(directory.path)/config.v2.json"),
+      guard let config = FileManager.default.contents(atPath: "\(directory.path)/config.v2.json"), isWanted(config),
         let host = FileManager.default.contents(atPath: "\(directory.path)/hostconfig.json")
       else { return nil }
       return try? DockerContainer(config: config, hostConfig: host)

@@ -40,6 +40,9 @@ extension Agent {
     await tellNode()
   }
 
+  /// The services that have a task on this node.
+  package var serviceNames: Set<String> { Set(supervisors.values.map(\.serviceName)) }
+
   package func report(_ faults: NodeFaults) async {
     self.faults = faults
     await tellNode()

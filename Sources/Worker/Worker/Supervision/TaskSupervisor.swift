@@ -23,6 +23,7 @@ package final class TaskSupervisor: Sendable {
   }
 
   package let id: TaskID
+  var serviceName: String { record.task.serviceName }
   let stopped: StoppedTaskAccess
   private let record: TaskRecord
   private let found: RuntimeContainer.State?

@@ -28,7 +28,7 @@ extension RandomModel {
     value.isDiskLow = bool()
     value.isMeshDown = bool()
     value.isFirewallClosed = bool()
-    value.dockerCopies = value.unreachablePeers.map(\.rawValue)
+    value.dockerCopies = texts()
     value.certificateExpiresAt = optional { $0.time() }
     value.unreachablePeers = texts().map { NodeID($0) }
     return value

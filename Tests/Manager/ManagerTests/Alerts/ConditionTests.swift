@@ -232,6 +232,17 @@ import Testing
     #expect(site.kinds == ["node-down"])
   }
 
+  @Test mutating func aServiceThatDockerRunsTooIsACondition() throws {
+    try site.run()
+    var faults = NodeFaults()
+    faults.dockerCopies = ["unknown"]
+    try site.cluster.update { try NodeReports.record(faults, of: "n1", in: &$0) }
+    #expect(site.kinds.isEmpty)
+    faults.dockerCopies = ["web"]
+    try site.cluster.update { try NodeReports.record(faults, of: "n1", in: &$0) }
+    #expect(site.kinds == ["docker-copy-running"])
+  }
+
   @Test mutating func aSingleWorkerNeedsNoRelay() throws {
     try site.cluster.addNode("m1")
     try site.change(node: "m1") { $0.roles = [.manager] }
