@@ -298,7 +298,7 @@ let package = Package(
         "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "Dashboard", "HTTPServing", "Listeners",
         "FileCopy", "Manifests", "OCI", "ProgramSupport", "WarrenAPI", "WarrenProto",
         .argumentParser, .crypto, .grpc, .hummingbird, .lifecycle, .logging, .nioConcurrency, .nioCore, .protobuf,
-        .subprocess, .systemPackage,
+        .subprocess, .systemPackage, .yams,
       ],
       small, resources: packaging.map { .embedInCode("Machines/Packaging/\($0)") }),
 

@@ -5,7 +5,7 @@ package enum ClientCommandSet {
   package static var applications: [any ParsableCommand.Type] {
     [
       ComposeGroup.self, StackCommand.self, ServiceCommand.self, ApplyCommand.self, DockerGroup.self, ImageCommand.self,
-      RegistryCommand.self, SecretCommand.self, ConfigCommand.self,
+      RegistryCommand.self, SecretCommand.self, ConfigCommand.self, TakeoverCommand.self,
     ]
   }
 

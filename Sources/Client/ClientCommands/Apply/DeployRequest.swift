@@ -17,6 +17,8 @@ struct DeployRequest {
   var ignoresDocker = false
   /// The images that were built, by service.
   var images: [String: String] = [:]
+  /// The names of the services that are created stopped.
+  var stoppedServices: Set<String> = []
   /// Without the services.
   var intent = Warren_V1_DeployIntent()
 
@@ -66,6 +68,7 @@ struct DeployRequest {
         $0.fromCompose = service.isFromCompose
         $0.statesPullPolicy = service.statedPullPolicy != nil
         $0.buildRepository = service.build?.repository ?? ""
+        $0.noStart = stoppedServices.contains(service.spec.name)
         $0.builtImage = images[service.spec.name] ?? ""
       }
     }

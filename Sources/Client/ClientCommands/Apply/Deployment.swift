@@ -26,7 +26,7 @@ struct Deployment {
     let isText = format.isText
     let stack = request.documents.stack
     try await options.withClient { client in
-      if fromDocker, try await Takeover.run(request, client, options, waitOptions: options) { return }
+      if fromDocker, try await Takeover.run(project: request, client, options, waitOptions: options) { return }
       let deployment = try await Deployment(client, options)
       try await deployment.checkDocker(request)
       var request = request

@@ -13,6 +13,8 @@ struct VerdictWait {
   private let rolling: [ApplyResult]
   /// An older leader ignores its `watch`, so a command that sets one requires `FeatureLevel.verification` first.
   var request = Warren_V1_CheckDeployRequest()
+  /// False for a caller that handles SIGINT and SIGTERM itself.
+  var endsOnSignal = true
 
   init(
     for services: [Warren_V1_Service] = [], rolling: [ApplyResult] = [], _ client: WarrenClient,
@@ -51,12 +53,14 @@ struct VerdictWait {
   private func finalVerdict() async throws -> Verdict {
     let stopped = "stopped waiting; all services stay as declared and keep converging; see 'warren service list'"
     let latest = NIOLockedValueBox(Verdict())
-    do {
-      return try await untilInterrupted(with: WarrenError(.cancelled, stopped), reportsSignal: false) {
-        try await withDeadline(options.convergenceTimeout) {
-          try await poll { new in latest.withLockedValue { $0 = new } }
-        }
+    let wait: @Sendable () async throws -> Verdict = {
+      try await withDeadline(options.convergenceTimeout) {
+        try await poll { new in latest.withLockedValue { $0 = new } }
       }
+    }
+    do {
+      guard endsOnSignal else { return try await wait() }
+      return try await untilInterrupted(with: WarrenError(.cancelled, stopped), reportsSignal: false, wait)
     } catch is DeadlineExceeded {
       let verdict = latest.withLockedValue { $0 }
       if !verdict.failures.isEmpty { return verdict }

@@ -76,7 +76,9 @@ struct ComposeUp: AsyncParsableCommand {
     try await project.options.withClient { client in
       let request = try ProjectDeploy.request(
         for: files, replicas: replicas(), preparing, runsOnce: attaching.exitCodeFrom, isDryRun: dryRun)
-      if fromDocker, try await Takeover.run(request, client, project.options, waitOptions: project.waitOptions) {
+      if fromDocker,
+        try await Takeover.run(project: request, client, project.options, waitOptions: project.waitOptions)
+      {
         return
       }
       let deploy = try await ProjectDeploy(

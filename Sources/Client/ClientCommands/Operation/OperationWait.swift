@@ -68,7 +68,9 @@ struct OperationWait {
     }
   }
 
-  private func followInTime(_ first: Warren_V1_Operation) async throws -> ClusterOperation {
+  /// For a caller that handles SIGINT and SIGTERM itself.
+  /// - Throws: `DeadlineExceeded` after the timeout.
+  func followInTime(_ first: Warren_V1_Operation) async throws -> ClusterOperation {
     guard let timeout else { return try await follow(first) }
     return try await withDeadline(timeout) { try await follow(first) }
   }

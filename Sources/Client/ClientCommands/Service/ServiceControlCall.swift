@@ -12,6 +12,8 @@ struct ServiceControlCall {
   var waits = true
   /// Waits only until the containers have started, healthy or not.
   var untilStarted = false
+  /// False for a caller that handles SIGINT and SIGTERM itself.
+  var endsOnSignal = true
 
   /// - Parameter grace: in place of each service's stop timeout.
   @discardableResult
@@ -29,6 +31,7 @@ struct ServiceControlCall {
     }.services
     var verdict = VerdictWait(for: services, client, options)
     verdict.request.untilStarted = untilStarted
+    verdict.endsOnSignal = endsOnSignal
     if waits { try await verdict.wait() }
     return services
   }

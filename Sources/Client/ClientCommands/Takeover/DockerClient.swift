@@ -4,39 +4,51 @@ import ProgramSupport
 
 /// Runs Docker's own command line against the daemon of this machine, whatever context the user has chosen.
 struct DockerClient: Sendable {
-  struct Image: Decodable, Sendable {
-    enum CodingKeys: String, CodingKey { case id = "Id", bytes = "Size" }
+  let socket: String
+  private let root: String
 
-    let id: String
-    let bytes: Int64
+  /// Nil unless the daemon runs.
+  init?(_ installation: DockerInstallation) {
+    guard let socket = installation.socket else { return nil }
+    self.socket = socket
+    root = installation.root
   }
 
-  let socket: String
+  /// Docker's program, for a command that the user is to run. The bare name may be a link to Warren.
+  static var command: String { LocalProgram.find("docker") ?? "docker" }
 
   private var host: [String] { ["--host", "unix://\(socket)"] }
 
+  func server() async throws -> DockerServer {
+    var server = DockerServer(volumes: try await volumes(), root: root)
+    let (containers, details) = try await inspect("container", try await containerIDs()) {
+      (try DockerContainer.list($0), try DockerObject(json: $0).items)
+    }
+    server.containers = containers.sorted(on: \.name)
+    let images = try await objects("image", Set(containers.map(\.imageID)).sorted())
+    server.details = (details + images).indexed { $0["Id"].text }
+    let networks = try await lines(["network", "ls", "--quiet", "--no-trunc"], to: "list Docker's networks")
+    server.networks = try await objects("network", networks).indexed { $0["Name"].text }
+    return server
+  }
+
   func containers() async throws -> [DockerContainer] {
-    let ids = try await lines(["container", "ls", "--all", "--quiet", "--no-trunc"], to: "list Docker's containers")
-    if ids.isEmpty { return [] }
-    return try await inspect("container", ids, DockerContainer.list).sorted(on: \.name)
+    try await inspect("container", try await containerIDs(), DockerContainer.list).sorted(on: \.name)
   }
 
   func volumes() async throws -> [DockerVolume] {
     let names = try await lines(["volume", "ls", "--quiet"], to: "list Docker's volumes")
-    if names.isEmpty { return [] }
     return try await inspect("volume", names) { try JSONDecoder().decode([DockerVolume].self, from: Data($0)) }
   }
 
   /// Nil if Docker does not have it.
-  func image(_ reference: String) async throws -> Image? {
-    try await inspect("image", [reference]) { try JSONDecoder().decode([Image].self, from: Data($0)) }.first
-  }
+  func image(_ reference: String) async throws -> DockerObject? { try await objects("image", [reference]).first }
 
-  /// With the containerd image store, `Image.bytes` counts the compressed layers. The history has them unpacked.
-  func unpackedBytes(of image: Image) async throws -> Int64 {
-    let arguments = ["history", "--human=false", "--format={{.Size}}", image.id]
+  /// With the containerd image store, an image's `Size` counts the compressed layers. The history has them unpacked.
+  func unpackedBytes(of image: DockerObject) async throws -> Int64 {
+    let arguments = ["history", "--human=false", "--format={{.Size}}", image["Id"].text]
     let layers = try await lines(arguments, tolerating: [1], to: "measure Docker's images")
-    return max(image.bytes, layers.compactMap { Int64($0) }.reduce(0, +))
+    return max(image["Size"].number, layers.compactMap { Int64($0) }.reduce(0, +))
   }
 
   /// Whether the owners of files on the disk differ from those that containers see.
@@ -77,10 +89,19 @@ struct DockerClient: Sendable {
     return String(decoding: output, as: UTF8.self).split(separator: "\n").map(String.init)
   }
 
-  /// It exits with 1, and prints the others, when one is gone.
-  private func inspect<Object>(
-    _ kind: String, _ names: [String], _ decode: ([UInt8]) throws -> [Object]
-  ) async throws -> [Object] {
+  private func containerIDs() async throws -> [String] {
+    try await lines(["container", "ls", "--all", "--quiet", "--no-trunc"], to: "list Docker's containers")
+  }
+
+  private func objects(_ kind: String, _ names: [String]) async throws -> [DockerObject] {
+    try await inspect(kind, names) { try DockerObject(json: $0).items }
+  }
+
+  /// Docker exits with 1, and prints the others, when one is gone.
+  private func inspect<Result>(_ kind: String, _ names: [String], _ decode: ([UInt8]) throws -> Result) async throws
+    -> Result
+  {
+    if names.isEmpty { return try decode(Array("[]".utf8)) }
     let output = try await run([kind, "inspect", "--"] + names, tolerating: [1], to: "inspect Docker's \(kind)s")
     do { return try decode(output) } catch {
       throw WarrenError(

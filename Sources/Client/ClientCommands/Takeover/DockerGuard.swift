@@ -12,12 +12,11 @@ enum DockerGuard {
     _ request: DeployRequest, on node: ClusterNode?, _ client: WarrenClient, _ options: GlobalOptions
   ) async throws {
     guard let name = request.documents.stack, let node else { return }
-    let file = TakeoverFile(of: name, on: node)
-    if file.exists {
+    if try TakeoverRecords(on: node).unfinished().contains(where: { $0.stacks.contains(name) }) {
       throw WarrenError(
         .failedPrecondition,
         "the takeover of \(name) from Docker has not finished, and its volumes may be incomplete; nothing was changed; "
-          + "run 'warren compose up -d --from-docker' again, which resumes, and returns to Docker on Ctrl-C")
+          + "run the takeover again, which resumes it, or go back with 'warren takeover --undo \(name)'")
     }
     let installations = DockerInstallation.all()
     guard !request.ignoresDocker, !installations.isEmpty,
@@ -25,9 +24,8 @@ enum DockerGuard {
     else { return }
     var projects: [DockerProject] = []
     for docker in installations {
-      guard let (containers, volumes) = await contents(of: docker) else { continue }
-      projects.append(
-        DockerProject(name: name, documents: request.documents, allContainers: containers, allVolumes: volumes))
+      guard let server = await contents(of: docker) else { continue }
+      projects.append(DockerProject(name: name, documents: request.documents, server: server))
     }
     if projects.count < installations.count {
       Terminal.warn("this user cannot see whether Docker has project \(name) too; root can")
@@ -50,13 +48,15 @@ enum DockerGuard {
     let missing = Set(names).subtracting(try await index.client.volumesIfAny(index.options.callOptions).map(\.name))
     if missing.isEmpty { return }
     for docker in installations {
-      guard let (_, volumes) = await contents(of: docker),
-        let name = volumes.first(where: { missing.contains($0.name) && $0.mayHaveData })?.name
+      guard let server = await contents(of: docker),
+        let name = server.volumes.first(where: { missing.contains($0.name) && $0.mayHaveData })?.name
       else { continue }
+      let user = server.containers.first { $0.mounts.contains { $0.volume == name } }
+      let takeover = user.map { "warren takeover \($0.stack)" } ?? "warren compose up -d --from-docker"
       throw WarrenError(
         .failedPrecondition,
-        "volume \(name) is Docker's, and would be empty here; nothing was run; take its project over with "
-          + "'warren compose up -d --from-docker', or start empty with 'warren volume create \(name)'")
+        "volume \(name) is Docker's, and would be empty here; nothing was run; take it over with "
+          + "'\(takeover)', or start empty with 'warren volume create \(name)'")
     }
   }
 
@@ -70,12 +70,13 @@ enum DockerGuard {
     }
   }
 
-  private static func contents(of docker: DockerInstallation) async -> ([DockerContainer], [DockerVolume])? {
-    if let client = docker.socket.map(DockerClient.init),
-      let found = try? await withDeadline(.seconds(20), { (try await client.containers(), try await client.volumes()) })
-    {
-      return found
+  private static func contents(of docker: DockerInstallation) async -> DockerServer? {
+    if let client = DockerClient(docker) {
+      let server = try? await withDeadline(.seconds(20)) {
+        DockerServer(containers: try await client.containers(), volumes: try await client.volumes())
+      }
+      if let server { return server }
     }
-    return docker.isReadable ? (docker.storedContainers, docker.storedVolumes) : nil
+    return docker.isReadable ? DockerServer(containers: docker.storedContainers, volumes: docker.storedVolumes) : nil
   }
 }

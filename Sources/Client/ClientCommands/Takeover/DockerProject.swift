@@ -1,4 +1,5 @@
 import ClusterModel
+import Foundation
 import Manifests
 import ProgramSupport
 import WarrenProto
@@ -7,30 +8,24 @@ import WarrenProto
 struct DockerProject {
   let name: String
   let documents: DocumentSet
-  /// Those of other projects too.
-  let allContainers: [DockerContainer]
-  let allVolumes: [DockerVolume]
+  let server: DockerServer
 
   /// The containers of its services.
-  var containers: [DockerContainer] { allContainers.filter { $0.project == name && !$0.isOneOff } }
-
-  func serviceName(of container: DockerContainer) -> String { "\(name)_\(container.service)" }
+  var containers: [DockerContainer] { server.containers(of: name) }
 
   func service(of container: DockerContainer) -> DeclaredService? {
-    documents.services.first { $0.spec.name == serviceName(of: container) }
+    documents.services.first { $0.spec.name == container.serviceName }
   }
 
   /// In the order of their slots.
   func containers(of service: DeclaredService) -> [DockerContainer] {
-    containers.filter { serviceName(of: $0) == service.spec.name }.sorted(on: \.number)
+    containers.filter { $0.serviceName == service.spec.name }.sorted(on: \.number)
   }
 
-  func volume(_ name: String?) -> DockerVolume? { allVolumes.first { $0.name == name } }
-
-  /// Those that Docker has of the volumes that the files name.
+  /// The volumes that the files name and Docker has.
   var namedVolumes: [DockerVolume] {
     let names = documents.volumes.map(\.name) + documents.externals.filter { $0.kind == .volume }.map(\.name)
-    return Set(names).sorted().compactMap(volume)
+    return Set(names).sorted().compactMap(server.volume)
   }
 
   /// Why a deploy would lose data or run beside Docker's copy.
@@ -39,18 +34,18 @@ struct DockerProject {
     let paths = documents.services.flatMap(\.spec.task.writtenPaths).map(\.realPath)
     let directory = documents.sourceFiles.directory.realPath
     // With another name it may still be this project, if a -p was forgotten.
-    let rivals = allContainers.filter { container in
+    let rivals = server.containers.filter { container in
       let writes = container.mounts.compactMap(\.writtenPath).contains { paths.contains($0.realPath) }
       let isThisProject = container.project == name || container.projectDirectory?.realPath == directory
-      return container.isActive && (isThisProject || writes)
+      return container.isActive && (isThisProject || writes || service(of: container) != nil)
     }
     var volumes = namedVolumes.filter { volume in
       let isShared = documents.volumes.contains { $0.name == volume.name && !$0.options.isEmpty }
       return !isShared && volume.mayHaveData && !own.contains { $0.name == volume.name }
     }.map { "the volume \($0.name)" }
     for container in containers where service(of: container) != nil {
-      for mount in container.mounts where mount.isAnonymous && volume(mount.name)?.mayHaveData == true {
-        if own.contains(where: { $0.isAnonymous(of: serviceName(of: container), at: mount.target) }) { continue }
+      for mount in container.mounts where mount.isAnonymous && server.volume(mount.name)?.mayHaveData == true {
+        if own.contains(where: { $0.isAnonymous(of: container.serviceName, at: mount.target) }) { continue }
         volumes.append("\(mount.target) of \(container.name)")
       }
     }
@@ -59,10 +54,58 @@ struct DockerProject {
     return [("runs", running), ("would start at the next boot", waiting), ("has data in", volumes)]
       .filter { !$0.1.isEmpty }.map { "Docker \($0) \($1.joined(separator: ", "))" }
   }
+
+  /// Where the files say something else than what Docker runs. A difference names keys, and never a value.
+  func differences() throws -> [String] {
+    if containers.isEmpty { return [] }
+    let text = try ComposeWriter.text(of: name, in: server, withLogging: false)
+    var reader = DocumentReader.system
+    reader.environmentFiles = ["/dev/null"]
+    let running: DocumentSet
+    do {
+      running = try reader.readStack(name, from: [DocumentSource(name: "Docker", directory: "/", text: text)])
+    } catch let error as DocumentError {
+      return ["Docker's containers of \(name) cannot be compared with the files: \(error.message)"]
+    }
+    // The keys that the files have too were reported when those were read.
+    var found = documents.unsupported.isEmpty ? running.unsupported.map { "in Docker, \($0.message)" } : []
+    for actual in running.services {
+      guard let container = containers(of: actual).first, let declared = service(of: container) else { continue }
+      let keys = differingKeys(of: container, actual.spec, from: declared.spec)
+      if keys.isEmpty { continue }
+      found.append("Docker's \(container.name) differs from the files in: \(keys.joined(separator: ", "))")
+    }
+    let read = documents.sourceFiles.composeFiles.map(\.realPath)
+    let others = Set(containers.flatMap(\.composeFiles)).filter { !read.contains($0.realPath) && $0.isExistingPath }
+    return found + others.sorted().map { "Docker's \(name) was also made from the file \($0)" }
+  }
+
+  private func differingKeys(
+    of container: DockerContainer, _ actual: ServiceSpec, from declared: ServiceSpec
+  ) -> [String] {
+    var actual = actual
+    var keys: [String] = []
+    // Compose mounts the file of a secret or config, where Warren mounts a copy.
+    for reference in declared.task.container.secretReferences.map(\.reference) {
+      guard let mount = actual.task.container.mount(at: reference.target) else { continue }
+      actual.task.container.mounts.removeAll { $0 == mount }
+      let data = documents.secrets.first { $0.name == reference.name }?.data
+      if data != mount.source.fileContents { keys.append("file \(reference.target)") }
+    }
+    let image = server.detail(container.imageID)["Config"]
+    return keys
+      + ServiceSettings(actual, image: image, server: server)
+      .keys(differingIn: ServiceSettings(declared, image: image, server: server))
+  }
 }
 
 extension Warren_V1_Volume {
   func isAnonymous(of service: String, at target: String) -> Bool {
     owner.serviceName == service && owner.target == target.normalisedPath && !owner.renewed
   }
+}
+
+extension String {
+  var isExistingPath: Bool { access(self, F_OK) == 0 }
+  fileprivate var fileContents: [UInt8]? { FileManager.default.contents(atPath: self).map(Array.init) }
 }

@@ -1,8 +1,6 @@
 import ClusterModel
-import ClusterSecurity
 import Foundation
 import ProgramSupport
-import SystemPackage
 
 /// What a takeover has changed, written before each change, so that the next run can go on or undo it.
 struct TakeoverRecord: Codable, Sendable {
@@ -12,77 +10,87 @@ struct TakeoverRecord: Codable, Sendable {
     case stopping
     /// The copies are complete, and Warren's containers may have written to them.
     case deploying
+    case finished
+    /// Warren's data is being copied back.
     case undoing
+    /// Docker's volumes have the data that counts, and nothing may be copied into them any more.
+    case restarting
   }
 
-  /// One of Docker's, as it was found.
+  /// One of Docker's containers, as it was found.
   struct Container: Codable, Sendable {
     let id: String
     let name: String
     let restartPolicy: String
     let wasRunning: Bool
+    /// Nil in a record of version 1.
+    var health: DockerContainer.Health?
     var startedAt: String
-    /// Those with a lower rank start first.
+    /// Containers with a lower rank start first.
     let rank: Int
   }
 
-  var version = 1
+  var version = 2
   var stage = Stage.copying
+  /// The stacks that move together. The first names the record's file.
+  var stacks: [String]
   /// The volumes and networks that it has made in Warren, or was about to.
   var volumes: [String] = []
   var networks: [String] = []
   var containers: [Container] = []
   /// By service.
   var builtImages: [String: String] = [:]
-  /// By the name in the file: those that have another name in Warren, because that one means another image there.
-  var renamedImages: [String: String] = [:]
+  /// By stack and the name in its file: the images that have another name in Warren, where that one was taken.
+  var renamedImages: [String: [String: String]] = [:]
+  /// By service: the digest of the image that it ran when the takeover finished.
+  var imageDigests: [String: String] = [:]
+  /// The services that ran when the way back began. They are started again if it fails.
+  var runningServices: [String] = []
+  /// Warren's containers may have written.
   var hasDeployed = false
-  /// Files that have changed since then are compared by content.
+  /// Warren's containers are set up otherwise than Docker's, and the user has accepted that.
+  var hasDifferences = false
+  /// Copying back has begun and not ended, so Docker's volumes are a mix of two states.
+  var isPartlyCopiedBack = false
+  /// Docker's files that have changed since then are compared by content.
   var startedAtSeconds = Int64(Date().timeIntervalSince1970)
+  /// When the copies were complete. A file of Warren's that has changed since then was written by its containers.
+  var switchedAtSeconds = 0.0
+
+  var title: String { stacks.joined(separator: ", ") }
+  /// The name to give `warren takeover`.
+  var name: String { stacks.first ?? "" }
 
   /// In the order in which they start.
   var containersByRank: [[Container]] { Dictionary(grouping: containers, by: \.rank).sorted(on: \.key).map(\.value) }
-}
 
-/// The file of a project's `TakeoverRecord`, in the node's data directory.
-struct TakeoverFile: Sendable {
-  let directory: String
-  let path: String
-
-  init(of project: String, on node: ClusterNode) {
-    directory = "\(node.description.dataDirectory)/takeovers"
-    path = "\(directory)/\(project).json"
-  }
-
-  var exists: Bool { access(path, F_OK) == 0 }
-
-  /// One takeover runs at a time, until the descriptor is closed.
-  func lock() throws -> FileDescriptor {
-    mkdir(directory, 0o700)
-    guard let lock = try? FileDescriptor.open(directory, .readOnly, options: .closeOnExec) else {
-      throw WarrenError(.failedPrecondition, "cannot create \(directory); check that disk")
+  /// - Parameter name: of the file. Version 1 has no other name of its one project.
+  /// - Returns: nil if it is damaged, or of a later version.
+  static func decode(_ json: Data, name: String) -> TakeoverRecord? {
+    if let record = try? JSONDecoder().decode(TakeoverRecord.self, from: json) {
+      return record.version == 2 && !record.stacks.isEmpty ? record : nil
     }
-    if flock(lock.rawValue, LOCK_EX | LOCK_NB) == 0 { return lock }
-    try? lock.close()
-    throw WarrenError(.conflict, "another takeover from Docker runs on this machine; wait for it to end")
+    guard let old = try? JSONDecoder().decode(Version1.self, from: json), old.version == 1 else { return nil }
+    var record = TakeoverRecord(stage: old.stage, stacks: [name], volumes: old.volumes, networks: old.networks)
+    record.containers = old.containers
+    record.builtImages = old.builtImages
+    record.renamedImages = [name: old.renamedImages]
+    record.hasDeployed = old.hasDeployed
+    record.startedAtSeconds = old.startedAtSeconds
+    record.switchedAtSeconds = Double(old.startedAtSeconds)
+    return record
   }
 
-  func read() throws -> TakeoverRecord? {
-    guard exists else { return nil }
-    let record = FileManager.default.contents(atPath: path).flatMap {
-      try? JSONDecoder().decode(TakeoverRecord.self, from: $0)
-    }
-    if let record, record.version == 1 { return record }
-    throw WarrenError(
-      .dataLoss,
-      "\(path) is damaged, or from a later version; check Docker's containers and Warren's volumes, and remove it")
-  }
-
-  func write(_ record: TakeoverRecord) throws { try PrivateFile(path).write(Array(JSONEncoder().encode(record))) }
-
-  /// A record that stayed would refuse every later deploy.
-  func remove() throws {
-    PrivateFile(path).remove()
-    if exists { throw WarrenError(.failedPrecondition, "cannot remove \(path); check that disk, and remove it") }
+  /// As Warren 0.4.0 wrote it.
+  private struct Version1: Decodable {
+    let version: Int
+    let stage: Stage
+    let volumes: [String]
+    let networks: [String]
+    let containers: [Container]
+    let builtImages: [String: String]
+    let renamedImages: [String: String]
+    let hasDeployed: Bool
+    let startedAtSeconds: Int64
   }
 }

@@ -1,126 +1,105 @@
 import ClusterModel
-import CommandKit
 import Foundation
-import Manifests
 import ProgramSupport
 import WarrenAPI
 import WarrenProto
 
 /// The two sides of a takeover: Docker and Warren's node, both on this machine.
 struct TakeoverSite: Sendable {
-  let project: String
   let docker: DockerClient
   let node: ClusterNode
   let nodes: [ClusterNode]
   let client: WarrenClient
   let options: GlobalOptions
 
-  var file: TakeoverFile { TakeoverFile(of: project, on: node) }
-  /// For image archives. The node's disk has been checked for room, and /tmp may be in memory.
-  var scratch: String { "\(file.directory)/scratch" }
+  var records: TakeoverRecords { TakeoverRecords(on: node) }
+  /// For image archives. The node's disk has been checked for space, and /tmp may be in memory.
+  var scratch: String { "\(records.directory)/scratch" }
 
   /// - Throws: `failedPrecondition` naming what this machine lacks.
-  init(for project: String, _ client: WarrenClient, _ options: GlobalOptions) async throws {
-    func refusal(_ text: String) -> WarrenError { WarrenError(.failedPrecondition, "--from-docker \(text)") }
+  init(_ client: WarrenClient, _ options: GlobalOptions) async throws {
+    func refusal(_ text: String) -> WarrenError { WarrenError(.failedPrecondition, "a takeover \(text)") }
     guard geteuid() == 0 else { throw refusal("reads Docker's volumes, which only root can; run it with sudo") }
     nodes = try await client.clusterNodes(options.callOptions)
     guard let node = nodes.readyWorkers.first(where: \.runsTasksOnThisMachine), !node.description.dataDirectory.isEmpty
     else { throw refusal("needs a ready node of this version on this machine; see 'warren node list'") }
-    guard let socket = DockerInstallation.all().compactMap(\.socket).first else {
+    guard let docker = DockerInstallation.all().compactMap(DockerClient.init).first else {
       throw refusal("needs Docker's daemon, and none runs as root on this machine; start it")
     }
     if let missing = ["docker", "rsync"].first(where: { !LocalProgram.isInstalled($0) }) {
       throw refusal("needs the program \(missing); install it")
     }
-    self.project = project
+    self.docker = docker
     self.node = node
     self.client = client
     self.options = options
-    docker = DockerClient(socket: socket)
   }
 
-  func isDeployed() async throws -> Bool {
-    try await client.allServices(options.callOptions).contains { $0.stack == project }
+  /// Runs `body` as the only takeover of this machine. No signal ends it: Ctrl-C only sets the flag, and a lost
+  /// terminal is ignored, because either could leave both sides stopped.
+  func exclusively<Value>(_ body: (InterruptFlag) async throws -> Value) async throws -> Value {
+    let lock = try records.lock()
+    defer { try? lock.close() }
+    try? FileManager.default.removeItem(atPath: scratch)
+    try FileManager.default.createDirectory(atPath: scratch, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(atPath: scratch) }
+    signal(SIGHUP, SIG_IGN)
+    return try await InterruptFlag.trapping(body)
   }
 
-  /// Those that the record's run has made, unless a service has used them since without it.
-  func copies(of record: TakeoverRecord?, among volumes: [Warren_V1_Volume]) -> [Warren_V1_Volume] {
-    guard let record else { return [] }
-    return volumes.filter { record.volumes.contains($0.name) && (record.hasDeployed || $0.lastUsers.isEmpty) }
+  func services(of stacks: [String]) async throws -> [Warren_V1_Service] {
+    try await client.allServices(options.callOptions).filter { $0.stack.map(stacks.contains) == true }
   }
 
-  func survey(_ documents: DocumentSet) async throws -> DockerProject {
-    DockerProject(
-      name: project, documents: documents, allContainers: try await docker.containers(),
-      allVolumes: try await docker.volumes())
-  }
-
-  /// Reads and measures all that is to be carried over.
-  func plan(_ documents: DocumentSet, after record: TakeoverRecord?) async throws -> TakeoverPlan {
-    let found = try await survey(documents)
-    let all = try await client.volumesIfAny(options.callOptions)
-    let made = copies(of: record, among: all)
-    var plan = TakeoverPlan(found, own: all.filter { !made.contains($0) })
-    if try await docker.shiftsOwners() {
-      plan.obstacles.append(
-        "Docker shifts the owners of files (userns-remap, or rootless); move the volumes with 'warren volume import'")
-    }
-    for container in found.containers where found.service(of: container) != nil {
-      plan.noteFiles(try await docker.changedPaths(of: container), of: container)
-    }
-    try await measureImages(&plan)
-    var present: Int64 = 0
-    for (index, volume) in plan.volumes.enumerated() {
-      guard let source = volume.source else { continue }
-      plan.volumes[index].bytes = try await VolumeSync.bytes(in: source)
-      guard let copy = made.first(where: { $0.name == volume.record.name && $0.hasData_p }) else { continue }
-      present += try await VolumeSync.bytes(in: directory(of: copy))
-    }
-    // An image is on the disk three times meanwhile: as an archive, as content, and unpacked.
-    let imageBytes = plan.images.map(\.bytes)
-    checkRoom(
-      for: plan.volumes.map(\.bytes).reduce(0, +) - present + 2 * imageBytes.reduce(0, +) + (imageBytes.max() ?? 0),
-      &plan)
-    return plan
-  }
+  func volumes() async throws -> [Warren_V1_Volume] { try await client.volumesIfAny(options.callOptions) }
 
   func directory(of volume: Warren_V1_Volume) throws -> String {
     guard volume.nodeID == node.id.rawValue, let path = node.description.mountpoint(ofData: volume.dataID),
-      access(path, F_OK) == 0
+      path.isExistingPath
     else {
-      throw WarrenError(.failedPrecondition, "volume \(volume.name) is not on this machine; delete it, and try again")
+      throw WarrenError(
+        .failedPrecondition,
+        "volume \(volume.name) is not on this machine; bring it here with 'warren volume move', or delete it")
     }
     return path
   }
 
-  private func measureImages(_ plan: inout TakeoverPlan) async throws {
-    var images: [TakeoverPlan.Image] = []
-    for var image in plan.images {
-      guard let found = try await docker.image(image.source) else {
-        let way = image.build == nil ? "pulled" : "built"
-        if image.source.hasPrefix("sha256:") {
-          plan.obstacles.append("Docker no longer has the image that runs as \(image.name); run 'docker compose up -d'")
-        } else {
-          plan.warnings.append("Docker has no image \(image.name), so it is \(way)")
-        }
-        continue
-      }
-      image.source = found.id
-      image.bytes = try await docker.unpackedBytes(of: found)
-      images.append(image)
-    }
-    plan.images = images
+  /// The record's containers that Docker still has, in the order in which they start.
+  func presentContainers(of record: TakeoverRecord) async throws -> [[TakeoverRecord.Container]] {
+    if record.containers.isEmpty { return [] }
+    let ids = Set(try await docker.containers().map(\.id))
+    return record.containersByRank.map { $0.filter { ids.contains($0.id) } }.filter { !$0.isEmpty }
   }
 
-  private func checkRoom(for bytes: Int64, _ plan: inout TakeoverPlan) {
-    let directory = "\(node.description.dataDirectory)/volumes"
-    var disk = statvfs()
-    guard statvfs(directory, &disk) == 0 || statvfs(node.description.dataDirectory, &disk) == 0 else { return }
-    let free = Int64(disk.f_bavail) * Int64(disk.f_frsize)
-    // Docker's containers go on writing, often to the same disk.
-    let needed = bytes + bytes / 10
-    if needed <= free { return }
-    plan.obstacles.append(
-      "the copies need \(ByteCount.text(needed)), and \(directory) has \(ByteCount.text(free)) free; make room there")
+  /// The policies come first, so that no reboot starts a container once one has been stopped.
+  /// The record gets each container's last start, by which a later one is recognized.
+  func stopDocker(_ record: inout TakeoverRecord) async throws {
+    let present = try await presentContainers(of: record)
+    if present.isEmpty { return }
+    try await docker.run(
+      ["update", "--restart=no"] + present.joined().map(\.id), to: "change Docker's restart policies")
+    // An application may write to its database as it stops.
+    for group in present.reversed() { try await docker.run(["stop"] + group.map(\.id), to: "stop Docker's containers") }
+    for stopped in try await docker.containers() {
+      guard let index = record.containers.firstIndex(where: { $0.id == stopped.id }) else { continue }
+      record.containers[index].startedAt = stopped.startedAt
+    }
+  }
+
+  /// The names of the stacks' containers that have run since the takeover stopped them, or are new.
+  func restartedContainers(since record: TakeoverRecord) async throws -> [String] {
+    try await docker.containers().filter { container in
+      guard let known = record.containers.first(where: { $0.id == container.id }) else {
+        return record.stacks.contains(container.stack) && container.isActive
+      }
+      return container.isActive || known.startedAt != container.startedAt
+    }.map(\.name)
+  }
+}
+
+extension TakeoverRecord {
+  /// The volumes that this takeover has made, unless a service has used them since without it.
+  func copies(among all: [Warren_V1_Volume]) -> [Warren_V1_Volume] {
+    all.filter { volumes.contains($0.name) && (hasDeployed || $0.lastUsers.isEmpty) }
   }
 }

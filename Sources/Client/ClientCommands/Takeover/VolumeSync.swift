@@ -1,11 +1,13 @@
 import ClusterModel
 import Foundation
 
-/// Copies one of Docker's volumes into one of Warren's, with rsync.
+/// Copies a volume between Docker and Warren, in either direction, with rsync.
 struct VolumeSync: Sendable {
   let source: String
   let destination: String
   let title: String
+  /// The directory that gets the destination's files which the copy replaces or deletes.
+  var replacedFiles: String?
 
   private static let exact = [
     "--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids", "--modify-window=-1",
@@ -18,16 +20,23 @@ struct VolumeSync: Sendable {
     return Int64(String(decoding: output.prefix { $0 != UInt8(ascii: "\t") }, as: UTF8.self)) ?? 0
   }
 
+  /// Whether anything in the source was written, added or removed after this time.
+  func hasChanged(since seconds: Double) async throws -> Bool {
+    let arguments = [source, "-newerct", "@\(seconds)", "-print", "-quit"]
+    return try await !LocalProgram.output("find", arguments, tolerating: [1], to: "read \(title)").isEmpty
+  }
+
   /// While the source is being written.
   func copyLive() async throws {
     // After this, a write through a memory mapping changes the file's times again.
     try await flush(source)
     // These statuses are for files that changed or vanished. The last pass has to do without them.
-    try await rsync(["--delete"], tolerating: [23, 24])
+    let backup = replacedFiles.map { ["--backup", "--backup-dir=\($0)"] } ?? []
+    try await rsync(["--delete"] + backup, tolerating: [23, 24])
   }
 
   /// Once nothing writes. Size and time do not prove that a file which has changed since the first pass began is equal.
-  func finish(changedSince seconds: Int64, scratch: String) async throws {
+  func finish(changedSince seconds: Double, scratch: String) async throws {
     let recent = "\(scratch)/recent"
     let arguments = [source, "-type", "f", "-newerct", "@\(seconds - 2)", "-fprintf", recent, "%P\\0"]
     try await LocalProgram.output("find", arguments, to: "list the changes in \(title)")

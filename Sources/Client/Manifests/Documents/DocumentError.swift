@@ -3,7 +3,7 @@ import Yams
 /// What is wrong with a document, and where.
 package struct DocumentError: Error, Hashable, Comparable, CustomStringConvertible {
   let place: Place
-  let message: String
+  package let message: String
   /// The YAML parser refused it.
   private(set) var isSyntax = false
 

@@ -4,7 +4,7 @@ import Foundation
 /// Turns files into services. Everything that can be wrong without asking a manager is found here.
 package struct DocumentReader {
   /// Of the process.
-  let environment: (String) -> String?
+  package var environment: (String) -> String?
   /// Nil when there is no such file.
   let readFile: (String) throws(WarrenError) -> [UInt8]?
   var isDirectory: (String) -> Bool = { _ in false }

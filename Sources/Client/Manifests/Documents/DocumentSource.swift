@@ -10,6 +10,12 @@ package struct DocumentSource {
   package let directory: String
   let text: String
 
+  package init(name: String, directory: String, text: String) {
+    self.name = name
+    self.directory = directory
+    self.text = text
+  }
+
   /// Without the empty ones.
   func documents() throws -> [DocumentValue] {
     try YAMLLimits.check(self)

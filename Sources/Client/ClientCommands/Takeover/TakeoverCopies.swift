@@ -1,16 +1,19 @@
 import ClusterModel
-import CommandKit
-import Foundation
 import OCI
 import WarrenAPI
 import WarrenProto
 
-/// What a takeover makes in Warren. Each step can be repeated.
-extension TakeoverSite {
+/// Makes Docker's images, volumes and networks in Warren. Each step can be repeated.
+struct TakeoverCopies {
+  let site: TakeoverSite
+
+  private var client: WarrenClient { site.client }
+  private var options: GlobalOptions { site.options }
+
   /// A tag that the cluster has is not moved, because other stacks and nodes rely on what it means.
   /// - Returns: its name in Warren.
-  func load(_ image: TakeoverPlan.Image) async throws -> String {
-    let inventory = await ImageInventory(of: nodes, client)
+  func load(_ image: ProjectPlan.Image) async throws -> String {
+    let inventory = await ImageInventory(of: site.nodes, client)
     let id = String(image.source.trimmingPrefix("sha256:").prefix(12))
     if let build = image.build {
       let name = inventory.reference(forBuild: id, of: build.repository)
@@ -22,6 +25,9 @@ extension TakeoverSite {
       _ = try await load(image.source, as: try ImageReference(image.name).description)
       return image.name
     }
+    // The archive of `docker save` may have another digest than the registry gave the same image.
+    let isSame = known.allSatisfy { image.digests.contains($0.digest) }
+    if isSame, known.contains(where: { $0.nodeID == site.node.id.rawValue }) { return image.name }
     let name = "localhost/from-docker:\(id)"
     let loaded = try await load(image.source, as: name)
     guard known.allSatisfy({ $0.digest == loaded.first?.digest }) else { return name }
@@ -30,17 +36,17 @@ extension TakeoverSite {
   }
 
   private func load(_ id: String, as name: String) async throws -> [Warren_V1_Image] {
-    try await LocalProgram.withTemporaryDirectory(in: scratch) { directory in
-      let archive = try await docker.save(id, as: name, in: directory)
-      return try await client.loadImages(try ArchiveFile(archive), on: node.id.rawValue, options.streamOptions)
+    try await LocalProgram.withTemporaryDirectory(in: site.scratch) { directory in
+      let archive = try await site.docker.save(id, as: name, in: directory)
+      return try await client.loadImages(try ArchiveFile(archive), on: site.node.id.rawValue, options.streamOptions)
     }
   }
 
   /// - Returns: nil for a volume that is used where it is.
-  func create(_ planned: TakeoverPlan.Volume) async throws -> VolumeSync? {
+  func create(_ planned: ProjectPlan.Volume) async throws -> VolumeSync? {
     var request = planned.record
     request.requestID = newRequestID()
-    if !VolumeOptions(request.options).isShared { request.nodeID = node.id.rawValue }
+    if !VolumeOptions(request.options).isShared { request.nodeID = site.node.id.rawValue }
     var volume: Warren_V1_Volume
     if let made = try await client.volumesIfAny(options.callOptions).first(where: { $0.name == request.name }) {
       volume = made
@@ -51,18 +57,17 @@ extension TakeoverSite {
     guard let source = planned.source else { return nil }
     if !volume.hasData_p {
       // Only the node makes a volume's directory.
-      let empty = "\(scratch)/empty.tar"
+      let empty = "\(site.scratch)/empty.tar"
       try await LocalProgram.output(
         "tar", ["-cf", empty, "--no-recursion", "-C", source, "."], to: "read \(planned.title)")
       let order = Warren_V1_ImportVolumeRequest.with { $0.name = planned.record.name }
       volume = try await client.importVolume(order, from: try ArchiveFile(empty), options.streamOptions).volume
     }
-    return VolumeSync(source: source, destination: try directory(of: volume), title: planned.title)
+    return VolumeSync(source: source, destination: try site.directory(of: volume), title: planned.title)
   }
 
-  func createNetwork(_ name: String) async throws {
-    var request = Warren_V1_CreateNetworkRequest()
-    request.name = name
+  func create(_ network: Warren_V1_CreateNetworkRequest) async throws {
+    var request = network
     request.requestID = newRequestID()
     _ = try await client.call { [request] in try await $0.createNetwork(request, options: options.callOptions) }
   }

@@ -1,0 +1,237 @@
+import ClusterModel
+import Foundation
+import Manifests
+import ProgramSupport
+import Yams
+
+/// Describes Docker's containers as a Compose file, without what they inherit from their images.
+///
+/// A container of `docker run` is deployed from this file. For a Compose project, the file is only read back and
+/// compared with the project's own, so that one parser gives both their meaning.
+/// https://docs.docker.com/reference/api/engine/version/v1.44/#tag/Container/operation/ContainerInspect
+struct ComposeWriter {
+  private let container: DockerContainer
+  private let server: DockerServer
+  private let config: DockerObject
+  private let host: DockerObject
+  private let image: DockerObject
+  private var service = Node.Mapping()
+
+  /// - Parameter withLogging: false leaves out the log driver, which mostly comes from the daemon's settings.
+  static func text(of stack: String, in server: DockerServer, withLogging: Bool = true) throws -> String {
+    var services = Node.Mapping()
+    let containers = server.containers(of: stack).sorted(on: \.number).distinct(by: \.service)
+    for container in containers {
+      services[container.service] = ComposeWriter(container, in: server, withLogging: withLogging).node
+    }
+    var file: Node.Mapping = ["name": scalar(stack), "services": .mapping(services)]
+    let volumes = containers.flatMap(\.mounts).filter { !$0.isAnonymous }.compactMap(\.volume)
+    let networks = containers.flatMap(\.networks).filter { !builtInNetworks.contains($0) }
+    for (key, names) in [("volumes", volumes), ("networks", networks)] where !names.isEmpty {
+      file[key] = Node(Set(names).sorted().map { (Node($0), ["external": "true"]) })
+    }
+    return try Yams.serialize(node: .mapping(file), width: -1, allowUnicode: true)
+  }
+
+  private static let builtInNetworks = ["bridge", "host", "none"]
+
+  private init(_ container: DockerContainer, in server: DockerServer, withLogging: Bool) {
+    self.container = container
+    self.server = server
+    config = server.detail(container.id)["Config"]
+    host = server.detail(container.id)["HostConfig"]
+    image = server.detail(container.imageID)["Config"]
+    addProcess()
+    addPorts()
+    addMounts()
+    addNetworks()
+    addHealthCheck()
+    addPrivileges()
+    addLimits()
+    if withLogging { addLogging() }
+  }
+
+  private var node: Node { .mapping(service) }
+
+  /// Compose would expand a `$`, and YAML would read an unquoted `no` or `80:80` as something else than text.
+  private static func scalar(_ text: String) -> Node {
+    let isPlain = text.wholeMatch(of: /[A-Za-z\/][\w\/.=@-]*(:[\w\/.-]+)*/) != nil && Node(text).any is String
+    return Node(text.replacing("$", with: "$$"), Tag(.str), isPlain ? .plain : .doubleQuoted)
+  }
+
+  /// Docker's default host name. A container that Watchtower has replaced has the id of the one before.
+  private static func isShortID(_ text: String) -> Bool { text.count == 12 && text.allSatisfy(\.isHexDigit) }
+
+  private mutating func set(_ key: String, _ text: String, unless defaults: String...) {
+    if !text.isEmpty, !defaults.contains(text) { service[key] = Self.scalar(text) }
+  }
+
+  private mutating func set(_ key: String, _ texts: [String]) {
+    if !texts.isEmpty { service[key] = Node(texts.map(Self.scalar)) }
+  }
+
+  private mutating func set(_ key: String, _ flag: Bool) { if flag { service[key] = "true" } }
+
+  private mutating func addProcess() {
+    set("image", container.image)
+    let generatedName = "\(container.stack)-\(container.service)-\(container.number)"
+    set("container_name", container.name, unless: generatedName, "\(container.serviceName)_\(container.number)")
+    set("restart", container.restartPolicy, unless: "no")
+    let hasOwnEntrypoint = config["Entrypoint"].texts != image["Entrypoint"].texts
+    if hasOwnEntrypoint { service["entrypoint"] = Node(config["Entrypoint"].texts.map(Self.scalar)) }
+    if hasOwnEntrypoint || config["Cmd"].texts != image["Cmd"].texts { set("command", config["Cmd"].texts) }
+    set("user", config["User"].text, unless: image["User"].text)
+    set("working_dir", config["WorkingDir"].text, unless: image["WorkingDir"].text)
+    set("environment", config["Env"].texts.filter { $0.contains("=") && !image["Env"].texts.contains($0) })
+    let labels = config["Labels"].assignments.filter { !image["Labels"].assignments.contains($0) }
+    set("labels", labels.filter { !$0.hasPrefix("com.docker.compose.") })
+    set("init", host["Init"].flag)
+    set("tty", config["Tty"].flag)
+    set("stdin_open", config["OpenStdin"].flag)
+    set("stop_signal", config["StopSignal"].text, unless: image["StopSignal"].text)
+    set("stop_grace_period", "\(max(config["StopTimeout"].number, 0))s", unless: "0s")
+  }
+
+  private mutating func addPorts() {
+    let published = server.detail(container.id)["NetworkSettings"]["Ports"]
+    var ports: [String] = []
+    for (port, bindings) in host["PortBindings"].entries {
+      for binding in bindings.items {
+        // A binding without an address gets that of its network or of the daemon, which may be a private one.
+        let actual = published[port].items.map { $0["HostIp"].text }
+        let inherited = actual.contains("0.0.0.0") ? "" : actual.first ?? server.hostAddress(of: container.networks)
+        let address = binding["HostIp"].text.isEmpty ? inherited : binding["HostIp"].text
+        let prefix = address.isEmpty ? "" : address.contains(":") ? "[\(address)]:" : "\(address):"
+        let hostPort = prefix + binding["HostPort"].text
+        ports.append((hostPort.isEmpty ? "" : "\(hostPort):") + port.replacing("/tcp", with: ""))
+      }
+    }
+    if host["PublishAllPorts"].flag {
+      ports += config["ExposedPorts"].entries.map(\.key).filter { host["PortBindings"][$0].items.isEmpty }
+    }
+    set("ports", ports)
+  }
+
+  private mutating func addMounts() {
+    var items: [Node] = []
+    var tmpfs = host["Tmpfs"].entries.map { $0.value.text.isEmpty ? $0.key : "\($0.key):\($0.value.text)" }
+    for mount in server.detail(container.id)["Mounts"].items.sorted(on: { $0["Destination"].text }) {
+      let target = mount["Destination"].text
+      guard let known = container.mounts.first(where: { $0.target == target }), known.type != "tmpfs" else {
+        tmpfs.append(target)
+        continue
+      }
+      let source = known.isAnonymous ? "" : known.volume ?? known.source ?? ""
+      var item: Node.Mapping = ["type": Self.scalar(known.type)]
+      if !source.isEmpty { item["source"] = Self.scalar(source) }
+      item["target"] = Self.scalar(target)
+      if !known.isWritable { item["read_only"] = "true" }
+      let subpath = host["Mounts"].items.first { $0["Target"].text == target }?["VolumeOptions"]["Subpath"].text ?? ""
+      if !subpath.isEmpty { item["volume"] = ["subpath": Self.scalar(subpath)] }
+      let propagation = mount["Propagation"].text
+      if !["", "rprivate"].contains(propagation) { item["bind"] = ["propagation": Self.scalar(propagation)] }
+      items.append(.mapping(item))
+    }
+    if !items.isEmpty { service["volumes"] = Node(items) }
+    set("tmpfs", tmpfs)
+  }
+
+  private mutating func addNetworks() {
+    if let name = container.networkOwner {
+      let owner = server.networkOwner(of: container)
+      let sibling = owner.flatMap { $0.stack == container.stack ? "service:\($0.service)" : nil }
+      return set("network_mode", sibling ?? "container:\(owner?.name ?? name)")
+    }
+    let hostname = config["Hostname"].text
+    if !Self.isShortID(hostname), container.networks != ["host"] { set("hostname", hostname) }
+    set("domainname", config["Domainname"].text)
+    set("extra_hosts", host["ExtraHosts"].texts)
+    set("dns", host["Dns"].texts)
+    set("dns_search", host["DnsSearch"].texts)
+    set("dns_opt", host["DnsOptions"].texts)
+    // A link is `/OTHER:/THIS/ALIAS`.
+    let links = host["Links"].texts.map { $0.split { $0 == "/" || $0 == ":" } }.filter { $0.count == 3 }
+    if container.project == nil { set("external_links", links.map { "\($0[0]):\($0[2])" }) }
+    if Set(container.networks).isSubset(of: Self.builtInNetworks) {
+      return set("network_mode", container.networks.first ?? "none", unless: "bridge")
+    }
+    var networks = Node.Mapping()
+    for (name, endpoint) in server.detail(container.id)["NetworkSettings"]["Networks"].entries {
+      var settings = Node.Mapping()
+      let implied = [container.name, container.service, hostname]
+      let aliases = endpoint["Aliases"].texts.filter { !implied.contains($0) && !Self.isShortID($0) }
+      if !aliases.isEmpty { settings["aliases"] = Node(aliases.map(Self.scalar)) }
+      for (key, field) in [("ipv4_address", "IPv4Address"), ("ipv6_address", "IPv6Address")] {
+        let address = endpoint["IPAMConfig"][field].text
+        if !address.isEmpty { settings[key] = Self.scalar(address) }
+      }
+      networks[name == "bridge" ? "default" : name] = .mapping(settings)
+    }
+    service["networks"] = .mapping(networks)
+  }
+
+  private mutating func addHealthCheck() {
+    let check = config["Healthcheck"]
+    if check == image["Healthcheck"] || check["Test"].texts.isEmpty { return }
+    var settings: Node.Mapping = ["test": Node(check["Test"].texts.map(Self.scalar))]
+    for (key, field) in [("interval", "Interval"), ("timeout", "Timeout"), ("start_period", "StartPeriod")]
+    where check[field].number > 0 {
+      settings[key] = Self.scalar(DurationText.format(.nanoseconds(check[field].number)))
+    }
+    if check["Retries"].number > 0 { settings["retries"] = Node("\(check["Retries"].number)") }
+    service["healthcheck"] = .mapping(settings)
+  }
+
+  private mutating func addPrivileges() {
+    set("privileged", host["Privileged"].flag)
+    set("read_only", host["ReadonlyRootfs"].flag)
+    set("cap_add", host["CapAdd"].texts)
+    set("cap_drop", host["CapDrop"].texts)
+    set("group_add", host["GroupAdd"].texts)
+    // Docker keeps this option only as the absence of masked paths.
+    let unmasked = host["MaskedPaths"].isEmptyList && !host["Privileged"].flag ? ["systempaths=unconfined"] : []
+    set("security_opt", host["SecurityOpt"].texts + unmasked)
+    let fields = ["PathOnHost", "PathInContainer", "CgroupPermissions"]
+    let devices = host["Devices"].items.map { device in fields.map { device[$0].text }.filter { !$0.isEmpty } }
+    set("devices", devices.map { $0.joined(separator: ":") })
+    set("device_cgroup_rules", host["DeviceCgroupRules"].texts)
+    set("gpus", host["DeviceRequests"].items.isEmpty ? "" : "all")
+    set("sysctls", host["Sysctls"].assignments)
+    set("pid", host["PidMode"].text)
+    set("ipc", host["IpcMode"].text, unless: "private", "shareable")
+    set("uts", host["UTSMode"].text)
+    set("runtime", host["Runtime"].text, unless: "runc")
+  }
+
+  private mutating func addLimits() {
+    let numbers = [
+      ("mem_limit", "Memory"), ("mem_reservation", "MemoryReservation"), ("cpu_quota", "CpuQuota"),
+      ("cpu_period", "CpuPeriod"), ("cpu_shares", "CpuShares"), ("pids_limit", "PidsLimit"),
+      ("oom_score_adj", "OomScoreAdj"),
+    ]
+    for (key, field) in numbers { set(key, "\(host[field].number)", unless: "0") }
+    set("cpus", "\(Double(host["NanoCpus"].number) / 1e9)", unless: "0.0")
+    set("shm_size", "\(host["ShmSize"].number)", unless: "0", "\(64 << 20)")
+    set("cpuset", host["CpusetCpus"].text)
+    set("cgroup_parent", host["CgroupParent"].text)
+    let ulimits = host["Ulimits"].items.map { limit -> (Node, Node) in
+      (Node(limit["Name"].text), ["soft": Node("\(limit["Soft"].number)"), "hard": Node("\(limit["Hard"].number)")])
+    }
+    if !ulimits.isEmpty { service["ulimits"] = Node(ulimits) }
+  }
+
+  private mutating func addLogging() {
+    let driver = host["LogConfig"]["Type"].text
+    let options = host["LogConfig"]["Config"].entries.map { (Node($0.key), Self.scalar($0.value.text)) }
+    if ["", "json-file"].contains(driver), options.isEmpty { return }
+    service["logging"] = ["driver": Self.scalar(driver), "options": Node(options)]
+  }
+}
+
+extension DockerServer {
+  /// The address on which the first of these networks that has one publishes ports; empty for all addresses.
+  func hostAddress(of names: [String]) -> String {
+    let addresses = names.compactMap { networks[$0]?["Options"][ClusterNetwork.hostAddressLabel].text }
+    return addresses.first { !["", "0.0.0.0", "::"].contains($0) } ?? ""
+  }
+}

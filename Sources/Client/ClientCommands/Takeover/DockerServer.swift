@@ -1,0 +1,76 @@
+import ClusterModel
+import ProgramSupport
+
+/// Everything that Docker has on this machine, as it was at one moment.
+struct DockerServer: Sendable {
+  /// Projects and plain containers that can only move together, by the names of their stacks.
+  struct Group: Equatable {
+    var stacks: [String]
+    /// Why each stack but the first belongs to it.
+    var reasons: [String] = []
+  }
+
+  var containers: [DockerContainer] = []
+  var volumes: [DockerVolume] = []
+  /// The whole output of `docker inspect`: of containers and images by id, and of networks by name.
+  var details: [String: DockerObject] = [:]
+  var networks: [String: DockerObject] = [:]
+  /// `DockerRootDir`.
+  var root = "/var/lib/docker"
+
+  func containers(of stack: String) -> [DockerContainer] { containers.filter { $0.stack == stack && !$0.isOneOff } }
+
+  func volume(_ name: String?) -> DockerVolume? { volumes.first { $0.name == name } }
+
+  func detail(_ id: String) -> DockerObject { details[id] ?? DockerObject() }
+
+  func networkOwner(of container: DockerContainer) -> DockerContainer? {
+    container.networkOwner.flatMap { owner in containers.first { $0.id == owner || $0.name == owner } }
+  }
+
+  /// The stacks that run or would start at boot. A builder of buildx stays, because Warren builds with Docker.
+  var activeStacks: [String] {
+    Set(containers.filter { $0.isActive && !$0.name.hasPrefix("buildx_buildkit_") }.map(\.stack)).sorted()
+  }
+
+  /// - Parameter name: of a project or a container.
+  func stack(named name: String) throws(WarrenError) -> String {
+    if let found = containers.first(where: { $0.stack == name }) ?? containers.first(where: { $0.name == name }) {
+      return found.stack
+    }
+    let known = Set(containers.map(\.stack)).sorted()
+    throw WarrenError(
+      .notFound,
+      "Docker has no project and no container named \(name.quoted); "
+        + (known.isEmpty ? "it has no container at all" : "name one of \(known.joined(separator: ", "))"))
+  }
+
+  /// Adds to each stack those that share a network or a volume with it, directly or through others.
+  func groups(of stacks: [String]) -> [Group] {
+    var groups: [Group] = []
+    for first in stacks where !groups.contains(where: { $0.stacks.contains(first) }) {
+      var group = Group(stacks: [first])
+      var open = [first]
+      while let stack = open.popLast() {
+        // A stack that is stopped needs nothing that it shares, so it comes along only if it is named.
+        for other in Set(activeStacks + stacks).subtracting(group.stacks).sorted() {
+          guard let shared = resources(of: stack).intersection(resources(of: other)).min() else { continue }
+          group.stacks.append(other)
+          group.reasons.append("\(other) shares \(shared) with \(stack)")
+          open.append(other)
+        }
+      }
+      groups.append(group)
+    }
+    return groups
+  }
+
+  /// Docker's own networks resolve no names, and a volume with options is used where it is, so neither ties stacks.
+  private func resources(of stack: String) -> Set<String> {
+    let all = containers(of: stack)
+    let networks = Set(all.flatMap(\.networks)).subtracting(["bridge", "host", "none"]).map { "network \($0)" }
+    let namespaces = all.map { "the network of \((networkOwner(of: $0) ?? $0).name)" }
+    let volumes = all.flatMap(\.mounts).compactMap { volume($0.volume) }.filter { $0.options?.isEmpty != false }
+    return Set(networks + namespaces + volumes.map { "volume \($0.name)" })
+  }
+}

@@ -1,0 +1,249 @@
+import ClusterModel
+import Manifests
+import OCI
+import ProgramSupport
+import WarrenProto
+
+/// What a takeover carries over of one stack, and what it cannot. It changes nothing.
+struct ProjectPlan {
+  struct Volume: Sendable {
+    /// Warren's record of it.
+    var record: Warren_V1_CreateVolumeRequest
+    /// Docker's directory; nil for a volume with options, which is used where it is.
+    let source: String?
+    /// For people.
+    let title: String
+    let dockerName: String
+    var bytes: Int64 = 0
+  }
+
+  struct Image: Sendable {
+    /// An id; or a tag, if no container runs it.
+    var source: String
+    /// The name in the file.
+    let name: String
+    /// Set if a service builds the image.
+    let build: (service: String, repository: String)?
+    /// The digests under which Docker knows it.
+    var digests: [String] = []
+    var bytes: Int64 = 0
+  }
+
+  let source: ProjectSource
+  let project: DockerProject
+  private(set) var volumes: [Volume] = []
+  var images: [Image] = []
+  private(set) var containers: [TakeoverRecord.Container] = []
+  /// The services that Docker does not run, and those that are unhealthy or restarting there.
+  private(set) var stoppedServices: Set<String> = []
+  private(set) var failingServices: [String: DockerContainer.Health] = [:]
+  var findings = TakeoverFindings()
+
+  private var documents: DocumentSet { project.documents }
+
+  init(_ source: ProjectSource, in server: DockerServer) throws {
+    self.source = source
+    project = DockerProject(name: source.stack, documents: source.request.documents, server: server)
+    for service in documents.services { add(service) }
+    for container in server.containers where container.stack == project.name { check(container) }
+    for volume in project.namedVolumes { add(volume) }
+    findings.differences = try project.differences()
+    for volume in server.volumes where volume.labels?[ServiceSpec.projectLabel] == project.name && volume.mayHaveData {
+      if project.namedVolumes.contains(where: { $0.name == volume.name }) { continue }
+      findings.warnings.append("volume \(volume.name) stays with Docker, because no service of these files uses it")
+    }
+    if Set(project.containers.map { $0.project ?? $0.id }).count > 1 {
+      findings.obstacles.append("a container of 'docker run' is named like \(project.name); use 'docker rename' on it")
+    }
+  }
+
+  /// The deploy that gives Warren the state that Docker had. The next deploy applies the files as they are.
+  func request(after record: TakeoverRecord) -> DeployRequest {
+    var request = source.request
+    request.images = record.builtImages
+    request.stoppedServices = stoppedServices
+    // No node asks a registry about an image that came from Docker.
+    request.intent.pullMissing = true
+    request.intent.startExited = false
+    for (index, service) in documents.services.enumerated() {
+      var spec = service.spec
+      let renamed = record.renamedImages[project.name]?.first { $0.key.isSameImage(as: service.image) }
+      spec.task.container.image = renamed?.value ?? service.image
+      if service.statedPullPolicy == "always" { spec.task.container.options.pullPolicy = .missing }
+      if let replicas = spec.mode.replicas {
+        spec.mode = .replicated(replicas: max(replicas, project.containers(of: service).count))
+      }
+      // The service ran without these on Docker, and would wait for them for ever.
+      for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion] {
+        spec[keyPath: list].removeAll { !isAwaited($0) && !stoppedServices.contains(spec.name) }
+      }
+      request.documents.services[index].spec = spec
+    }
+    return request
+  }
+
+  /// Whether the takeover fails unless this service runs and is healthy.
+  func isAwaited(_ service: String) -> Bool { !stoppedServices.contains(service) && failingServices[service] == nil }
+
+  private mutating func check(_ container: DockerContainer) {
+    let name = container.name
+    if container.labels["com.docker.swarm.task.id"] != nil {
+      findings.obstacles.append("\(name) is a task of Swarm; deploy its stack with 'warren stack deploy'")
+    } else if container.isOneOff {
+      guard container.isActive else { return }
+      findings.obstacles.append("\(name) is a run that has not ended; wait for it, or stop it")
+    } else if container.isRemovedOnStop {
+      findings.obstacles.append(
+        "\(name) was started with --rm, so stopping it would delete it and leave no way back; run it without --rm")
+    } else if container.isPaused {
+      findings.obstacles.append("\(name) is paused; run 'docker unpause' or 'docker stop' on it")
+    } else if project.service(of: container) != nil {
+      return
+    } else if container.isActive {
+      findings.obstacles.append(
+        "\(name) is not a service in the files; add it to them, or remove it with 'docker rm -f \(name)'")
+    } else if container.mounts.contains(where: { $0.volume != nil }) {
+      findings.warnings.append("\(name) is not a service in the files and profiles, so its data stays with Docker")
+    }
+  }
+
+  private mutating func add(_ service: DeclaredService) {
+    let name = service.spec.name
+    let found = project.containers(of: service)
+    for (index, container) in found.enumerated() {
+      containers.append(
+        .init(
+          id: container.id, name: container.name, restartPolicy: container.restartPolicy,
+          wasRunning: container.isRunning, health: container.health, startedAt: container.startedAt,
+          rank: rank(of: service.spec)))
+      for mount in container.mounts { add(mount, of: container, service.spec, slot: index + 1) }
+    }
+    let startsAll = source.startsIdleProject && !project.containers.contains(where: \.isRunning)
+    if !startsAll, !found.contains(where: \.isRunning), service.spec.schedule == nil { stoppedServices.insert(name) }
+    failingServices[name] = found.map(\.health).first(where: \.isFailing)
+    if let replicas = service.spec.mode.replicas, found.count > replicas {
+      findings.warnings.append("\(name) keeps its \(found.count) containers until the next deploy sets \(replicas)")
+    }
+    if found.isEmpty {
+      findings.warnings.append(
+        "Docker has no container of \(name), so its anonymous volumes start empty, "
+          + "and it gets the image that its tag means now")
+    }
+    addImage(of: service, found)
+  }
+
+  /// The files have no cycle.
+  private func rank(of spec: ServiceSpec) -> Int {
+    var earlier = Set([spec.name])
+    var rank = -1
+    while !earlier.isEmpty, rank < documents.services.count {
+      let specs = documents.services.map(\.spec).filter { earlier.contains($0.name) }
+      earlier = Set(specs.flatMap { $0.startsAfter + [$0.task.networkOf] }).subtracting([""])
+      rank += 1
+    }
+    return rank
+  }
+
+  private mutating func addImage(of service: DeclaredService, _ found: [DockerContainer]) {
+    let builder = ([service] + documents.services).first { $0.build != nil && $0.image == service.image }
+    let build = builder.flatMap { builder in builder.build.map { (builder.spec.name, $0.repository) } }
+    if let container = found.first, service.namesImage, !container.image.isSameImage(as: service.image) {
+      return findings.obstacles.append(
+        "\(container.name) runs \(container.image), and the file says \(service.image); "
+          + "run 'docker compose up -d' first, or undo the change")
+    }
+    // A digest means the same image everywhere, and Docker's archive would have another.
+    if service.image.contains("@") { return }
+    if service.statedPullPolicy == "always", !found.isEmpty {
+      findings.warnings.append("\(service.spec.name) has pull_policy: always, so its next deploy may change its image")
+    }
+    let ids = Set(found.map(\.imageID))
+    let tag =
+      service.namesImage ? service.image : "\(project.name)-\(service.spec.name.dropFirst(project.name.count + 1))"
+    let earlier = images.firstIndex { $0.name.isSameImage(as: service.image) }
+    if ids.union(earlier.map { [images[$0].source] } ?? []).count(where: { $0.hasPrefix("sha256:") }) > 1 {
+      findings.obstacles.append("Docker runs several versions of \(tag); bring them to one with 'docker compose up -d'")
+    } else if let earlier {
+      images[earlier].source = ids.first ?? images[earlier].source
+    } else {
+      images.append(Image(source: ids.first ?? tag, name: service.image, build: build))
+    }
+  }
+
+  /// Each place where Docker's container has data must be the same place in Warren's.
+  private mutating func add(
+    _ mount: DockerContainer.Mount, of container: DockerContainer, _ spec: ServiceSpec, slot: Int
+  ) {
+    let own = spec.task.container.mount(at: mount.target)
+    let place = "\(mount.target) of \(container.name)"
+    let remedy = "and not in the files; correct those or their .env"
+    if mount.isAnonymous, own == nil || own?.isAnonymousVolume == true, let volume = project.server.volume(mount.name) {
+      guard spec.task.container.covers(mount.target) else {
+        return add(volume, at: mount.target, of: spec, slot: spec.mode == .global ? 0 : slot, title: place)
+      }
+      guard volume.mayHaveData else { return }
+      findings.obstacles.append(
+        "\(place) is an anonymous volume inside another mount; add '- \(mount.target)' to the service's volumes")
+    } else if let name = mount.volume, own?.source != name {
+      findings.obstacles.append("\(place) is the volume \(name), \(remedy)")
+    } else if let path = mount.writtenPath, own?.source.realPath != path.realPath,
+      Mount(kind: .bind, source: path, target: mount.target).dataPath != nil
+    {
+      findings.obstacles.append("\(place) is \(path), \(remedy)")
+    }
+  }
+
+  private mutating func add(_ volume: DockerVolume, at target: String, of spec: ServiceSpec, slot: Int, title: String) {
+    var record = Warren_V1_CreateVolumeRequest()
+    record.name = "\(spec.name).\(slot)-\(volume.name.prefix(12))"
+    record.owner.serviceName = spec.name
+    record.owner.slot = UInt32(slot)
+    record.owner.target = target.normalisedPath
+    volumes.append(Volume(record: record, source: volume.mountpoint, title: title, dockerName: volume.name))
+  }
+
+  private mutating func add(_ volume: DockerVolume) {
+    let declared = documents.volumes.first { $0.name == volume.name }
+    let title = "volume \(volume.name)"
+    var record = Warren_V1_CreateVolumeRequest()
+    record.name = volume.name
+    record.labels = declared?.labels ?? [:]
+    record.options = volume.options ?? [:]
+    if volume.driver != "local" {
+      return findings.obstacles.append("\(title) has the driver \(volume.driver); copy its data to a local volume")
+    }
+    if let declared, declared.options.device.realPath != VolumeOptions(record.options).device.realPath {
+      return findings.obstacles.append("\(title) has another device in Docker than in the file; use Docker's")
+    }
+    record.options = declared?.options.values ?? record.options
+    let source = record.options.isEmpty ? volume.mountpoint : nil
+    volumes.append(Volume(record: record, source: source, title: title, dockerName: volume.name))
+  }
+
+  /// - Parameter changed: what `docker diff` lists, with the directories above each entry.
+  mutating func noteFiles(_ changed: [String], of container: DockerContainer) {
+    let skipped = ["/tmp", "/var/tmp", "/run", "/var/run", "/var/cache", "/usr/sbin/docker-init", "/sbin/docker-init"]
+    let ignored = skipped + container.mounts.map(\.target)
+    let parents = Set(changed.compactMap { path in path.lastIndex(of: "/").map { String(path[..<$0]) } })
+    let files = changed.filter { !parents.contains($0) && !ignored.contains(where: $0.isWithin) }.sorted()
+    if files.isEmpty { return }
+    let more = files.count > 3 ? " and \(files.count - 3) more" : ""
+    findings.warnings.append(
+      "\(container.name) has files outside its volumes, which are not carried over: "
+        + files.prefix(3).joined(separator: ", ") + more)
+  }
+}
+
+extension Warren_V1_Volume {
+  /// Whether a takeover made this volume from that one of Docker's. See `ProjectPlan.add(_:at:of:slot:title:)`.
+  func isCopy(of volume: DockerVolume) -> Bool {
+    hasOwner ? name.hasSuffix("-\(volume.name.prefix(12))") && volume.name.count == 64 : name == volume.name
+  }
+}
+
+extension String {
+  /// `nginx` is `docker.io/library/nginx:latest`.
+  func isSameImage(as other: String) -> Bool {
+    self == other || (try? ImageReference(self).description == ImageReference(other).description) == true
+  }
+}

@@ -1,0 +1,109 @@
+import ClusterModel
+import Manifests
+
+/// The settings that a service's container ends up with, by their keys in a Compose file. The image's defaults are
+/// filled in, so it does not matter whether a file repeats them.
+struct ServiceSettings {
+  private var values: [String: [String]] = [:]
+
+  /// Keys that only count if Docker has them. Warren derives more of them from a file, and none grants any access.
+  private static let additiveKeys = ["label ", "alias ", "restart", "container_name", "no-new-privileges"]
+
+  /// - Parameter image: the `Config` of `docker image inspect`.
+  init(_ spec: ServiceSpec, image: DockerObject, server: DockerServer) {
+    addProcess(spec.task, image: image)
+    addMounts(spec.task.container)
+    addNetworks(spec.task, server: server)
+    addPrivileges(spec.task)
+    for (key, value) in spec.labels where !ServiceSpec.ownLabels.contains(key) { values["label \(key)"] = [value] }
+    values["container_name"] = spec.containerName.map { [$0] }
+    values["restart"] = spec.task.restart.condition == .any ? ["always"] : nil
+  }
+
+  /// The keys in which the file's settings differ from these. Values are never shown, because any may be a secret.
+  func keys(differingIn file: ServiceSettings) -> [String] {
+    Set(values.keys).union(file.values.keys).sorted().filter { key in
+      if values[key] == nil, Self.additiveKeys.contains(where: key.hasPrefix) { return false }
+      return values[key] != file.values[key]
+    }
+  }
+
+  private mutating func addProcess(_ task: TaskSpec, image: DockerObject) {
+    let container = task.container
+    for (key, value) in (image["Env"].texts + container.env).map(\.keyAndValue) { values["variable \(key)"] = [value] }
+    for key in container.options.unsetEnv { values["variable \(key)"] = nil }
+    let inheritsCommand = container.entrypoint == nil && container.args.isEmpty
+    values["command"] =
+      (container.entrypoint ?? image["Entrypoint"].texts) + (inheritsCommand ? image["Cmd"].texts : container.args)
+    values["user"] = [container.user.isEmpty ? image["User"].text : container.user]
+    let directory = container.workingDirectory.isEmpty ? image["WorkingDir"].text : container.workingDirectory
+    values["working_dir"] = [directory.isEmpty ? "/" : directory.normalisedPath]
+    values["init"] = ["\(container.initProcess)"]
+    values["healthcheck"] = task.ignoresImageHealth ? [] : Self.healthCommand(of: task, image: image)
+  }
+
+  private static func healthCommand(of task: TaskSpec, image: DockerObject) -> [String] {
+    if case .exec(let command)? = task.readiness?.probe { return command }
+    let test = image["Healthcheck"]["Test"].texts
+    return (test.first == "CMD-SHELL" ? ["/bin/sh", "-c"] : []) + test.dropFirst()
+  }
+
+  /// `ProjectPlan` checks anonymous volumes, which a container also gets from its image.
+  private mutating func addMounts(_ container: ContainerSpec) {
+    for mount in container.mounts where !mount.isAnonymousVolume {
+      let source = mount.kind == .bind ? mount.source.realPath : mount.source
+      let isReadOnly = mount.readOnly && mount.kind != .tmpfs
+      values["mount \(mount.target.normalisedPath)"] = ["\(mount.kind)", source, "\(isReadOnly)", mount.subpath]
+    }
+    // Only the file can choose between Warren's Docker API and the node's own socket.
+    let sockets = container.mounts.filter { $0.source.hasSuffix("run/docker.sock") }.map(\.target)
+    for path in container.options.dockerAPIPaths + sockets { values["mount \(path)"] = ["socket"] }
+  }
+
+  private mutating func addNetworks(_ task: TaskSpec, server: DockerServer) {
+    let networks = task.networks.map(\.name).sorted()
+    values["network_mode"] = ["\(task.network)", task.networkOf]
+    for network in task.networks {
+      values["network \(network.name)"] = [network.address?.description ?? ""]
+      for alias in network.aliases + task.networkAliases { values["alias \(alias) in \(network.name)"] = [] }
+    }
+    let ports = task.ports.filter { _ in task.network == .bridge }.map { port in
+      let address = port.hostIP.isEmpty ? server.hostAddress(of: networks) : port.hostIP
+      let shown = ["0.0.0.0", "::"].contains(address) ? "" : address
+      return "\(shown) \(port.hostPort) \(port.containerPort) \(port.transport)"
+    }
+    values["ports"] = Set(ports).sorted()
+    if task.network == .bridge { values["hostname"] = [task.container.hostname] }
+    values["extra_hosts"] = task.container.options.extraHosts.sorted()
+    values["dns"] = task.container.options.dns
+  }
+
+  private mutating func addPrivileges(_ task: TaskSpec) {
+    let container = task.container
+    let options = container.options
+    values["privileged"] = ["\(options.isPrivileged)"]
+    values["read_only"] = ["\(container.readOnly)"]
+    values["cap_add"] = container.capAdd.sorted()
+    values["cap_drop"] = container.capDrop.sorted()
+    values["group_add"] = options.groups.sorted()
+    values["security_opt"] = options.isPrivileged ? [] : options.securityOptions.sorted()
+    if !container.allowNewPrivileges { values["no-new-privileges"] = [] }
+    values["devices"] = container.devices.map(Self.fullDevice).sorted() + options.deviceCgroupRules.sorted()
+    values["sysctls"] = options.sysctls.sorted()
+    values["pid"] = ["\(options.sharesHostPID)"]
+    values["ipc"] = ["\(options.sharesHostIPC)"]
+    values["mem_limit"] = ["\(task.limits.memoryBytes)"]
+    // Compose keeps the number of cores as a 32-bit float.
+    values["cpus"] = ["\((task.limits.nanoCPUs + 500_000) / 1_000_000)"]
+    values["shm_size"] = ["\(options.shmBytes == 0 ? 64 << 20 : options.shmBytes)"]
+    values["ulimits"] = container.ulimits.map { "\($0.name) \($0.soft) \($0.hard)" }.sorted()
+  }
+
+  /// `HOST:CONTAINER:ACCESS`, of which a file may leave out the last two.
+  private static func fullDevice(_ text: String) -> String {
+    let parts = text.split(separator: ":").map(String.init)
+    let paths = parts.filter { $0.hasPrefix("/") }
+    let access = parts.last { !$0.hasPrefix("/") } ?? "rwm"
+    return "\(paths.first ?? ""):\(paths.last ?? ""):\(access)"
+  }
+}

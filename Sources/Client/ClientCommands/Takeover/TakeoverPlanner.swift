@@ -1,0 +1,86 @@
+import ClusterModel
+import Foundation
+import ProgramSupport
+
+/// Reads and measures all that a takeover is to carry over.
+struct TakeoverPlanner {
+  private let site: TakeoverSite
+  private let flag: InterruptFlag
+  /// The disk space that the earlier plans of this run need.
+  private var reservedBytes: Int64 = 0
+
+  init(_ site: TakeoverSite, flag: InterruptFlag) {
+    self.site = site
+    self.flag = flag
+  }
+
+  /// - Parameter record: of an earlier run that this one resumes.
+  mutating func plan(
+    _ sources: [ProjectSource], in server: DockerServer, after record: TakeoverRecord?
+  ) async throws -> TakeoverPlan {
+    var projects: [ProjectPlan] = []
+    for source in sources {
+      var project = try ProjectPlan(source, in: server)
+      for container in project.project.containers where project.project.service(of: container) != nil {
+        project.noteFiles(try await site.docker.changedPaths(of: container), of: container)
+      }
+      try await measureImages(&project)
+      projects.append(project)
+    }
+    let all = try await site.volumes()
+    let made = record?.copies(among: all) ?? []
+    var plan = TakeoverPlan(projects, in: server, own: all.filter { !made.contains($0) })
+    if try await site.docker.shiftsOwners() {
+      plan.findings.obstacles.append(
+        "Docker shifts the owners of files (userns-remap, or rootless); move the volumes with 'warren volume import'")
+    }
+    // The copies and images of a run that has deployed are complete.
+    if record?.hasDeployed == true { return plan }
+    for (index, volume) in plan.volumes.enumerated() {
+      guard let source = volume.source else { continue }
+      plan.volumes[index].bytes = try await flag.run { try await VolumeSync.bytes(in: source) }
+      reservedBytes += plan.volumes[index].bytes
+      guard let copy = made.first(where: { $0.name == volume.record.name && $0.hasData_p }) else { continue }
+      reservedBytes -= try await VolumeSync.bytes(in: site.directory(of: copy))
+    }
+    // An image is on the disk three times meanwhile: as an archive, as content, and unpacked.
+    let imageBytes = projects.flatMap(\.images).distinct(by: \.source).map(\.bytes)
+    reservedBytes += 2 * imageBytes.reduce(0, +)
+    checkSpace(for: reservedBytes + (imageBytes.max() ?? 0), &plan.findings)
+    return plan
+  }
+
+  private func measureImages(_ plan: inout ProjectPlan) async throws {
+    var images: [ProjectPlan.Image] = []
+    for var image in plan.images {
+      guard let found = try await site.docker.image(image.source) else {
+        if image.source.hasPrefix("sha256:") {
+          plan.findings.obstacles.append(
+            "Docker no longer has the image that runs as \(image.name); run 'docker compose up -d'")
+        } else {
+          let way = image.build == nil ? "pulled" : "built"
+          plan.findings.warnings.append("Docker has no image \(image.name), so it is \(way)")
+        }
+        continue
+      }
+      image.source = found["Id"].text
+      image.digests = [image.source] + found["RepoDigests"].texts.map { String($0.drop { $0 != "@" }.dropFirst()) }
+      image.bytes = try await site.docker.unpackedBytes(of: found)
+      images.append(image)
+    }
+    plan.images = images
+  }
+
+  private func checkSpace(for bytes: Int64, _ findings: inout TakeoverFindings) {
+    let dataDirectory = site.node.description.dataDirectory
+    let directory = "\(dataDirectory)/volumes"
+    var disk = statvfs()
+    guard statvfs(directory, &disk) == 0 || statvfs(dataDirectory, &disk) == 0 else { return }
+    let free = Int64(disk.f_bavail) * Int64(disk.f_frsize)
+    // Docker's containers go on writing, often to the same disk.
+    let needed = bytes + bytes / 10
+    if needed <= free { return }
+    findings.obstacles.append(
+      "the copies need \(ByteCount.text(needed)), and \(directory) has \(ByteCount.text(free)) free; make room there")
+  }
+}

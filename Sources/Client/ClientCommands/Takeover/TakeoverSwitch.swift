@@ -1,0 +1,166 @@
+import ClusterModel
+import CommandKit
+import Foundation
+import WarrenAPI
+import WarrenProto
+
+/// Carries out one plan: copies while Docker serves, stops Docker, copies the rest, and deploys. If a step fails, or at
+/// Ctrl-C, it goes back. Each step can be repeated.
+struct TakeoverSwitch {
+  private let plan: TakeoverPlan
+  private var record: TakeoverRecord
+  private let site: TakeoverSite
+  private let deployment: Deployment
+  private let flag: InterruptFlag
+  private let waitOptions: GlobalOptions
+
+  init(
+    _ plan: TakeoverPlan, _ record: TakeoverRecord, at site: TakeoverSite, flag: InterruptFlag,
+    waitOptions: GlobalOptions
+  ) async throws {
+    self.plan = plan
+    self.record = record
+    self.site = site
+    self.flag = flag
+    self.waitOptions = waitOptions
+    deployment = try await Deployment(site.client, site.options)
+  }
+
+  mutating func run() async throws {
+    try flag.check()
+    for project in plan.projects { try project.source.writeNewFile() }
+    if !plan.findings.differences.isEmpty { record.hasDifferences = true }
+    do {
+      if !record.hasDeployed {
+        let syncs = try await copyWhileServing()
+        // What the leader would refuse shows while Docker still serves.
+        for project in plan.projects { try await deployment.check(project.request(after: record)) }
+        try flag.check()
+        try await stopAndFinish(syncs)
+      }
+      try await deploy()
+    } catch { throw await goBack(after: error) }
+    try await finish()
+  }
+
+  private func goBack(after error: any Error) async -> WarrenError {
+    let isInterrupted = (error as? WarrenError)?.code == .cancelled
+    let cause = isInterrupted ? "the takeover was interrupted" : WarrenError.message(of: error)
+    Terminal.safeNote("Undoing the takeover: \(cause)")
+    var undo = TakeoverUndo(record, at: site)
+    do {
+      let result = try await undo.run()
+      return WarrenError(
+        isInterrupted ? .cancelled : .failedPrecondition, "the takeover of \(record.title) is undone; \(result)")
+    } catch { return WarrenError(.failedPrecondition, WarrenError.message(of: error)) }
+  }
+
+  private mutating func copyWhileServing() async throws -> [VolumeSync] {
+    let copies = TakeoverCopies(site: site)
+    let present = try await site.client.allNetworks(site.options.callOptions).map(\.name)
+    let networks = plan.networks.filter { !present.contains($0.name) }
+    record.networks = Set(record.networks + networks.map(\.name)).sorted()
+    record.volumes = Set(record.volumes + plan.volumes.map(\.record.name)).sorted()
+    for old in try site.records.finished() where !Set(old.stacks).isDisjoint(with: record.stacks) {
+      try site.records.remove(old)
+    }
+    try site.records.write(record)
+    for network in networks { try await copies.create(network) }
+    try await takeImages(copies)
+    var syncs: [VolumeSync] = []
+    for volume in plan.volumes {
+      guard let sync = try await copies.create(volume) else { continue }
+      try await flag.run { try await sync.copyLive() }
+      Terminal.safeNote("✓ Copied: \(volume.title)")
+      syncs.append(sync)
+    }
+    return syncs
+  }
+
+  private mutating func takeImages(_ copies: TakeoverCopies) async throws {
+    var loaded: [[String]: String] = [:]
+    for project in plan.projects {
+      for image in project.images {
+        let key = [image.source, image.name, image.build?.repository ?? ""]
+        if loaded[key] == nil {
+          loaded[key] = try await flag.run { try await copies.load(image) }
+          Terminal.safeNote("✓ Image taken: \(loaded[key] ?? "")")
+        }
+        if let build = image.build {
+          record.builtImages[build.service] = loaded[key]
+        } else if let name = loaded[key], name != image.name {
+          record.renamedImages[project.project.name, default: [:]][image.name] = name
+          Terminal.warn(
+            "the cluster has another \(image.name), which the next deploy takes; "
+              + "to keep Docker's, write \(name) in the file")
+        }
+      }
+      let unbuilt = project.project.documents.services.filter { service in
+        !project.images.contains { $0.name == service.image }
+      }
+      let built = try await ImageBuilder(client: site.client, options: site.options).build(unbuilt, site.nodes)
+      record.builtImages.merge(built) { $1 }
+    }
+  }
+
+  private mutating func stopAndFinish(_ syncs: [VolumeSync]) async throws {
+    // An earlier run knows the policies from before it changed them.
+    let known = Set(record.containers.map(\.id))
+    record.containers += plan.containers.filter { !known.contains($0.id) }
+    record.stage = .stopping
+    try site.records.write(record)
+    try await site.stopDocker(&record)
+    if !record.containers.isEmpty { Terminal.note("✓ Docker's containers stopped") }
+    for sync in syncs {
+      try await flag.run { [site, record] in
+        try await sync.finish(changedSince: Double(record.startedAtSeconds), scratch: site.scratch)
+      }
+      Terminal.safeNote("✓ Last changes copied and verified: \(sync.title)")
+    }
+    try await requireDockerStopped()
+    try flag.check()
+    record.switchedAtSeconds = Date().timeIntervalSince1970
+  }
+
+  private func requireDockerStopped() async throws {
+    guard let name = try await site.restartedContainers(since: record).first else { return }
+    throw WarrenError(.conflict, "something else has started Docker's \(name); turn that off, and try again")
+  }
+
+  private mutating func deploy() async throws {
+    record.stage = .deploying
+    record.hasDeployed = true
+    try site.records.write(record)
+    var awaited: [ApplyResult] = []
+    for project in plan.projects {
+      let response = try await deployment.commit(try await deployment.plan(project.request(after: record)))
+      response.printNotes()
+      awaited += response.results.filter { project.isAwaited($0.service.spec.name) }
+      try flag.check()
+    }
+    var wait = VerdictWait(for: awaited.map(\.service), rolling: awaited.filter(\.isRolling), site.client, waitOptions)
+    wait.endsOnSignal = false
+    if !awaited.isEmpty { try await flag.run { [wait] in try await wait.wait() } }
+    try await requireDockerStopped()
+  }
+
+  private mutating func finish() async throws {
+    for service in try await site.services(of: record.stacks) {
+      record.imageDigests[service.spec.name] = service.imageDigests[service.revision]
+    }
+    record.stage = .finished
+    try site.records.write(record)
+    let notAwaited = plan.projects.flatMap(\.failingServices).sorted(on: \.key)
+    let files = plan.projects.compactMap(\.source.newFile?.path)
+    let named = plan.volumes.filter { $0.source != nil && !$0.record.hasOwner }.map(\.dockerName)
+    let free = [("rm --volumes", record.containers.map(\.name)), ("volume rm", named)]
+      .filter { !$0.1.isEmpty }.map { "  " + ([DockerClient.command, $0] + $1).joined(separator: " ") }
+    var lines = ["✓ Taken over from Docker: \(record.title)"]
+    lines += notAwaited.map { "\($0.key) was \($0.value) on Docker, and was not waited for; see 'warren status'." }
+    lines += files.map { "Keep \($0): 'warren compose' in its directory manages that container now." }
+    lines.append("Turn off any unit or cron job that starts these containers in Docker.")
+    lines += ["To go back, with the data that is written from now on:", "  warren takeover --undo \(record.name)"]
+    if !free.isEmpty { lines += ["To free Docker's copy, which ends the way back:"] + free }
+    lines.forEach(Terminal.safeNote)
+  }
+}

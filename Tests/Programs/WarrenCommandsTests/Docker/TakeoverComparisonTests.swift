@@ -1,0 +1,70 @@
+import ClusterModel
+import Testing
+
+@testable import ClientCommands
+@testable import Manifests
+
+struct TakeoverComparisonTests {
+  private static let port = #""PortBindings": {"80/tcp": [{"HostIp": "127.0.0.1", "HostPort": "8010"}]}"#
+
+  /// What Docker runs, a file that says the same, a file that does not, and the key that differs.
+  @Test(arguments: [
+    (#""Env": ["KEY=s3cret"]"#, "", "environment: [KEY=s3cret]", "environment: [KEY]", "variable KEY"),
+    (#""Env": ["KEY=s3cret"]"#, "", "environment: [KEY=s3cret]", "environment: [KEY=other]", "variable KEY"),
+    (#""User": "1000""#, "", "user: '1000'", "user: '0'", "user"),
+    (#""Cmd": ["a", "$b"]"#, "", "command: [a, $$b]", "command: [a]", "command"),
+    (#""Labels": {"rule": "Host(a)"}"#, "", "labels: [rule=Host(a)]", "labels: [rule=Host()]", "label rule"),
+    ("", port, "ports: ['127.0.0.1:8010:80']", "ports: ['8010:80']", "ports"),
+    ("", #""Privileged": false"#, "privileged: false", "privileged: true", "privileged"),
+    ("", #""CapDrop": ["CAP_NET_RAW"]"#, "cap_drop: [NET_RAW]", "cap_drop: []", "cap_drop"),
+    ("", #""ReadonlyRootfs": true"#, "read_only: true", "read_only: false", "read_only"),
+    ("", #""Memory": 67108864"#, "mem_limit: 64m", "mem_limit: 1g", "mem_limit"),
+    ("", #""RestartPolicy": {"Name": "always"}"#, "restart: unless-stopped", "restart: 'no'", "restart"),
+    ("", #""Tmpfs": {"/scratch": ""}"#, "tmpfs: /scratch", "tmpfs: []", "mount /scratch"),
+  ])
+  func `A difference names its key and no value`(row: (String, String, String, String, String)) throws {
+    let (config, host, same, other, key) = row
+    let docker = try FakeDockerServer().adding("db", config: config, host: host)
+    #expect(try docker.project("db: {image: 'box:1', \(same)}").findings.differences == [])
+    #expect(
+      try docker.project("db: {image: 'box:1', \(other)}").findings.differences
+        == ["Docker's shop-db-1 differs from the files in: \(key)"])
+  }
+
+  @Test func `A read-only source and a network that was connected by hand are differences`() throws {
+    let docker = try FakeDockerServer().adding("db", mounts: ["/srv/a:/conf:ro"], networks: ["shop_default", "web"])
+    #expect(
+      try docker.project("db: {image: 'box:1', volumes: ['/srv/b:/conf:ro']}").findings.differences
+        == ["Docker's shop-db-1 differs from the files in: alias db in web, mount /conf, network web"])
+  }
+
+  @Test(arguments: ["", ", user: app, command: serve, environment: [A=image]"])
+  func `It does not matter whether a file repeats the image's defaults`(keys: String) throws {
+    let defaults = #""User": "app", "Cmd": ["serve"], "Env": ["A=image"], "Labels": {"vendor": "x"}"#
+    let docker = try FakeDockerServer().withImage(config: defaults).adding("db", config: defaults)
+    #expect(try docker.project("db: {image: 'box:1'\(keys)}").findings.differences == [])
+  }
+
+  @Test func `The file of a plain container keeps awkward values as text`() throws {
+    let values = ["A=$HOME ${x}", "B=no", "C=a: b #c", "D=two\nlines \"ü\""]
+    let server = try FakeDockerServer().adding(
+      "Notes", of: nil, mounts: ["old:/data", "\(FakeDockerServer.anonymous):/cache"], networks: ["bridge", "web"],
+      config: #""Env": \#(values), "Cmd": ["no", "010", "~", ""]"#,
+      host: #""PortBindings": {"22/tcp": [{"HostPort": "22"}]}"#
+    ).server
+    let source = try ProjectSource(finding: "notes", in: server, orIn: "/nowhere")
+    #expect(source.newFile?.path == "/nowhere/notes/compose.yaml")
+    let spec = source.request.documents.services[0].spec
+    #expect(spec.containerName == "Notes" && spec.task.container.env == values)
+    #expect(spec.task.container.args == ["no", "010", "~", ""] && spec.task.ports.map(\.hostPort) == [22])
+    #expect(Set(spec.task.networks.map(\.name)) == ["notes_default", "web"])
+    let plan = try ProjectPlan(source, in: server)
+    #expect(plan.findings.differences.isEmpty && plan.findings.obstacles.isEmpty && plan.volumes.count == 2)
+  }
+
+  @Test func `A setting that Warren lacks is not dropped silently`() throws {
+    let server = try FakeDockerServer().adding("gpu", of: nil, host: #""DeviceRequests": [{"Count": -1}]"#).server
+    let source = try ProjectSource(finding: "gpu", in: server, orIn: "/nowhere")
+    #expect(source.request.documents.unsupported.count == 1)
+  }
+}
