@@ -60,15 +60,6 @@ holds() {
   return 1
 }
 
-# is_refused COMMAND...: it ends with an error message of Warren's, and not through `timeout`.
-is_refused() {
-  local status=0
-  "$@" >"$log/refusal" 2>&1 || status=$?
-  cat "$log/refusal"
-  echo "exit status $status"
-  [ $status != 0 ] && [ $status != 124 ] && grep -q '^error: ' "$log/refusal"
-}
-
 # call_api HOST PROTO_DIRECTORY METHOD <REQUEST: calls the host's daemon. The request is in protobuf's text format.
 call_api() {
   protoc --proto_path "$2" --encode "warren.v1.$3Request" warren.proto >"$log/request" || return 1

@@ -32,12 +32,14 @@ run_wiki_in_docker() {
     dock exec wiki sh -c 'echo by-docker >/articles/first'
 }
 
+# The flag accepts that Docker's container has no network.
 # The deploy waits for some seconds to see that the task stays up, and the record is removed only after that.
 kill_takeover() {
   # shellcheck disable=SC2016,SC2046 # the inner shell expands it; words
   with_docker on h2 sh -c 'echo $$ >"$0"; exec "$@"' "$MACHINE/takeover.pid" $(program_on h2) "${wiki_up[@]}" \
-    --from-docker >"$log/takeover.log" 2>&1 &
-  eventually 120 m1 service inspect wiki_app && on h2 kill -KILL "$(<"$MACHINE/takeover.pid")" && ! wait $! &&
+    --from-docker --ignore-unsupported >"$log/takeover.log" 2>&1 &
+  eventually 120 m1 service inspect wiki_app && on h2 kill -KILL "$(<"$MACHINE/takeover.pid")" &&
+    exits_with 137 wait $! &&
     jq -e '.stage == "deploying" and (.renamedImages | length) == 1' "$(data_directory h2)/takeovers/wiki.json"
 }
 
@@ -56,7 +58,7 @@ import_wiki_image() {
 }
 
 refuses_plain_deploy() {
-  is_refused with_docker warren_on h2 "${wiki_up[@]}" && grep 'takeover of wiki .*has not finished' "$log/refusal"
+  refuses 1 'takeover of wiki from Docker has not finished' with_docker warren_on h2 "${wiki_up[@]}"
 }
 resumes_takeover() {
   with_docker warren_on h2 "${wiki_up[@]}" --from-docker --wait-timeout 120 2>&1 | tee "$log/takeover.log" &&
@@ -69,8 +71,10 @@ check_takeover() {
   require "Docker starts on the worker" start_docker
   check "an unfinished takeover stops a plain deploy" refuses_plain_deploy
   check "it is resumed" resumes_takeover
-  check "it names Docker's container and its recorded restart policy as the way back" \
-    lacks_nothing <(printf '  %s\n' 'docker update --restart=always wiki' 'docker start wiki') "$log/takeover.log"
+  check "it names the way back" grep -Fx '  warren takeover --undo wiki' "$log/takeover.log"
+  check "and keeps Docker's container and its restart policy for that" \
+    jq -e '.containers | map([.name, .restartPolicy, .wasRunning]) == [["wiki", "always", true]]' \
+    "$(data_directory h2)/takeovers/wiki.finished"
   check "it keeps the image that it took, and so replaces no container" still_run h2 "$containers"
   check "the volume has what Docker wrote, and what Warren wrote since" \
     equal "$(in_container wiki_app 'cat /articles/first /articles/second')" $'by-docker\nby-warren'

@@ -49,30 +49,31 @@ dock tag box:1 postgres:debian
 check "an image counts with its unpacked size" \
   grep -E 'take the image .*web.* \(2[0-9](\.[0-9])?MiB\)' <(compose up -d --from-docker --dry-run 2>&1)
 dock run -d --name other -v uploads:/uploads box:1 >/dev/null
-check "a volume that another container writes to is refused" prints 1 'other writes to volume uploads' \
+check "a volume that another container uses is refused" refuses 1 'other shares volume uploads' \
   compose up -d --from-docker
 dock rm -f other >/dev/null
-check "and so is a forgotten variable" prints 1 'another value of POSTGRES_PASSWORD' \
+check "and so is a forgotten variable" refuses 1 'variable POSTGRES_PASSWORD' \
   in_project PASSWORD=other "$WARREN" compose up -d --from-docker
-check "a deploy that fails" prints 1 "Docker's containers run as before" \
+check "and another command" refuses 1 'differs from the files in: command' \
   in_project COMMAND=missing "$WARREN" compose up -d --from-docker
-check "is undone" is_undone
+check "a deploy that fails with accepted differences does not go back by itself" refuses 1 'were set up otherwise' \
+  in_project COMMAND=missing "$WARREN" compose up -d --from-docker --ignore-unsupported
+check "its advice" says "Docker's containers run as before" on_host "$WARREN" takeover --undo shop --keep docker
+check "undoes it" is_undone
 
-# end_at SIGNAL TEXT: sends that to a takeover once it has printed the text.
+# end_at SIGNAL TEXT STATUS: sends the signal to a takeover once it has printed the text.
 end_at() {
-  : >"$MACHINE/takeover.log"
-  in_project sh -c 'echo $$ >~/takeover.pid; exec "$0" compose up -d --from-docker' "$WARREN" >"$MACHINE/takeover.log" 2>&1 &
-  local run=$!
-  eventually 120 grep -F "$2" "$MACHINE/takeover.log" && in_machine kill "-$1" "$(<"$MACHINE/takeover.pid")" && ! wait $run
+  start_takeover compose up -d --from-docker
+  takeover_has_printed "$2" && signal_takeover "$1" && takeover_ends_with "$3" "$2"
 }
-check "a takeover is interrupted when Docker has stopped" end_at TERM 'containers stopped'
+check "a takeover is interrupted when Docker has stopped" end_at TERM 'containers stopped' 130
 check "and undone" is_undone
 eventually 60 dock exec shop-db-1 "${SQL[@]}" 'insert into rows values (0)'
-check "another is killed there" end_at KILL 'containers stopped'
-check "a plain deploy does not take its copies" prints 1 'has not finished' compose up -d --ignore-docker
+check "another is killed there" end_at KILL 'containers stopped' 137
+check "a plain deploy does not take its copies" refuses 1 'has not finished' compose up -d --ignore-docker
 check "and doctor names it" eval 'on_host "$WARREN" doctor | grep "takeover of shop has not finished"'
-check "the next is killed while it deploys" end_at KILL 'Service created'
-check "and the last goes on" prints 0 'docker update --restart=on-failure:3 shop-web-1' compose up -d --from-docker
+check "the next is killed while it deploys" end_at KILL 'Service created' 137
+check "and the last goes on" says 'Taken over from Docker: shop' compose up -d --from-docker
 
 has_data() {
   equal "$(compose exec -T db "${SQL[@]}" 'select count(*) from rows' </dev/null)" "$1" &&
@@ -82,14 +83,14 @@ has_data() {
 check "Warren has every row and file, and the built image" has_data 100001
 compose exec -T db "${SQL[@]}" 'insert into rows values (0)' </dev/null
 ids=$(compose ps -q)
-check "the same command again" prints 0 'nothing is taken from Docker' compose up -d --from-docker
+check "the same command again" says 'nothing is taken from Docker' compose up -d --from-docker
 check "replaces no container" equal "$(compose ps -q)" "$ids"
 check "down" compose down
-check "does not let Docker's old data replace Warren's" prints 1 'Warren has volume' compose up -d --from-docker
+check "does not let Docker's old data replace Warren's" refuses 1 'Warren has volume' compose up -d --from-docker
 check "and up" compose up -d --wait
 echo 'services: {web: {build: {context: ., dockerfile_inline: "FROM box:1"}}}' >"$PROJECT/inline.yaml"
 check "Docker builds an inline Dockerfile" compose -p inline -f inline.yaml build
-check "and the node has the image" prints 0 localhost/inline-web: on_host "$WARREN" image list
+check "and the node has the image" says localhost/inline-web: on_host "$WARREN" image list
 
 reboot_host
 check "after a reboot Docker starts" docker_start
@@ -99,12 +100,12 @@ check "alone" docker_is '/shop-db-1 false no /shop-web-1 false no'
 
 compose down --volumes >/dev/null 2>&1
 kill_processes dockerd
-eventually 60 eval '! dock info'
+eventually 60 refuses 1 'docker.sock' dock info
 # Where rootless Docker has its files. The test machine shares /etc and /var/lib with the real one.
 mkdir -p "$MACHINE/.local/share"
 ln -s "$MACHINE/disk/docker" "$MACHINE/.local/share"
-check "with its daemon stopped, Docker's data is still found" prints 1 'has data in the volume shop_rows' \
+check "with its daemon stopped, Docker's data is still found" refuses 1 'has data in the volume shop_rows' \
   in_project XDG_RUNTIME_DIR=/run/user/0 "$WARREN" compose up -d
-check "also beside the empty directory of another Docker" prints 1 'has data in the volume shop_rows' \
+check "also beside the empty directory of another Docker" refuses 1 'has data in the volume shop_rows' \
   in_project XDG_RUNTIME_DIR=/run/user/0 unshare --mount sh -ec \
   'mount -t tmpfs none /var/lib; mkdir /var/lib/docker; exec "$0" compose up -d' "$WARREN"

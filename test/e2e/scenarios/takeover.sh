@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2016
-# A project moves from Debian 12's Docker, which has no Compose plugin, so its container is made by hand.
+# A project and a plain container move from Debian 12's Docker and back. It has no Compose plugin, so the project's
+# container is made by hand.
 # shellcheck source=/dev/null
 source "$E2E/takeover.sh"
 start_surroundings
@@ -27,12 +28,12 @@ dock run -d --name notes --restart always -v shop_data:/data -v "$PROJECT/files:
   notes:1 sh -c 'trap "echo last >>/data/log; exit" TERM; while :; do sleep 0.2; done' >/dev/null
 dock exec notes sh -c 'echo first >/data/log; echo anonymous >/cache/file; echo path >/files/file; echo >/stray'
 
-check "a plain deploy stops" prints 1 'Docker runs notes; Docker has data in the volume shop_data' compose up -d
-check "and so does a run on Docker's volume" prints 125 "volume shop_data is Docker's" \
+check "a plain deploy stops" refuses 1 'Docker runs notes; Docker has data in the volume shop_data' compose up -d
+check "and so does a run on Docker's volume" refuses 125 "volume shop_data is Docker's" \
   on_host "$WARREN" docker run --rm -v shop_data:/data notes:1 sh -c :
-check "a dry run names what stays behind" prints 0 'not carried over: /stray' compose up -d --from-docker --dry-run
+check "a dry run names what stays behind" says 'not carried over: /stray' compose up -d --from-docker --dry-run
 check "and neither changes Warren" eval 'has_no_service && has_no_volume'
-check "the takeover" prints 0 'docker update --restart=always notes' compose up -d --from-docker --wait-timeout 60
+check "the takeover" says 'warren takeover --undo shop' compose up -d --from-docker --wait-timeout 60
 check "stops Docker's container for good" docker_is '/notes false no'
 ln -s "$WARREN" "$MACHINE/docker"
 check "and has all data, also that written at the stop" \
@@ -43,15 +44,30 @@ dock update --restart always notes >/dev/null
 check "until one would start at boot" eval 'on_host "$WARREN" doctor | grep "starts notes on $PROJECT/files"'
 check "a deployed stack is not stopped by that" compose up -d
 
-echo "  -- a tag that means another image in the cluster"
+echo "  -- two stacks with one volume, and a tag that means another image in the cluster"
 PROJECT=$MACHINE/blog
 mkdir "$PROJECT"
 tar -C "$MACHINE/root" -c . | dock import -c 'ENV VERSION=2' - notes:1 >/dev/null
-echo 'services: {app: {image: "notes:1", command: sleep 3600, stop_grace_period: 0s}}' >"$PROJECT/compose.yaml"
-dock run -d --stop-timeout 0 -l com.docker.compose.project=blog -l com.docker.compose.service=app \
+cat >"$PROJECT/compose.yaml" <<'END'
+services:
+  app: {image: "notes:1", command: sleep 3600, stop_grace_period: 0s, environment: [KEY], volumes: ["posts:/posts"]}
+volumes: {posts: }
+END
+dock run -d --name blog-app-1 --stop-timeout 0 -e KEY=s3cret -v blog_posts:/posts -l com.docker.compose.project=blog \
+  -l com.docker.compose.service=app -l "com.docker.compose.project.config_files=$PROJECT/compose.yaml" \
   notes:1 sleep 3600 >/dev/null
+dock run -d --name reader --restart always -v blog_posts:/posts:ro notes:1 \
+  sh -c 'trap exit TERM; while :; do sleep 0.2; done' >/dev/null
 digest() { on_host "$WARREN" docker inspect -f '{{.Id}}' notes:1; }
 before=$(digest)
-check "the takeover says so" prints 0 'the cluster has another notes:1' compose up -d --from-docker --wait-timeout 60
-check "runs Docker's" on_host "$WARREN" service exec blog_app -- sh -c 'test "$VERSION" = 2'
-check "and leaves the tag" equal "$(digest)" "$before"
+check "--from-docker names the other" refuses 1 'blog has to move together with reader' compose up -d --from-docker
+check "a value that the files lack stops the takeover" refuses 1 'differs from the files in: variable KEY' takeover blog
+echo KEY=s3cret >"$PROJECT/.env"
+check "both move, and it names the tag" says 'the cluster has another notes:1' takeover blog --timeout 1m
+check "runs Docker's image" on_host "$WARREN" service exec blog_app -- sh -c 'test "$VERSION" = 2 && echo new >/posts/file'
+check "leaves the tag" equal "$(digest)" "$before"
+check "and writes a file for the plain container" grep 'container_name: reader' "$PROJECT/reader/compose.yaml"
+check "the way back works while docker is a link to Warren" says "Docker's containers run as before" \
+  in_project sh -c 'PATH=~:$PATH exec "$WARREN" takeover --undo reader'
+check "and keeps what Warren's container wrote" equal "$(dock exec reader cat /posts/file)" new
+check "with Docker's restart policies" docker_is '/blog-app-1 true no /notes false always /reader true always'
