@@ -28,7 +28,7 @@ struct ComposeWriter {
     let volumes = containers.flatMap(\.mounts).filter { !$0.isAnonymous }.compactMap(\.volume)
     let networks = containers.flatMap(\.networks).filter { !builtInNetworks.contains($0) }
     for (key, names) in [("volumes", volumes), ("networks", networks)] where !names.isEmpty {
-      file[key] = Node(Set(names).sorted().map { (Node($0), ["external": "true"]) })
+      file[key] = .mapping(Node.Mapping(Set(names).sorted().map { (Node($0), ["external": "true"]) }))
     }
     return try Yams.serialize(node: .mapping(file), width: -1, allowUnicode: true)
   }

@@ -29,7 +29,7 @@ struct DockerRecovery {
     }
     let gone = record.containers.filter { known in !present.joined().contains { $0.id == known.id } }
     guard gone.isEmpty else {
-      return ("Docker no longer has \(gone.map(\.name).abridgedList); create that again", true)
+      return ("Docker no longer has \(gone.map(\.name).joined(separator: ", ")); create that again", true)
     }
     return (running.isEmpty ? "Docker's containers are stopped, as before" : "Docker's containers run as before", true)
   }

@@ -74,8 +74,9 @@ struct ProjectPlan {
         spec.mode = .replicated(replicas: max(replicas, project.containers(of: service).count))
       }
       // The service ran without these on Docker, and would wait for them for ever.
-      for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion] {
-        spec[keyPath: list].removeAll { !isAwaited($0) && !stoppedServices.contains(spec.name) }
+      for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion]
+      where !stoppedServices.contains(spec.name) {
+        spec[keyPath: list].removeAll { !isAwaited($0) }
       }
       request.documents.services[index].spec = spec
     }

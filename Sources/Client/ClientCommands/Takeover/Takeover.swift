@@ -140,7 +140,8 @@ struct Takeover {
     let keep =
       active.isEmpty
       ? "leave it as it is" : "run '\(docker) update --restart=no \(active)' and '\(docker) stop \(active)'"
-    let conflict = active.isEmpty ? "has data in the volume \(leftBehind.map(\.name).abridgedList)" : "runs \(active)"
+    let conflict =
+      active.isEmpty ? "has data in the volume \(leftBehind.map(\.name).joined(separator: ", "))" : "runs \(active)"
     throw WarrenError(
       .failedPrecondition,
       "Warren runs \(stack) already, and Docker \(conflict); nothing was changed; to keep Warren's data, \(keep); "

@@ -68,7 +68,7 @@ struct TakeoverPlan {
           + "'warren compose up -d --ignore-docker'; to take Docker's, run 'warren volume delete \(taken.name)'")
     } else {
       findings.differences.append(
-        "Warren has \(volume.title) already, and \(taken.services.abridgedList) uses it; "
+        "Warren has \(volume.title) already, and \(taken.services.joined(separator: ", ")) uses it; "
           + "that data would be used, and Docker's left behind")
     }
   }

@@ -12,7 +12,7 @@ import WarrenProto
 /// the choice to the user.
 struct TakeoverUndo {
   /// The side whose volumes Docker goes on with.
-  enum Side: String, CaseIterable { case warren, docker }
+  enum Side: String, CaseIterable, Sendable { case warren, docker }
 
   /// The user's choice. Without one, the data of Warren is taken back if that is known to be safe.
   var keeps: Side?
@@ -91,7 +91,7 @@ struct TakeoverUndo {
     restarted: [String], isUnchanged: Bool, _ services: [Warren_V1_Service], _ volumes: [Warren_V1_Volume]
   ) -> String? {
     if !restarted.isEmpty {
-      return "Docker's \(restarted.abridgedList) has run since the switch, so both sides may have new data"
+      return "Docker's \(restarted.joined(separator: ", ")) has run since the switch, so both sides may have new data"
     }
     let names = Set(services.map(\.spec.name))
     let extra = volumes.first {
