@@ -126,6 +126,9 @@ let package = Package(
     library("Support/ChildProcess", ["ClusterModel", .subprocess, .systemPackage]),
     .target(name: "CLinux", path: "Sources/Support/CLinux"),
     library("Support/FileCopy", ["ClusterModel", .systemPackage]),
+    library(
+      "Support/ImageArchives", ["ChildProcess", "ClusterModel", "OCI", .asyncAlgorithms, .crypto, .nioCore], small),
+    library("Support/LogFiles", ["CLinux", "ClusterModel"], small),
     library("Support/Listeners", ["ClusterModel", .nioCore, .nioPosix]),
     library("Support/HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("Support/ProgramSupport", ["ClusterModel"]),
@@ -238,7 +241,7 @@ let package = Package(
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "OCI",
         "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership", "Conditions", "Dispatching",
         "AccessControl", "Leader", "Orchestration", .asyncAlgorithms, .nioHPACK,
-        "Containerd", "Listeners", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto", .nioHTTP2,
+        "ImageArchives", "Listeners", "LogFiles", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto", .nioHTTP2,
         .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .protobuf, .x509,
       ]),
 
@@ -253,9 +256,9 @@ let package = Package(
     library(
       "Worker/Containerd",
       [
-        "ChildProcess", "CLinux", "ClusterModel", "GRPCSupport", "OCI", .asyncAlgorithms, .asyncHTTPClient, .crypto,
-        .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .logging, "Sockets", .nioCore, .nioPosix,
-        .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .toml,
+        "ChildProcess", "CLinux", "ClusterModel", "GRPCSupport", "ImageArchives", "LogFiles", "OCI", "Sockets",
+        .asyncAlgorithms, .asyncHTTPClient, .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .logging, .nioCore,
+        .nioPosix, .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .toml,
       ],
       small),
     library(
@@ -271,10 +274,9 @@ let package = Package(
       "Worker/Worker",
       [
         "ClusterModel", "ClusterSecurity", "Containerd", "DockerAPI", "GRPCSupport", "HealthProbes", "HostNetwork",
-        "OCI",
-        "FileCopy", "Listeners", "Orchestration", "Restic", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto",
-        .crypto, .grdb, .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .protobuf,
-        "HTTPServing", .httpTypes, .hummingbird,
+        "LogFiles", "OCI", "FileCopy", "Listeners", "Orchestration", "Restic", "Sockets", "VolumeStorage", "WarrenAPI",
+        "WarrenProto", .crypto, .grdb, .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency,
+        .protobuf, "HTTPServing", .httpTypes, .hummingbird,
       ]),
 
     library("Client/Manifests", ["ClusterModel", "OCI", .yams], small),
@@ -370,12 +372,14 @@ let package = Package(
     testLibrary(
       "Support/TestKit",
       [
-        "ClusterModel", "Containerd", "OCI", "Raft", "RaftTransport", "Worker", .asn1, .crypto, .logging,
-        .nioConcurrency, .nioSSL,
+        "ClusterModel", "Containerd", "ImageArchives", "OCI", "Raft", "RaftTransport", "Worker", .asn1, .crypto,
+        .logging, .nioConcurrency, .nioSSL,
         .grpc, .grpcTransport, .protobuf, .subprocess, .systemPackage, .x509, "WarrenAPI", "WarrenProto",
       ]),
 
     tests("Support/ChildProcessTests", ["ChildProcess", "ClusterModel"]),
+    tests("Support/ImageArchivesTests", ["ImageArchives", "ClusterModel", "OCI", "TestKit"]),
+    tests("Support/LogFilesTests", ["LogFiles", "ClusterModel"]),
     tests("Model/ClusterModelTests", ["ClusterModel"]),
     tests("Support/FaultTests", ["warren-faults"]),
     tests("Model/LeaseSimulatorTests", ["LeaseSimulator", "SimulationEngine"], exclude: ["Mutations"]),
@@ -402,7 +406,10 @@ let package = Package(
       ["RaftStorage", "RaftSimulator", "SimulationEngine", "ClusterModel", "Raft", .grdb, .logging]),
     tests(
       "Worker/ContainerdTests",
-      ["Containerd", "ClusterModel", "OCI", "TestKit", .nioConcurrency, .nioCore, .nioPosix, .nioHTTP1, .nioSSL],
+      [
+        "Containerd", "ClusterModel", "ImageArchives", "LogFiles", "OCI", "TestKit", .nioConcurrency, .nioCore,
+        .nioPosix, .nioHTTP1, .nioSSL,
+      ],
       exclude: ["Golden"]),
     tests(
       "Worker/HealthProbesTests",
@@ -440,8 +447,8 @@ let package = Package(
     tests(
       "Worker/IntegrationTests",
       [
-        "ClusterModel", "Containerd", "DockerAPI", "HostNetwork", "Worker", "TestKit", "OCI", .grpc, .logging,
-        .nioConcurrency, .nioCore, .subprocess,
+        "ClusterModel", "Containerd", "DockerAPI", "HostNetwork", "ImageArchives", "LogFiles", "Worker", "TestKit",
+        "OCI", .grpc, .logging, .nioConcurrency, .nioCore, .subprocess,
       ]),
   ],
   swiftLanguageModes: [.v6]

@@ -1,6 +1,6 @@
 package import ClusterModel
 package import ClusterStore
-import Containerd
+import LogFiles
 import ServiceLifecycle
 import SwiftProtobuf
 import WarrenAPI

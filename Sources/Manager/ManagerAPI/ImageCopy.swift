@@ -1,5 +1,5 @@
 import ClusterModel
-import Containerd
+import ImageArchives
 
 /// Copies a loaded image to a node from the first source that offers the recorded one.
 struct ImageCopy: Sendable {

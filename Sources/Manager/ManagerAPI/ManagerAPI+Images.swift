@@ -1,10 +1,10 @@
 import AccessControl
 import ClusterModel
 import ClusterStore
-import Containerd
 import Dispatching
 import FoundationEssentials
 package import GRPCCore
+import ImageArchives
 import ManagerCore
 import NIOConcurrencyHelpers
 import OCI

@@ -1,4 +1,4 @@
-import ChildProcess
+package import ChildProcess
 import ClusterModel
 import Synchronization
 
@@ -7,12 +7,12 @@ import Synchronization
 /// By the gzip and zstd programs: gzip is on every Linux machine, neither library has a maintained Swift binding that
 /// streams, and a decompressor fed with outside data is better off in a process of its own. Memory is bounded by the
 /// pipes.
-enum Decompression: String, Sendable {
+package enum Decompression: String, Sendable {
   case gzip, zstd
 
-  static let magicBytes = 4
+  package static let magicBytes = 4
 
-  init?(magic: [UInt8]) {
+  package init?(magic: [UInt8]) {
     if magic.starts(with: [0x1f, 0x8b]) {
       self = .gzip
     } else if magic.starts(with: [0x28, 0xb5, 0x2f, 0xfd]) {
@@ -27,7 +27,7 @@ enum Decompression: String, Sendable {
 
   /// Runs `body` on the plain bytes of `archive`. It must read to the end.
   /// - Throws: what `body` throws, or `WarrenError` if the compressed data is damaged.
-  static func read<R: Sendable>(
+  package static func read<R: Sendable>(
     _ archive: AsyncThrowingStream<[UInt8], any Error>, _ body: (ChildCommand.Output) async throws -> R
   ) async throws -> R {
     var head: [UInt8] = []

@@ -1,14 +1,23 @@
 import ClusterModel
 import FoundationEssentials
-import OCI
+package import OCI
 
-/// What an archive held, once its blobs are in containerd: either an OCI layout or what `docker save` writes.
+/// The table of contents of an image archive, which is either an OCI layout or the output of `docker save`.
+///
+/// The archive is read once, as a stream, and the caller consumes each blob: a worker stores it in containerd, and the
+/// leader only takes its digest (`ArchiveInspector`). `ImageRelay` passes an archive from one node to another.
 /// https://github.com/opencontainers/image-spec/blob/main/image-layout.md
-struct ImageArchive: Sendable {
-  struct StoredFile: Hashable, Sendable {
+package struct ImageArchive: Sendable {
+  package struct StoredFile: Hashable, Sendable {
     var digest: Digest
     var size: Int64
     var compression: Decompression?
+
+    package init(digest: Digest, size: Int64, compression: Decompression?) {
+      self.digest = digest
+      self.size = size
+      self.compression = compression
+    }
   }
 
   struct DockerEntry: Decodable, Sendable {
@@ -18,13 +27,13 @@ struct ImageArchive: Sendable {
   }
 
   /// One image to install.
-  struct Image: Sendable {
-    enum Source: Sendable {
+  package struct Image: Sendable {
+    package enum Source: Sendable {
       case descriptor(Descriptor)
       case docker(config: StoredFile, layers: [StoredFile])
 
       /// `docker save` has no manifest of the kind registries know, so one is made, the same on every node.
-      func target() throws -> (descriptor: Descriptor, newManifest: [UInt8]?) {
+      package func target() throws -> (descriptor: Descriptor, newManifest: [UInt8]?) {
         switch self {
         case .descriptor(let descriptor): return (descriptor, nil)
         case .docker(let config, let layers):
@@ -44,10 +53,12 @@ struct ImageArchive: Sendable {
       }
     }
 
-    var name: ImageReference
-    var source: Source
+    package var name: ImageReference
+    package var source: Source
   }
 
+  /// The largest index, manifest or configuration that is read into memory, in bytes.
+  package static let maximumDocument = 8 << 20
   static let documents: Set<String> = ["index.json", "manifest.json", "oci-layout"]
   static let blobDirectory = "blobs/sha256/"
 
@@ -56,10 +67,10 @@ struct ImageArchive: Sendable {
   var files: [String: StoredFile] = [:]
   var links: [String: String] = [:]
   /// The layers that the node is said to have already.
-  var omitted: [Digest] = []
+  package var omitted: [Digest] = []
 
   /// - Parameter store: consumes each file that is not one of `documents`.
-  init(
+  package init(
     reading plain: any AsyncSequence<[UInt8], any Error> & Sendable,
     store: (TarReader.Entry, TarReader) async throws -> StoredFile
   ) async throws {
@@ -74,20 +85,20 @@ struct ImageArchive: Sendable {
       switch entry.kind {
       case .hardLink, .symbolicLink: links[entry.path] = entry.link
       case .file where Self.documents.contains(entry.path):
-        texts[entry.path] = try await reader.readAll(limit: ContentStore.maximumDocument)
+        texts[entry.path] = try await reader.readAll(limit: Self.maximumDocument)
       case .file where entry.size > 0: files[entry.path] = try await store(entry, reader)
       default: break
       }
     }
   }
 
-  static func digest(ofBlobAt path: String) -> Digest? {
+  package static func digest(ofBlobAt path: String) -> Digest? {
     path.hasPrefix(blobDirectory) ? try? Digest(hex: String(path.dropFirst(blobDirectory.count))) : nil
   }
 
   /// - Parameter platform: nil for the images of all platforms.
   /// - Throws: `WarrenError` if there is nothing to load, or something is missing.
-  func images(for platform: Platform?) throws -> [Image] {
+  package func images(for platform: Platform?) throws -> [Image] {
     let index = try texts["index.json"].map { try decode(Index.self, $0, "index.json") }
     let entries = try texts["manifest.json"].map { try decode([DockerEntry].self, $0, "manifest.json") }
     guard index != nil || entries != nil else {

@@ -3,7 +3,7 @@ import FoundationEssentials
 import NIOCore
 import OCI
 
-/// Passes one node's `ImageExport` on to another node without trusting the first.
+/// Passes one node's export of an image on to another node without trusting the first.
 ///
 /// It writes a new archive: its own index, with one name and one digest, and the source's blobs. The destination checks
 /// each blob against its digest, as every released version does, so the source cannot change what the name means.
@@ -35,8 +35,8 @@ package actor ImageRelay {
       record?.digests.contains("\(entries[0].digest)") != false
     else { throw refusal("is not the image that was loaded") }
     // The margin is for headers, and for the manifest that an archive of `docker save` lacks.
-    let limit = record.map { $0.archiveBytes + Int64(ContentStore.maximumDocument) } ?? .max
-    let relay = ImageRelay(reader, index: try ImageExport.index(of: entries[0], as: name), limit: limit)
+    let limit = record.map { $0.archiveBytes + Int64(ImageArchive.maximumDocument) } ?? .max
+    let relay = ImageRelay(reader, index: try LayoutArchive.index(of: entries[0], as: name), limit: limit)
     return AsyncThrowingStream { try await relay.next() }
   }
 
@@ -46,17 +46,17 @@ package actor ImageRelay {
     if let chunk = try await reader.read() { return Array(chunk.readableBytesView) }
     guard let entry = try await reader.next() else {
       hasEnded = true
-      return padding + ImageExport.trailer
+      return padding + LayoutArchive.trailer
     }
     guard entry.kind == .file, let digest = ImageArchive.digest(ofBlobAt: entry.path) else {
       throw Self.refusal("has a file that is not a blob")
     }
     remainingBytes -= Int64(TarHeader.size)
     // A size that overflows its field would let the rest of the blob pass for further files.
-    guard entry.size <= min(remainingBytes, ImageExport.largestFile) else { throw Self.refusal("is too large") }
+    guard entry.size <= min(remainingBytes, LayoutArchive.largestFile) else { throw Self.refusal("is too large") }
     remainingBytes -= entry.size
-    let header = ImageExport.header(ImageArchive.blobDirectory + digest.hex, size: entry.size)
-    return exchange(&padding, with: ImageExport.padding(after: entry.size)) + header
+    let header = LayoutArchive.header(ImageArchive.blobDirectory + digest.hex, size: entry.size)
+    return exchange(&padding, with: LayoutArchive.padding(after: entry.size)) + header
   }
 
   private static func refusal(_ reason: String) -> WarrenError {

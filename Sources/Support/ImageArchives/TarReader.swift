@@ -1,19 +1,19 @@
-import ClusterModel
-import NIOCore
+package import ClusterModel
+package import NIOCore
 
 /// Reads a tar archive as it streams by, in memory bounded by one chunk of the source.
 ///
 /// Ours, because no maintained package reads tar from an asynchronous stream. Understands ustar, pax (path, linkpath,
 /// size) and GNU's long names; sparse files are refused. Paths come out normalised and cannot leave the archive.
-actor TarReader {
-  struct Entry: Hashable, Sendable {
+package actor TarReader {
+  package struct Entry: Hashable, Sendable {
     enum Kind: Hashable, Sendable { case file, directory, hardLink, symbolicLink, other }
 
-    var path: String
+    package var path: String
     var kind: Kind
     /// Where a link points to, normalised to a path of the archive.
     var link: String
-    var size: Int64
+    package var size: Int64
   }
 
   private static let maximumRecord = 1 << 20
@@ -61,7 +61,7 @@ actor TarReader {
   }
 
   /// The next bytes of the current entry; nil at its end.
-  func read() async throws -> ByteBuffer? {
+  package func read() async throws -> ByteBuffer? {
     guard remaining > 0 else { return nil }
     if buffer.readableBytes == 0, !(try await fill(1)) { throw Self.truncated }
     let count = Int(min(Int64(min(buffer.readableBytes, Self.chunk)), remaining))
@@ -178,7 +178,7 @@ actor TarReader {
     return parts.joined(separator: "/")
   }
 
-  static func damaged(_ reason: String) -> WarrenError {
+  package static func damaged(_ reason: String) -> WarrenError {
     WarrenError(
       .invalidArgument,
       "the image archive cannot be read: \(reason). Make it again, for example with docker save or skopeo copy.")

@@ -3,7 +3,7 @@ import Glibc
 
 /// The file a container's output is appended to. Rotates by renaming: `container.log` is the current one,
 /// `container.log.1` the one before. A failure to write loses lines and never blocks the container.
-struct LogFile {
+package struct LogFile {
   static func path(_ directory: String, _ index: Int) -> String {
     directory + "/container.log" + (index == 0 ? "" : ".\(index)")
   }
@@ -13,14 +13,14 @@ struct LogFile {
   private var descriptor: Int32 = -1
   private var size = 0
 
-  init(directory: String, limits: LogLimits) {
+  package init(directory: String, limits: LogLimits) {
     self.directory = directory
     self.limits = limits
     open()
   }
 
   /// - Parameter records: whole records, kept in one file.
-  mutating func append(_ records: [UInt8]) {
+  package mutating func append(_ records: [UInt8]) {
     if size > 0, size + records.count > limits.bytesPerFile { rotate() }
     if descriptor < 0 { open() }
     guard descriptor >= 0 else { return }
@@ -33,7 +33,7 @@ struct LogFile {
     }
   }
 
-  func close() {
+  package func close() {
     if descriptor >= 0 { Glibc.close(descriptor) }
   }
 

@@ -1,18 +1,18 @@
-import ClusterModel
+package import ClusterModel
 
 /// Cuts one stream of a container's output into records.
-struct LogFraming {
+package struct LogFraming {
   /// A longer line is cut into several records.
   static let mostLineBytes = 64 << 10
 
   let stream: LogLine.Stream
   /// The start of a line whose end has not been read.
-  private(set) var partial: [UInt8] = []
+  package private(set) var partial: [UInt8] = []
 
-  init(stream: LogLine.Stream) { self.stream = stream }
+  package init(stream: LogLine.Stream) { self.stream = stream }
 
   /// Appends the records that `bytes` complete to `output`.
-  mutating func append(_ bytes: ArraySlice<UInt8>, time: [UInt8], to output: inout [UInt8]) {
+  package mutating func append(_ bytes: ArraySlice<UInt8>, time: [UInt8], to output: inout [UInt8]) {
     var rest = bytes
     while !rest.isEmpty {
       let room = Self.mostLineBytes - partial.count
@@ -31,7 +31,7 @@ struct LogFraming {
   }
 
   /// Writes what is left without a line feed, when the stream has ended or has paused.
-  mutating func flush(isComplete: Bool, time: [UInt8], to output: inout [UInt8]) {
+  package mutating func flush(isComplete: Bool, time: [UInt8], to output: inout [UInt8]) {
     guard !partial.isEmpty else { return }
     write([], isComplete: isComplete, time: time, to: &output)
   }

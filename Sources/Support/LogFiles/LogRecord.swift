@@ -1,21 +1,21 @@
-import ClusterModel
+package import ClusterModel
 
 /// One line of a log file, in the format Kubernetes' tools read too:
 /// `2026-01-31T23:59:59.123456789Z stdout F text`, where `P` instead of `F` means that the line goes on in the next
 /// record.
-struct LogRecord: Hashable {
+package struct LogRecord: Hashable {
   static let headerLength = 40
   /// Where `F` or `P` stands.
   static let tagOffset = 38
 
   var at: Timestamp
-  var stream: LogLine.Stream
-  var isComplete: Bool
-  var bytes: [UInt8]
+  package var stream: LogLine.Stream
+  package var isComplete: Bool
+  package var bytes: [UInt8]
 
   /// - Parameter line: without its line feed.
   /// - Returns: nil when it is no record: cut short or zeroed by a power failure.
-  init?(_ line: some RandomAccessCollection<UInt8>) {
+  package init?(_ line: some RandomAccessCollection<UInt8>) {
     let line = Array(line)
     guard line.count >= Self.headerLength, let at = Timestamp(logText: line[..<30]), line[30] == UInt8(ascii: " "),
       line[37] == UInt8(ascii: " "), line[39] == UInt8(ascii: " ")

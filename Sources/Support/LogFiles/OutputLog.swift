@@ -8,9 +8,10 @@ package struct OutputLog {
 
   package init(directory: String, limits: LogLimits) { file = LogFile(directory: directory, limits: limits) }
 
-  static var time: [UInt8] { Timestamp(nanosecondsSinceEpoch: clinux_realtime()).logText }
+  /// The current time, as a record has it.
+  package static var time: [UInt8] { Timestamp(nanosecondsSinceEpoch: clinux_realtime()).logText }
 
-  mutating func append(_ bytes: [UInt8], to stream: LogLine.Stream) {
+  package mutating func append(_ bytes: [UInt8], to stream: LogLine.Stream) {
     var records: [UInt8] = []
     framings[stream == .stdout ? 0 : 1].append(bytes[...], time: Self.time, to: &records)
     if !records.isEmpty { file.append(records) }

@@ -3,7 +3,7 @@ import OCI
 import TestKit
 import Testing
 
-@testable import Containerd
+@testable import ImageArchives
 
 @Suite(.timeLimit(.minutes(10))) struct ImageSharingTests {
   private static let name = "docker.io/library/web:1"

@@ -3,7 +3,7 @@ import Foundation
 import TestKit
 import Testing
 
-@testable import Containerd
+@testable import ImageArchives
 
 @Suite struct TarReaderTests {
   private static func read(_ bytes: [UInt8], pieces: Int = 100) async throws -> [String] {

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-@testable import Containerd
+@testable import LogFiles
 
 @Suite("Container logs") struct LogTests {
   private let directory = "/tmp/warren-logs-\(UInt64.random(in: .min ... .max))"
@@ -216,11 +216,5 @@ import Testing
 
   @Test func aFolderWithoutLogsIsEmpty() async throws {
     #expect(try await read() == [])
-  }
-
-  @Test func theURIHasOneKey() {
-    let uri = LogDriver.uri(
-      program: "/opt/my warren/bin/warren", directory: "/var/lib/warren/logs/a&b", limits: LogLimits())
-    #expect(uri == "binary:///opt/my%20warren/bin/warren?warren-log-driver=10000000,2,/var/lib/warren/logs/a%26b")
   }
 }

@@ -1,5 +1,6 @@
 import AsyncAlgorithms
 package import ClusterModel
+import LogFiles
 import NIOConcurrencyHelpers
 import NIOCore
 import SwiftProtobuf

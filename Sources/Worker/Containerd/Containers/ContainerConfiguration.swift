@@ -1,3 +1,5 @@
+package import LogFiles
+
 /// How containers are made on this node.
 package struct ContainerConfiguration: Sendable {
   /// Absolute path of the program that writes containers' output: Warren itself (see `LogDriver`).

@@ -1,5 +1,6 @@
 package import ClusterModel
 import FoundationEssentials
+import LogFiles
 import OCI
 import SwiftProtobuf
 

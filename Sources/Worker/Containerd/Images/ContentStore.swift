@@ -1,6 +1,7 @@
 import ClusterModel
 import FoundationEssentials
 import GRPCCore
+import ImageArchives
 import NIOCore
 import OCI
 import SwiftProtobuf
@@ -11,7 +12,7 @@ struct ContentStore: Sendable {
   let client: ContainerdClient
 
   /// The most that is read into memory: manifests and configurations.
-  static let maximumDocument = 8 << 20
+  static let maximumDocument = ImageArchive.maximumDocument
 
   /// The size of a blob, or nil if it is not there.
   func size(of digest: Digest) async throws -> Int64? { try await info(of: digest)?.size }

@@ -1,4 +1,5 @@
 import ClusterModel
+import ImageArchives
 import NIOCore
 import OCI
 

@@ -1,5 +1,6 @@
 import ClusterModel
 import Glibc
+import LogFiles
 
 /// Sends a container's lines to journald, and never waits for it: https://systemd.io/JOURNAL_NATIVE_PROTOCOL/
 ///

@@ -1,6 +1,7 @@
 import CLinux
 import ClusterModel
 import Glibc
+import LogFiles
 
 /// The process that writes a container's output to its log files, and to the journal if it is given fields for that.
 ///

@@ -1,6 +1,7 @@
 import AsyncHTTPClient
 import ClusterModel
 import FoundationEssentials
+import ImageArchives
 import NIOCore
 import NIOHTTP1
 package import OCI

@@ -1,6 +1,7 @@
 package import ClusterModel
 import Containerd
 package import DockerAPI
+import LogFiles
 package import Logging
 
 /// Serves the Docker API from the journaled catalog while a task of this node uses it.

@@ -1,5 +1,6 @@
 package import ClusterModel
 import Containerd
+import LogFiles
 import VolumeStorage
 
 /// Performs the requests that a manager sends outside the desired state, such as logs, exec, images and volumes.

@@ -1,6 +1,7 @@
 package import ClusterModel
 package import Containerd
 package import HostNetwork
+import LogFiles
 package import Logging
 import NIOConcurrencyHelpers
 import OCI

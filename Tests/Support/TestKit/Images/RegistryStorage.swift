@@ -1,5 +1,5 @@
-import Containerd
 import FoundationEssentials
+import ImageArchives
 package import OCI
 
 /// Puts images straight into the directory of a `docker-registry` (package docker-registry, storage driver

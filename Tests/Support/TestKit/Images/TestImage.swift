@@ -1,5 +1,5 @@
-import Containerd
 import FoundationEssentials
+import ImageArchives
 package import OCI
 
 /// A small container image made in memory, to be loaded from an archive or served by a registry.

@@ -1,3 +1,4 @@
+import ImageArchives
 import NIOConcurrencyHelpers
 import OCI
 import Testing

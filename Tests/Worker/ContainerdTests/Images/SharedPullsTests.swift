@@ -1,4 +1,5 @@
 import ClusterModel
+import ImageArchives
 import NIOConcurrencyHelpers
 import OCI
 import Testing

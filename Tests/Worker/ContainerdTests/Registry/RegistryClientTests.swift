@@ -1,6 +1,7 @@
 import ClusterModel
 import Containerd
 import Foundation
+import ImageArchives
 import NIOConcurrencyHelpers
 import NIOHTTP1
 import OCI

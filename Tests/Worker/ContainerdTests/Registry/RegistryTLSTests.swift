@@ -1,6 +1,7 @@
 import ClusterModel
 import Containerd
 import Foundation
+import ImageArchives
 import NIOHTTP1
 import NIOSSL
 import OCI

@@ -1,6 +1,7 @@
 import ClusterModel
 import Containerd
 import Foundation
+import LogFiles
 import TestKit
 
 extension TemporaryContainerd {

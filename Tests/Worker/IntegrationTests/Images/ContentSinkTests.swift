@@ -1,6 +1,7 @@
 import ClusterModel
 import Foundation
 import Glibc
+import ImageArchives
 import NIOCore
 import OCI
 import TestKit
