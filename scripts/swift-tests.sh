@@ -14,7 +14,7 @@ needs_root=(
   'WarrenCommandsTests\.(DiskFault|WorkerMembership)Tests'
   'RaftStorageTests\.LogDiskFullTests'
   'HealthProbesTests\.(Connection|Descriptor)Tests'
-  'ManagerTests\.RaftClusterTests/aFullDiskStepsAsideAndComesBack'
+  'ManagerTests\.LeaderChangeTests/aFullDiskStepsAsideAndComesBack'
   'ManagerTests\.RaftMemberTests/fullDiskRefusesWritesAndRecovers'
 )
 root_tests=$(IFS='|' && echo "${needs_root[*]}")

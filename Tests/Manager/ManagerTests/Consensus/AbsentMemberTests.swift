@@ -11,18 +11,10 @@ import Testing
 
 /// Members that are gone, or back, and what the others make of it.
 struct AbsentMemberTests {
-  private func cluster(limits: RaftMember.Limits = .init()) async throws -> RaftTestCluster {
-    let cluster = RaftTestCluster()
-    cluster.limits = limits
-    try await cluster.start([1, 2, 3], founders: [1, 2, 3])
-    try #require(await cluster.run { cluster.leader != nil } != nil)
-    return cluster
-  }
-
   /// A leader that was frozen may have decided on what its successor knows better: that a worker is away, that a
   /// service has no tasks yet.
   @Test func whatALeaderDecidedIsNotHandedToItsSuccessor() async throws {
-    let cluster = try await cluster()
+    let cluster = try await RaftTestCluster.withLeader()
     let (id, old) = try (#require(cluster.leaderID), #require(cluster.leader))
     let term = old.leadership.term
     _ = try await cluster.run { try await old.propose([1], in: term) }
@@ -45,7 +37,7 @@ struct AbsentMemberTests {
   }
 
   @Test func whoseProcessHasEndedIsAwayAtOnce() async throws {
-    let cluster = try await cluster()
+    let cluster = try await RaftTestCluster.withLeader()
     let leader = try #require(cluster.leader)
     let other = try #require(cluster.members.keys.first { $0 != leader.id })
     #expect(await cluster.run { leader.overview.isActive(other) } != nil)
@@ -59,7 +51,7 @@ struct AbsentMemberTests {
 
   /// No term begins without a majority, so nothing else tells whoever waits for an answer of the leader.
   @Test func thatTheQuorumIsGoneIsNoticedWhileTheTermStays() async throws {
-    let cluster = try await cluster()
+    let cluster = try await RaftTestCluster.withLeader()
     let leader = try #require(cluster.leader)
     let others = cluster.members.keys.filter { $0 != leader.id }
     let member = try #require(cluster.members[others[0]])
@@ -79,7 +71,7 @@ struct AbsentMemberTests {
 
   /// It is silent no longer than usual when somebody asks whether another one may go.
   @Test func whoLostItsPowerIsMissedAtARollCall() async throws {
-    let cluster = try await cluster()
+    let cluster = try await RaftTestCluster.withLeader()
     let leader = try #require(cluster.leader)
     let others = cluster.members.keys.filter { $0 != leader.id }
     #expect(await cluster.run { others.allSatisfy { leader.overview.isActive($0) } } != nil)
@@ -136,7 +128,7 @@ struct AbsentMemberTests {
 
   /// A daemon that ends on an error has several parts that hand over at the same time.
   @Test func allWhoWaitForTheNextLeaderGoOn() async throws {
-    let cluster = try await cluster()
+    let cluster = try await RaftTestCluster.withLeader()
     let leader = try #require(cluster.leader)
     let waiting = (0..<2).map { _ in Task { await leader.leave() } }
     while leader.state.withLockedValue({ $0.leavers.count }) < 2 { await Task.yield() }
@@ -150,7 +142,7 @@ struct AbsentMemberTests {
     var limits = RaftMember.Limits()
     limits.entriesPerSnapshot = 5
     (limits.trailingBytes, limits.trailingBytesWhileSending) = (0...0, 0)
-    let cluster = try await cluster(limits: limits)
+    let cluster = try await RaftTestCluster.withLeader(limits: limits)
     let leader = try #require(cluster.leader)
     let away = try #require(cluster.members.keys.first { $0 != leader.id })
     try await cluster.kill(away)

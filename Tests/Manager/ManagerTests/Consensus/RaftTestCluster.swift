@@ -6,6 +6,7 @@ import Raft
 import RaftStorage
 import RaftTransport
 import TestKit
+import Testing
 
 @testable import ClusterStore
 @testable import Consensus
@@ -29,6 +30,17 @@ final class RaftTestCluster {
 
   init(seed: UInt64 = 1, faults: MemoryNetwork.Faults = .init()) { network = MemoryNetwork(seed: seed, faults: faults) }
   deinit { try? FileManager.default.removeItem(atPath: directory) }
+
+  /// Starts three voters, and waits until they have elected a leader.
+  static func withLeader(
+    seed: UInt64 = 1, faults: MemoryNetwork.Faults = .init(), limits: RaftMember.Limits = .init()
+  ) async throws -> RaftTestCluster {
+    let cluster = RaftTestCluster(seed: seed, faults: faults)
+    cluster.limits = limits
+    try await cluster.start([1, 2, 3], founders: [1, 2, 3])
+    try #require(await cluster.run { cluster.leader != nil } != nil)
+    return cluster
+  }
 
   func directory(of id: MemberID) -> String { "\(directory)/\(homes[id, default: id].rawValue)" }
 
