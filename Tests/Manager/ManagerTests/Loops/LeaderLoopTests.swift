@@ -79,7 +79,7 @@ import Testing
     await LeaderLoop("test", in: loops).run(wakingOn: [.service]) {
       passes += 1
       if passes == 1 { try await store.update { try $0.put(makeService("a")) } }
-      if passes == 2 { try await store.update { try $0.put(SessionFixture.node) } }
+      if passes == 2 { try await store.update { try $0.put(makeNode("n1")) } }
       store.finishWatches()
       return .done
     }
