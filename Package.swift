@@ -376,6 +376,15 @@ let package = Package(
         .logging, .nioConcurrency, .nioSSL,
         .grpc, .grpcTransport, .protobuf, .subprocess, .systemPackage, .x509, "WarrenAPI", "WarrenProto",
       ]),
+    // Fixtures without tests. As a library, its "@testable import" would break "swift build -c release".
+    tests(
+      "Support/ManagerTestKit",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Conditions", "Consensus", "DataRules",
+        "Dispatching", "GRPCSupport", "Leader", "Listeners", "ManagerAPI", "ManagerCore", "NodeMembership",
+        "Orchestration", "Protection", "Raft", "RaftStorage", "Restic", "Stacks", "TestKit", "WarrenAPI", "WarrenProto",
+        .crypto, .grpc, .grpcTransport, .logging, .nioConcurrency, .nioCore, .protobuf,
+      ]),
 
     tests("Support/ChildProcessTests", ["ChildProcess", "ClusterModel"]),
     tests("Support/ImageArchivesTests", ["ImageArchives", "ClusterModel", "OCI", "TestKit"]),
@@ -384,7 +393,12 @@ let package = Package(
     tests("Support/FaultTests", ["warren-faults"]),
     tests("Model/LeaseSimulatorTests", ["LeaseSimulator", "SimulationEngine"], exclude: ["Mutations"]),
     tests("Model/OCITests", ["OCI"]),
-    tests("API/WarrenAPITests", ["AccessControl", "ManagerAPI", "TestKit", .grpc, .protobuf, .nioCore, .nioEmbedded]),
+    tests(
+      "API/WarrenAPITests",
+      [
+        "AccessControl", "ManagerAPI", "TestKit", "ClusterModel", "ClusterStore", "GRPCSupport", "WarrenAPI",
+        "WarrenProto", .grpc, .protobuf, .nioCore, .nioEmbedded,
+      ]),
     tests("Raft/RaftTests", ["Raft", "raft-script"], exclude: ["Vectors", "Scripts"]),
     tests("Raft/RaftSimulatorTests", ["Raft", "RaftSimulator", "SimulationEngine"], exclude: ["Mutations"]),
     tests(
@@ -392,8 +406,8 @@ let package = Package(
     tests(
       "Raft/RaftTransportTests",
       [
-        "ClusterModel", "Raft", "RaftTransport", "TestKit", .logging, .nioConcurrency, .nioCore, .nioPosix, .nioSSL,
-        .protobuf,
+        "ClusterModel", "Raft", "RaftTransport", "TestKit", "Listeners", .logging, .nioConcurrency, .nioCore, .nioPosix,
+        .nioSSL, .protobuf,
       ]),
     tests(
       "API/ClusterSecurityTests",
@@ -416,33 +430,98 @@ let package = Package(
       ["HealthProbes", "CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix]),
     tests("Worker/HostNetworkTests", ["HostNetwork", "ClusterModel", "SimulationEngine", "TestKit"]),
     tests(
-      "Client/DashboardTests", ["Dashboard", "WarrenAPI", "WarrenProto", .httpTypes, .hummingbird, .nioCore, .protobuf]),
+      "Client/DashboardTests",
+      ["Dashboard", "WarrenAPI", "WarrenProto", "ClusterModel", .httpTypes, .hummingbird, .nioCore, .protobuf]),
     tests("Worker/DockerAPITests", ["DockerAPI", "ClusterModel"]),
     tests("Worker/ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),
     tests(
-      "Manager/ManagerTests",
+      "Model/OrchestrationTests",
+      ["ClusterModel", "ClusterStore", "ManagerAPI", "ManagerTestKit", "Orchestration", "Stacks"]),
+    tests(
+      "Raft/ConsensusTests",
       [
-        "ClusterModel", "ClusterTLS", "GRPCSupport", "Orchestration", "Raft", "RaftStorage", "RaftTransport",
-        "ClusterSecurity", "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership",
-        "Conditions", "Dispatching", "Leader", "WarrenAPI", "TestKit", "Worker",
-        "ClusterStore", "Consensus", "ManagerAPI", "WarrenProto", "warren-bench", "Lego", .x509,
-        "AccessControl", .crypto, .grpc, .grpcTransport, .lifecycle,
-        .logging, .metricsTestKit, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .protobuf,
+        "ClusterModel", "ClusterStore", "Consensus", "ManagerTestKit", "NodeMembership", "Raft", "RaftStorage",
+        "RaftTransport", "TestKit", "warren-bench", .logging, .nioConcurrency,
+      ]),
+    tests(
+      "Manager/ClusterStoreTests",
+      [
+        "ClusterModel", "ClusterStore", "Consensus", "ManagerAPI", "ManagerCore", "ManagerTestKit", "Raft",
+        "RaftStorage", "TestKit", "WarrenAPI", "WarrenProto", .metricsTestKit, .nioConcurrency, .protobuf,
+      ]),
+    tests(
+      "Manager/DataRulesTests",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "DataRules", "Dispatching", "ManagerCore", "ManagerTestKit",
+        "NodeMembership", "Orchestration", "Protection", "Stacks", "TestKit", "WarrenAPI", "WarrenProto", .grpc,
+      ]),
+    tests(
+      "Manager/IngressTests",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "Conditions", "Ingress", "Lego", "ManagerCore",
+        "ManagerTestKit", "Stacks", "TestKit", "WarrenProto", .asn1, .crypto, .nioConcurrency, .x509,
+      ]),
+    tests(
+      "Manager/StacksTests",
+      [
+        "ClusterModel", "ClusterStore", "DataRules", "Dispatching", "ManagerCore", "ManagerTestKit", "NodeMembership",
+        "Orchestration", "Stacks", "TestKit", "WarrenAPI", "WarrenProto",
+      ]),
+    tests(
+      "Manager/ProtectionTests",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "Conditions", "DataRules", "ManagerCore", "ManagerTestKit",
+        "NodeMembership", "Orchestration", "Protection", "Restic", "TestKit", "WarrenAPI", "WarrenProto", .grpc,
+        .nioConcurrency,
+      ]),
+    tests(
+      "Manager/NodeMembershipTests",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "Consensus", "Dispatching", "ManagerTestKit",
+        "NodeMembership", "Raft", "RaftTransport", "WarrenAPI", .logging, .nioSSL,
+      ]),
+    tests(
+      "Manager/ConditionsTests",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "Conditions", "Consensus", "ManagerCore", "ManagerTestKit",
+        "NodeMembership", "Raft", "TestKit", .crypto, .nioConcurrency,
+      ]),
+    tests(
+      "Manager/DispatchingTests",
+      [
+        "ClusterModel", "ClusterStore", "ClusterTLS", "Consensus", "Dispatching", "ManagerAPI", "ManagerCore",
+        "ManagerTestKit", "NodeMembership", "Orchestration", "TestKit", "WarrenAPI", "WarrenProto", "Worker", .grpc,
+        .grpcTransport, .logging, .nioConcurrency, .nioCore, .protobuf,
+      ]),
+    tests(
+      "Manager/AccessControlTests",
+      [
+        "AccessControl", "ClusterModel", "ClusterStore", "DataRules", "Dispatching", "Ingress", "ManagerTestKit",
+        "NodeMembership", "OCI", "Stacks", "TestKit", "WarrenAPI", "WarrenProto",
+      ]),
+    tests(
+      "Manager/ManagerAPITests",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Conditions", "Consensus", "DataRules",
+        "Dispatching", "Listeners", "ManagerAPI", "ManagerCore", "ManagerTestKit", "NodeMembership", "Orchestration",
+        "Raft", "Stacks", "TestKit", "WarrenAPI", "WarrenProto", .crypto, .grpc, .lifecycle, .nioConcurrency, .nioCore,
+        .nioPosix, .nioSSL, .protobuf,
       ]),
     tests("Worker/VolumeStorageTests", ["VolumeStorage", "ClusterModel", "FileCopy"]),
     tests(
       "Worker/WorkerTests",
       [
         "Worker", "ChildProcess", "ClusterModel", "DockerAPI", "HostNetwork", "Sockets", "TestKit", "VolumeStorage",
-        .grdb, .logging, .nioConcurrency,
+        "Orchestration", "Restic", "WarrenProto", .grdb, .logging, .nioConcurrency,
       ]),
     tests(
       "Programs/WarrenCommandsTests",
       [
-        "WarrenCommands", "ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", "WarrenAPI",
-        "Manifests", "NodeDaemon", "Observability", "HTTPServing", .hummingbird,
-        "ClusterModel", "HostNetwork", "Raft", "RaftStorage", "ClusterSecurity", "TestKit", .coreMetrics, .logging,
-        "Conditions", "Ingress", "NodeMembership", "Dispatching", .nioCore, .nioPosix, .nioHTTP1,
+        "WarrenCommands", "ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", "WarrenAPI", "Manifests",
+        "NodeDaemon", "Observability", "HTTPServing", "ClusterModel", "HostNetwork", "Raft", "RaftStorage",
+        "ClusterSecurity", "TestKit", "Conditions", "Ingress", "NodeMembership", "Dispatching", "ClusterStore",
+        "ClusterTLS", "Consensus", "FileCopy", "OCI", "WarrenProto", "Worker", .hummingbird, .coreMetrics, .logging,
+        .nioCore, .nioPosix, .nioHTTP1,
       ]),
     tests(
       "Worker/IntegrationTests",

@@ -14,8 +14,8 @@ needs_root=(
   'WarrenCommandsTests\.(DiskFault|WorkerMembership)Tests'
   'RaftStorageTests\.LogDiskFullTests'
   'HealthProbesTests\.(Connection|Descriptor)Tests'
-  'ManagerTests\.LeaderChangeTests/aFullDiskStepsAsideAndComesBack'
-  'ManagerTests\.RaftMemberTests/fullDiskRefusesWritesAndRecovers'
+  'ConsensusTests\.LeaderChangeTests/aFullDiskStepsAsideAndComesBack'
+  'ConsensusTests\.RaftMemberTests/fullDiskRefusesWritesAndRecovers'
 )
 root_tests=$(IFS='|' && echo "${needs_root[*]}")
 

@@ -3,6 +3,7 @@ import Testing
 
 @testable import AccessControl
 @testable import ClusterStore
+@testable import ManagerTestKit
 
 @Suite struct AuditTests {
   private let store = ClusterStore(now: { .epoch })

@@ -3,6 +3,8 @@ import ClusterStore
 import NodeMembership
 import Testing
 
+@testable import ManagerTestKit
+
 @Suite struct ContextRulesTests {
   private var cluster: SimulatedCluster
 

@@ -6,6 +6,7 @@ import WarrenProto
 
 @testable import AccessControl
 @testable import ClusterStore
+@testable import ManagerTestKit
 @testable import Stacks
 
 /// The deployer of `shop`, beside the stack `blog`.

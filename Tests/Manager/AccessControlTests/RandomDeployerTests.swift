@@ -6,6 +6,7 @@ import Testing
 @testable import ClusterStore
 @testable import Dispatching
 @testable import Ingress
+@testable import ManagerTestKit
 
 /// A deployer runs random commands beside another stack and the ingress. The judge reads only what the nodes are sent,
 /// and compares it with a list of what the administrator gave. It calls nothing of `AccessControl`.

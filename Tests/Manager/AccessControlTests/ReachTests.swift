@@ -5,6 +5,7 @@ import WarrenProto
 @testable import AccessControl
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 @testable import Stacks
 
 /// The commands with which a deployer could leave its stack, and those that widen nothing.

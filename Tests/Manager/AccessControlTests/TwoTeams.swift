@@ -6,6 +6,7 @@ import WarrenProto
 @testable import AccessControl
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 @testable import Stacks
 
 /// The stacks `shop` and `blog` beside the ingress, as an administrator has deployed them, and the deployer of `shop`.

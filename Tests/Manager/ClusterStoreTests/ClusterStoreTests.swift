@@ -6,6 +6,7 @@ import Testing
 @testable import ClusterStore
 @testable import Consensus
 @testable import ManagerAPI
+@testable import ManagerTestKit
 
 struct ClusterStoreTests {
   private func makeStore() -> (ClusterStore, MemoryLog) {

@@ -5,6 +5,7 @@ import TestKit
 import Testing
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 
 /// A part of a stored service, as long as anybody keeps it.
 private final class Trace: Sendable {

@@ -6,6 +6,7 @@ import Testing
 @testable import ClusterStore
 @testable import Consensus
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 @Suite struct StoreMetricsTests {
   private let metrics = TestMetrics()

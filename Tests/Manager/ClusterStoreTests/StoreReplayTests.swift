@@ -9,6 +9,7 @@ import WarrenProto
 
 @testable import ClusterStore
 @testable import Consensus
+@testable import ManagerTestKit
 
 struct StoreReplayTests {
   /// Random transactions on a real log, with restarts and snapshots in between. The model is a dictionary; and the

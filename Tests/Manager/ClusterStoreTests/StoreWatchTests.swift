@@ -5,6 +5,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
+@testable import ManagerTestKit
 
 struct StoreWatchTests {
   /// Watches that start at any moment while others write: the view they begin with and the changes they are told add up

@@ -8,6 +8,7 @@ import Testing
 
 @testable import Conditions
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 /// The loop with a store, and a node that is down.
 @Suite struct AlertLoopTests {

@@ -2,6 +2,7 @@ import ClusterModel
 import Testing
 
 @testable import Conditions
+@testable import ManagerTestKit
 
 @Suite struct AlertOutboxTests {
   private var site: AlertSite

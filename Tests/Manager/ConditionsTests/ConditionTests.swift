@@ -6,6 +6,7 @@ import Crypto
 import Raft
 import Testing
 
+@testable import ManagerTestKit
 @testable import NodeMembership
 
 @Suite struct ConditionTests {

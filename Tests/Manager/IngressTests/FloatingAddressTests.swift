@@ -3,6 +3,7 @@ import ClusterStore
 import Testing
 
 @testable import Ingress
+@testable import ManagerTestKit
 
 @Suite struct FloatingAddressTests {
   private let ip = IPv4Address(bytes: [192, 168, 1, 50])

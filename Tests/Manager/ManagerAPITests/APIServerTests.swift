@@ -11,6 +11,7 @@ import WarrenAPI
 
 @testable import ClusterStore
 @testable import ManagerAPI
+@testable import ManagerTestKit
 
 /// Needs root: the socket is given to a group.
 @Suite(.timeLimit(.minutes(10))) struct APIServerTests {

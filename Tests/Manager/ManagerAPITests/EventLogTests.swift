@@ -6,6 +6,7 @@ import WarrenProto
 
 @testable import ClusterStore
 @testable import ManagerAPI
+@testable import ManagerTestKit
 
 @Suite(.timeLimit(.minutes(10))) struct EventLogTests {
   private func creation(_ name: String, index: LogIndex, second: Int64) -> ClusterStore.Update {

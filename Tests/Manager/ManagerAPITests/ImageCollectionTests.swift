@@ -6,6 +6,7 @@ import WarrenProto
 
 @testable import ClusterStore
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 @Suite(.timeLimit(.minutes(10))) struct ImageCollectionTests {
   private static let start = Timestamp(seconds: 1_700_000_000)

@@ -7,6 +7,7 @@ import RaftTransport
 import Testing
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 @testable import NodeMembership
 
 /// For which member a certificate speaks.

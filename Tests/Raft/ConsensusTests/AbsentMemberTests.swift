@@ -8,6 +8,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
+@testable import ManagerTestKit
 
 /// Members that are gone, or back, and what the others make of it.
 struct AbsentMemberTests {

@@ -3,6 +3,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
+@testable import ManagerTestKit
 
 struct CommitNoticesTests {
   private static let (one, other) = (MemberID(rawValue: 2), MemberID(rawValue: 3))

@@ -7,6 +7,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
+@testable import ManagerTestKit
 
 /// Processes that die in the middle of writing. What they acknowledged must be there.
 @Suite(.serialized) struct CrashTests {

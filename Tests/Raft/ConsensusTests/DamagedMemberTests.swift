@@ -7,6 +7,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
+@testable import ManagerTestKit
 
 /// A member of three that has lost something it had acknowledged.
 struct DamagedMemberTests {

@@ -8,6 +8,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
+@testable import ManagerTestKit
 
 /// Members whose disks fail.
 struct DiskFaultTests {

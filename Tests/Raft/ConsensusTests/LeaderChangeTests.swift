@@ -7,6 +7,7 @@ import TestKit
 import Testing
 
 @testable import Consensus
+@testable import ManagerTestKit
 
 /// Leaders that crash, shut down or can no longer write, and the members that succeed them.
 struct LeaderChangeTests {

@@ -4,6 +4,7 @@ import Raft
 import Testing
 
 @testable import Consensus
+@testable import ManagerTestKit
 
 /// Adding, promoting and removing the members of a running cluster.
 struct MembershipChangeTests {

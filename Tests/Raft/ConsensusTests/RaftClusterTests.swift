@@ -5,6 +5,7 @@ import TestKit
 import Testing
 
 @testable import Consensus
+@testable import ManagerTestKit
 
 /// Proposals and reads in a cluster of three, with and without a quorum.
 struct RaftClusterTests {

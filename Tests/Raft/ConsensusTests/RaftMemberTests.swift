@@ -9,6 +9,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
+@testable import ManagerTestKit
 
 struct RaftMemberTests {
   @Test func oneBatchForAllThatQueuedMeanwhile() async throws {

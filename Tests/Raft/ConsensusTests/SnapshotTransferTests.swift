@@ -5,6 +5,7 @@ import RaftTransport
 import Testing
 
 @testable import Consensus
+@testable import ManagerTestKit
 
 /// Snapshots that a leader sends to members that its log no longer reaches.
 struct SnapshotTransferTests {

@@ -3,6 +3,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
+@testable import ManagerTestKit
 
 /// What a member keeps in memory follows from what is under way, not from how much was ever written.
 struct SteadyStateTests {

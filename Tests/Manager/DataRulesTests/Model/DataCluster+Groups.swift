@@ -3,6 +3,7 @@ import ClusterStore
 import Orchestration
 
 @testable import DataRules
+@testable import ManagerTestKit
 @testable import Protection
 
 extension DataCluster {

@@ -3,6 +3,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 
 /// For tests of single cases. The judge watches those too, and throws at a broken rule.
 extension DataCluster {

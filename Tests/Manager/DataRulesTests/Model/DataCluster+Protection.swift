@@ -4,6 +4,7 @@ import WarrenProto
 
 @testable import DataRules
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import Protection
 
 /// Standbys, failovers, and backups of volumes. Each command makes the transactions of its operation, and the model

@@ -5,6 +5,7 @@ import WarrenProto
 @testable import ClusterStore
 @testable import DataRules
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import Stacks
 
 /// The commands on services and stacks. Each does what its handler in `ManagerAPI` does, and lets no time pass.

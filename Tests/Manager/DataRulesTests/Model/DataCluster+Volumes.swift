@@ -2,6 +2,7 @@ import ClusterModel
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 
 /// The commands on volumes. Each does what its handler in `ManagerAPI` does.
 extension DataCluster {

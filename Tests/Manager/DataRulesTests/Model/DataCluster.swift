@@ -6,6 +6,7 @@ import TestKit
 @testable import DataRules
 @testable import Dispatching
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import NodeMembership
 @testable import Orchestration
 @testable import Stacks

@@ -2,6 +2,8 @@ import ClusterModel
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerTestKit
+
 /// A mount as the operator writes it.
 enum DataMount: Hashable {
   /// In a stack, its name is made from the stack's.

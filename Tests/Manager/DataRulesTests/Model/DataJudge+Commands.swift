@@ -2,6 +2,7 @@ import ClusterModel
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 
 /// What the operator's changes of services mean for the account, and what they have to say.
 extension DataJudge {

@@ -2,6 +2,7 @@ import ClusterModel
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 
 /// What commands on volumes, and events on machines, mean for the account.
 extension DataJudge {

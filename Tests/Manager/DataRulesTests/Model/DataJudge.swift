@@ -1,6 +1,7 @@
 import ClusterModel
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 @testable import Orchestration
 
 /// Checks the rules of docs/design/data.md against what containers find in their directories.

@@ -1,5 +1,7 @@
 import TestKit
 
+@testable import ManagerTestKit
+
 /// Makes the steps of a run from a seed. It never looks at the cluster, so any step can be left out of a run.
 struct DataOperator {
   static let machines = 3

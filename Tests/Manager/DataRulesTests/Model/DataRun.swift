@@ -1,5 +1,7 @@
 import ClusterModel
 
+@testable import ManagerTestKit
+
 /// The steps of an operator, carried out on a new cluster until the judge objects.
 struct DataRun {
   static let actionsPerSeed = 40
@@ -19,7 +21,7 @@ struct DataRun {
     var done: [DataStep] = []
     for step in steps where violation == nil {
       done.append(step)
-      if traces { cluster.trace.append("\(step)".replacing("ManagerTests.", with: "")) }
+      if traces { cluster.trace.append("\(step)".replacing("DataRulesTests.", with: "")) }
       do {
         try step.perform(on: cluster)
         try cluster.judge.checkDisks()

@@ -3,6 +3,7 @@ import ClusterModel
 @testable import ClusterStore
 @testable import DataRules
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 /// One thing that the operator does, or that happens to a machine. A `pick` chooses among what exists by then.
 enum DataStep: Hashable {

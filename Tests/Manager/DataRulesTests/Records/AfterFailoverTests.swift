@@ -3,6 +3,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 @testable import Protection
 
 /// The real planner and deploys, after all data of a node has failed over.

@@ -2,6 +2,7 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 
 /// The only node that has the directory of a new `o=bind` volume is down.
 @Suite struct BindVolumeTests {

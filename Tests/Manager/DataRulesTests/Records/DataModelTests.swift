@@ -1,6 +1,8 @@
 import Foundation
 import Testing
 
+@testable import ManagerTestKit
+
 /// A random operator against the managers' real decisions: docs/design/data.md.
 ///
 /// `WARREN_DATA_SEEDS=7` replays one seed, and `WARREN_DATA_SEEDS=1-2000` runs many.

@@ -3,6 +3,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 
 /// What happened to paths and anonymous volumes between the backup of the store and its restore.
 @Suite struct ForgottenDataTests {

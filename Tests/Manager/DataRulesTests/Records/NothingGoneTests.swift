@@ -3,6 +3,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 /// Only a command that names data deletes it, and that can be undone.
 @Suite struct NothingGoneTests {

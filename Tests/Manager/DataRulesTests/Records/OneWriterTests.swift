@@ -4,6 +4,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 
 /// Two tasks write to one directory only if one file or one command asked for both.
 @Suite struct OneWriterTests {

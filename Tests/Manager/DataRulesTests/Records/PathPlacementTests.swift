@@ -3,6 +3,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 
 /// Which node a path is on, in the cases that the model has found.
 @Suite struct PathPlacementTests {

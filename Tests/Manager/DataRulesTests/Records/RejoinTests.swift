@@ -3,6 +3,7 @@ import DataRules
 import Testing
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 
 /// A machine joins again under another name.
 @Suite struct RejoinTests {

@@ -3,6 +3,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 
 /// A release gives up no more than it must, and says what it does.
 @Suite struct ReleaseTests {

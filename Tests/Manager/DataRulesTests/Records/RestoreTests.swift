@@ -5,6 +5,7 @@ import Testing
 @testable import ClusterStore
 @testable import Dispatching
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 /// The store is older than the disks.
 @Suite struct RestoreTests {

@@ -3,6 +3,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 
 /// Data that a service or a node comes back to.
 @Suite struct ReturningDataTests {

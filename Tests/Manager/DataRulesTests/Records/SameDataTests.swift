@@ -5,6 +5,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 
 /// A mount that names the same volume or path as before gets the data that it had.
 @Suite struct SameDataTests {

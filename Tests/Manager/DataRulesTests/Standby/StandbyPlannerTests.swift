@@ -5,6 +5,7 @@ import WarrenProto
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 
 @Suite struct StandbyPlannerTests {
   private let site: StandbySite

@@ -6,6 +6,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 
 @Suite(.timeLimit(.minutes(10))) struct DirectMoveTests {
   @Test func theUsersStopOnlyForTheLastChanges() async throws {

@@ -8,6 +8,7 @@ import WarrenProto
 @testable import ClusterStore
 @testable import DataRules
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 extension VolumeFixture {
   fileprivate func startMove(to node: String = "n2") async throws -> String {

@@ -5,6 +5,7 @@ import Testing
 @testable import ClusterStore
 @testable import Consensus
 @testable import Dispatching
+@testable import ManagerTestKit
 
 @Suite struct DispatcherTests {
   @Test func tellsTheCompleteSetThenChanges() async throws {

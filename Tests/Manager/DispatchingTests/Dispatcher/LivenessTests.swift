@@ -4,6 +4,7 @@ import TestKit
 import Testing
 
 @testable import Dispatching
+@testable import ManagerTestKit
 @testable import NodeMembership
 @testable import Orchestration
 

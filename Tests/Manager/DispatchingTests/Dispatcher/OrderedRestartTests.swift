@@ -3,6 +3,7 @@ import TestKit
 import Testing
 
 @testable import Dispatching
+@testable import ManagerTestKit
 @testable import NodeMembership
 
 @Suite struct OrderedRestartTests {

@@ -4,6 +4,8 @@ import TestKit
 import Testing
 import Worker
 
+@testable import ManagerTestKit
+
 /// A whole worker on a fake engine, whose managers come and go: nothing of what it runs may notice.
 @Suite struct AgentNetworkTests {
   private static func withAgent(

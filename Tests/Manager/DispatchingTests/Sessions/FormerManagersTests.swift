@@ -4,6 +4,8 @@ import TestKit
 import Testing
 import Worker
 
+@testable import ManagerTestKit
+
 /// A worker that has heard of the managers with which its cluster was recovered obeys none of those from before.
 @Suite struct FormerManagersTests {
   @Test func aWorkerObeysNoneOfAnEarlierGroup() async throws {

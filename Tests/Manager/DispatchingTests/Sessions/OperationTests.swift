@@ -8,6 +8,7 @@ import WarrenAPI
 import Worker
 
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 /// What a manager asks of a worker on another machine, over its session.
 @Suite struct OperationTests {

@@ -7,6 +7,7 @@ import TestKit
 import Worker
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 
 /// Managers that share a store, as if Raft kept theirs the same, and a worker's way to them over loopback.
 struct SessionFixture: Sendable {

@@ -10,6 +10,7 @@ import WarrenProto
 import Worker
 
 @testable import Dispatching
+@testable import ManagerTestKit
 
 /// Workers that break the rules, and what becomes of the others meanwhile.
 @Suite struct SessionRulesTests {

@@ -5,6 +5,7 @@ import Testing
 import Worker
 
 @testable import Dispatching
+@testable import ManagerTestKit
 
 /// Sessions of a worker over real connections.
 @Suite struct WorkerSessionTests {

@@ -3,6 +3,7 @@ import ClusterStore
 import Testing
 
 @testable import Ingress
+@testable import ManagerTestKit
 
 @Suite struct CertificateImportTests {
   private let site: CertificateSite

@@ -9,6 +9,7 @@ import Testing
 
 @testable import Ingress
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import Stacks
 
 @Suite struct CertificateLoopTests {

@@ -6,6 +6,7 @@ import WarrenProto
 
 @testable import Conditions
 @testable import Ingress
+@testable import ManagerTestKit
 
 /// An ingress whose orders are answered at once. Nothing but the store lasts from one pass to the next, as if each had
 /// a new leader.

@@ -3,6 +3,7 @@ import Testing
 
 @testable import Ingress
 @testable import Lego
+@testable import ManagerTestKit
 
 @Suite struct LegoTests {
   private static func order(usesDNS: Bool) -> LegoOrder {

@@ -6,6 +6,7 @@ import WarrenProto
 
 @testable import Ingress
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import Stacks
 
 @Suite struct OrderPlannerTests {

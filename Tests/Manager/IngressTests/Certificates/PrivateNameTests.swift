@@ -4,6 +4,7 @@ import Testing
 @_spi(FixedExpiryValidationTime) import X509
 
 @testable import Ingress
+@testable import ManagerTestKit
 
 @Suite struct PrivateNameTests {
   private let site: CertificateSite

@@ -3,6 +3,7 @@ import Foundation
 import Testing
 
 @testable import Lego
+@testable import ManagerTestKit
 
 @Suite struct RenewalQueryTests {
   /// The example of RFC 9773, section 4.1.

@@ -5,6 +5,7 @@ import WarrenProto
 
 @testable import Conditions
 @testable import Ingress
+@testable import ManagerTestKit
 @testable import Stacks
 
 @Suite struct IngressChangeTests {

@@ -4,6 +4,7 @@ import Testing
 @testable import ClusterStore
 @testable import Conditions
 @testable import Ingress
+@testable import ManagerTestKit
 
 @Suite struct PublishingTests {
   private func enabled() throws -> StackFixture {

@@ -5,6 +5,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ManagerAPI
+@testable import ManagerTestKit
 @testable import Stacks
 
 @Suite(.timeLimit(.minutes(10))) struct ApplyCallTests {

@@ -5,6 +5,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerTestKit
+
 /// Messages above a stream's watermark, on a connection that they keep unwritable.
 @Suite(.timeLimit(.minutes(10))) struct ConcurrentCallTests {
   private static var options: CallOptions {

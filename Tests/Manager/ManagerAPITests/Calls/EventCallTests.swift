@@ -6,6 +6,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerTestKit
+
 @Suite(.timeLimit(.minutes(10))) struct EventCallTests {
   private static func past(_ client: WarrenClient, _ kinds: [Warren_V1_ObjectKind] = []) async throws -> [String] {
     try await client.stream { stub in

@@ -6,6 +6,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerTestKit
+
 @Suite(.timeLimit(.minutes(10))) struct LogCallTests {
   private static func line(_ second: Int64, _ text: String, _ stream: LogLine.Stream = .stdout) -> LogLine {
     LogLine(at: Timestamp(seconds: second), stream: stream, bytes: Array(text.utf8))

@@ -7,6 +7,7 @@ import WarrenProto
 
 @testable import Consensus
 @testable import Dispatching
+@testable import ManagerTestKit
 @testable import NodeMembership
 
 /// Removing nodes, and changing their roles.

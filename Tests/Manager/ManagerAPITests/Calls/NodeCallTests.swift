@@ -9,6 +9,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerTestKit
+
 /// Exec and images: what the manager asks of a node.
 @Suite(.timeLimit(.minutes(10))) struct NodeCallTests {
   private static func exec(_ client: WarrenClient, _ messages: [Warren_V1_ExecRequest]) async throws -> [ExecOutput] {

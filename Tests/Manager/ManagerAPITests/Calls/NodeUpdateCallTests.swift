@@ -4,6 +4,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerTestKit
+
 /// Draining, activating and labelling.
 @Suite(.timeLimit(.minutes(10))) struct NodeUpdateCallTests {
   private static func put(_ fixture: APIFixture) async throws {

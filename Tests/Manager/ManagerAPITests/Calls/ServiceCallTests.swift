@@ -5,6 +5,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerTestKit
+
 @Suite(.timeLimit(.minutes(10))) struct ServiceCallTests {
   @Test func createGetListScaleUpdateDelete() async throws {
     try await APIFixture.run { fixture in

@@ -7,6 +7,7 @@ import WarrenProto
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 @testable import Stacks
 
 @Suite(.timeLimit(.minutes(10))) struct StackCallTests {

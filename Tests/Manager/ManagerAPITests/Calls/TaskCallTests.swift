@@ -6,6 +6,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerTestKit
+
 @Suite(.timeLimit(.minutes(10))) struct TaskCallTests {
   @Test func tasksAreFoundByIDPrefixServiceAndNode() async throws {
     try await APIFixture.run { fixture in

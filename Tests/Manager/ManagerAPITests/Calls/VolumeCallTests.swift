@@ -8,6 +8,7 @@ import WarrenProto
 
 @testable import ClusterStore
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 extension VolumeFixture {
   fileprivate func create(_ name: String, on node: String = "", request id: String = "") async throws -> String {

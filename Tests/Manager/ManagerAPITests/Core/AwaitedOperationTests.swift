@@ -7,6 +7,7 @@ import WarrenProto
 
 @testable import ClusterStore
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 extension VolumeFixture {
   fileprivate var trash: [String] {

@@ -7,6 +7,7 @@ import Testing
 
 @testable import Conditions
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import Stacks
 
 @Suite struct LeaderLoopTests {

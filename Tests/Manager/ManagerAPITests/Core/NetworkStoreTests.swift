@@ -5,6 +5,7 @@ import Testing
 @testable import ClusterStore
 @testable import Dispatching
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 /// Addresses, networks and the view that nodes get, decided in one transaction without a log.
 @Suite struct NetworkStoreTests {

@@ -2,6 +2,8 @@ import ClusterTLS
 import Testing
 import WarrenAPI
 
+@testable import ManagerTestKit
+
 /// Calls that nobody waits for any more.
 @Suite(.timeLimit(.minutes(10))) struct CancelledCallsTests {
   @Test func aCallThatIsCancelledAtAnyMomentOfItsConnectionEnds() async throws {

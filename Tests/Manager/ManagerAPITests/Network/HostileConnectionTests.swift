@@ -12,6 +12,8 @@ import TestKit
 import Testing
 import WarrenAPI
 
+@testable import ManagerTestKit
+
 /// Connections that are not what they should be: the port gets rid of them, and serves on.
 @Suite(.timeLimit(.minutes(10))) struct HostileConnectionTests {
   private static func connect(

@@ -9,6 +9,7 @@ import SwiftProtobuf
 import Testing
 
 @testable import ManagerAPI
+@testable import ManagerTestKit
 @testable import WarrenAPI
 
 /// Joining over a real connection.

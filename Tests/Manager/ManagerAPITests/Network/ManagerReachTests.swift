@@ -4,6 +4,8 @@ import NIOCore
 import NIOPosix
 import Testing
 
+@testable import ManagerTestKit
+
 struct ManagerReachTests {
   /// A connection that is given up looks its names up once more, and is cancelled meanwhile.
   @Test func aLookUpThatIsCancelledDoesNotReplaceTheReasonOfTheLast() async throws {

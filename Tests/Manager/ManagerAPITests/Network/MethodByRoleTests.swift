@@ -9,6 +9,7 @@ import WarrenProto
 @testable import Dispatching
 @testable import ManagerAPI
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 /// Every method of the API, called over TLS in every role.
 @Suite(.timeLimit(.minutes(10))) struct MethodByRoleTests {

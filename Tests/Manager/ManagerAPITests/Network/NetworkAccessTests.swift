@@ -9,6 +9,7 @@ import TestKit
 import Testing
 import WarrenAPI
 
+@testable import ManagerTestKit
 @testable import NodeMembership
 
 /// Who gets through to what, over TLS.

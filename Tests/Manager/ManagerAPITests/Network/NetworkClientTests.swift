@@ -10,6 +10,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ManagerAPI
+@testable import ManagerTestKit
 
 /// `WarrenClient` over TLS, to several managers.
 @Suite(.timeLimit(.minutes(10))) struct NetworkClientTests {

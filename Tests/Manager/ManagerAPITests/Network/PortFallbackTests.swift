@@ -5,6 +5,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerTestKit
+
 /// A client that names the API's first port while something else is there.
 @Suite(.timeLimit(.minutes(10))) struct PortFallbackTests {
   private static func listNodes(of fixture: NetworkFixture, first: Int, second: Int) async throws -> [String] {

@@ -8,6 +8,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerTestKit
+
 /// What a node may do to itself, and what it hears afterwards.
 @Suite(.timeLimit(.minutes(10))) struct RemovedNodeTests {
   @Test func aNodeDrainsAndRemovesItselfAndNoOther() async throws {

@@ -13,6 +13,7 @@ import Testing
 import WarrenAPI
 
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import NodeMembership
 
 /// Certificates that are replaced while everything runs.

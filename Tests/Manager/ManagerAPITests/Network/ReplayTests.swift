@@ -9,6 +9,7 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerTestKit
 @testable import NodeMembership
 
 /// What was sent once and is sent again by somebody who recorded it.

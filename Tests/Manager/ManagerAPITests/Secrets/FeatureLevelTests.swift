@@ -4,6 +4,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 @testable import Orchestration
 
 @Suite(.timeLimit(.minutes(10))) struct FeatureLevelTests {

@@ -8,6 +8,7 @@ import WarrenProto
 @testable import ClusterStore
 @testable import ManagerAPI
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import NodeMembership
 @testable import Stacks
 

@@ -4,6 +4,7 @@ import WarrenAPI
 
 @testable import ClusterStore
 @testable import Dispatching
+@testable import ManagerTestKit
 
 @Suite(.timeLimit(.minutes(10))) struct SecretDeliveryTests {
   private static func withDispatcher(_ body: @Sendable (SecretFixture, Dispatcher) async throws -> Void) async throws {

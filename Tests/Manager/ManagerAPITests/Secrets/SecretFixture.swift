@@ -6,6 +6,7 @@ import WarrenProto
 
 @testable import ClusterStore
 @testable import ManagerCore
+@testable import ManagerTestKit
 
 /// A manager with sealing keys, and an administrator's client.
 struct SecretFixture: Sendable {

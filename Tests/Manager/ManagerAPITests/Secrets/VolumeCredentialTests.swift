@@ -8,6 +8,7 @@ import WarrenProto
 @testable import DataRules
 @testable import Dispatching
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import NodeMembership
 
 @Suite(.timeLimit(.minutes(10))) struct VolumeCredentialTests {

@@ -4,6 +4,7 @@ import Testing
 @testable import ClusterStore
 @testable import Consensus
 @testable import Dispatching
+@testable import ManagerTestKit
 @testable import NodeMembership
 
 @Suite struct RefoundingTests {

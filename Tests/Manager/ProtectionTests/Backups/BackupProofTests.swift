@@ -4,6 +4,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 @testable import Protection
 
 @Suite struct BackupProofTests {

@@ -6,6 +6,7 @@ import Testing
 @testable import ClusterStore
 @testable import DataRules
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import NodeMembership
 @testable import Protection
 

@@ -1,6 +1,7 @@
 import ClusterModel
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 @testable import Protection
 
 /// The stack `shop` on n1, and one destination.

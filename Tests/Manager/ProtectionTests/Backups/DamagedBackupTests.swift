@@ -4,6 +4,7 @@ import Orchestration
 import Testing
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 @testable import Protection
 
 /// Tests of restore plans and retention with damaged, unreadable and empty snapshots.

@@ -9,6 +9,7 @@ import WarrenProto
 
 @testable import ClusterStore
 @testable import Conditions
+@testable import ManagerTestKit
 @testable import Protection
 
 @Suite(.timeLimit(.minutes(10))) struct FailoverOperationTests {

@@ -5,6 +5,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 @testable import Orchestration
 @testable import Protection
 

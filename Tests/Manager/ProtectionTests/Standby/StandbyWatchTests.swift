@@ -3,6 +3,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import DataRules
+@testable import ManagerTestKit
 @testable import Protection
 
 /// The data is on n1, and its standby on n2.

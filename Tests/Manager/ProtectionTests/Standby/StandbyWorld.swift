@@ -6,6 +6,7 @@ import Testing
 @testable import Conditions
 @testable import DataRules
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import Orchestration
 @testable import Protection
 

@@ -3,6 +3,7 @@ import TestKit
 import Testing
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 @testable import Orchestration
 @testable import Stacks
 

@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterStore
 import Testing
 
+@testable import ManagerTestKit
 @testable import Stacks
 
 @Suite struct RebalanceTests {

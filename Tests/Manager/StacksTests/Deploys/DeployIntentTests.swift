@@ -5,6 +5,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import Stacks
 
 @Suite struct DeployIntentTests {

@@ -3,6 +3,7 @@ import ClusterStore
 import Testing
 import WarrenProto
 
+@testable import ManagerTestKit
 @testable import Stacks
 
 /// A stack that follows Compose, on one node, in virtual time.

@@ -2,6 +2,7 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 
 /// The new version of an application never starts before the migration that it was deployed with has completed.
 @Suite struct MigrationTests {

@@ -3,6 +3,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import Stacks
 
 @Suite struct StackMembershipTests {

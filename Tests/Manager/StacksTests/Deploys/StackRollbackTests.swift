@@ -4,6 +4,7 @@ import Testing
 @testable import ClusterStore
 @testable import DataRules
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import Stacks
 
 @Suite struct StackRollbackTests {

@@ -5,6 +5,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import Dispatching
+@testable import ManagerTestKit
 @testable import Stacks
 
 @Suite struct OneOffTests {

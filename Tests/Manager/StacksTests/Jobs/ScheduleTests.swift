@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterStore
 import Testing
 
+@testable import ManagerTestKit
 @testable import Stacks
 
 /// A job that runs every ten minutes, in virtual time from midnight.

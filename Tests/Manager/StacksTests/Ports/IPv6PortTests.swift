@@ -2,6 +2,8 @@ import ClusterModel
 import ManagerCore
 import Testing
 
+@testable import ManagerTestKit
+
 @Suite struct IPv6PortTests {
   private func task(_ addresses: String...) -> TaskSpec {
     var task = TaskSpec(container: ContainerSpec(image: "app"))

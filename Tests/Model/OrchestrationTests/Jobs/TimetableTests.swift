@@ -3,6 +3,8 @@ import Foundation
 import Orchestration
 import Testing
 
+@testable import ManagerTestKit
+
 @Suite struct TimetableTests {
   private func times(_ expression: String, in zone: String = "", after start: String, _ count: Int) throws -> [String] {
     var schedule = JobSchedule(expression)

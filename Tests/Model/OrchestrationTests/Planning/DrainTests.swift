@@ -1,6 +1,7 @@
 import ClusterModel
 import Testing
 
+@testable import ManagerTestKit
 @testable import Orchestration
 @testable import Stacks
 

@@ -1,6 +1,8 @@
 import ClusterModel
 import Testing
 
+@testable import ManagerTestKit
+
 /// Two sets of tasks side by side: whoever is killed, scaled or rolled back meanwhile, the slots that serve are never
 /// fewer.
 @Suite struct BlueGreenTests {

@@ -1,6 +1,8 @@
 import ClusterModel
 import Testing
 
+@testable import ManagerTestKit
+
 /// A share of the slots first, the next with each promotion.
 @Suite struct CanaryTests {
   private func web(replicas: Int = 10, weights: [Int], _ change: (inout ServiceSpec) -> Void = { _ in }) throws

@@ -1,6 +1,7 @@
 import ClusterModel
 import Testing
 
+@testable import ManagerTestKit
 @testable import Orchestration
 
 /// Rollouts that are overtaken by another change, or by the loss of a node. The simulator of rollouts has found each of

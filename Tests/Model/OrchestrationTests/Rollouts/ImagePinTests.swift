@@ -1,6 +1,8 @@
 import ClusterModel
 import Testing
 
+@testable import ManagerTestKit
+
 @Suite struct ImagePinTests {
   private let first = "sha256:" + String(repeating: "1", count: 64)
   private let second = "sha256:" + String(repeating: "2", count: 64)

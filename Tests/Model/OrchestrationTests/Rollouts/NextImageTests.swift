@@ -2,6 +2,8 @@ import ClusterModel
 import ClusterStore
 import Testing
 
+@testable import ManagerTestKit
+
 @Suite struct NextImageTests {
   private func database(_ action: UpdatePolicy.FailureAction = .pause) throws -> RolloutFixture {
     var fixture = try RolloutFixture(replicas: 1) {

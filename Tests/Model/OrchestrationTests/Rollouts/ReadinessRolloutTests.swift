@@ -2,6 +2,7 @@ import ClusterModel
 import Testing
 
 @testable import ManagerAPI
+@testable import ManagerTestKit
 
 /// Rollouts of services whose tasks have to become ready.
 @Suite struct ReadinessRolloutTests {

@@ -1,6 +1,8 @@
 import ClusterModel
 import Testing
 
+@testable import ManagerTestKit
+
 @Suite struct RolloutTests {
   @Test func startFirstNeverServesWithFewer() throws {
     var web = try RolloutFixture()
