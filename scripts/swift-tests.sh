@@ -14,7 +14,7 @@ needs_root=(
   'WarrenCommandsTests\.(DiskFault|WorkerMembership)Tests'
   'RaftStorageTests\.LogDiskFullTests'
   'HealthProbesTests\.(Connection|Descriptor)Tests'
-  'ConsensusTests\.LeaderChangeTests/aFullDiskStepsAsideAndComesBack'
+  'ConsensusTests\.LeaderChangeTests/aLeaderOnAFullFileSystemStepsDownAndCatchesUp'
   'ConsensusTests\.RaftMemberTests/fullDiskRefusesWritesAndRecovers'
 )
 root_tests=$(IFS='|' && echo "${needs_root[*]}")

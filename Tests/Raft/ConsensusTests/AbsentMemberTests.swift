@@ -10,11 +10,11 @@ import Testing
 @testable import Consensus
 @testable import ManagerTestKit
 
-/// Members that are gone, or back, and what the others make of it.
+/// How a cluster behaves while members are down, and when they return.
 struct AbsentMemberTests {
-  /// A leader that was frozen may have decided on what its successor knows better: that a worker is away, that a
-  /// service has no tasks yet.
-  @Test func whatALeaderDecidedIsNotHandedToItsSuccessor() async throws {
+  /// A proposal that is tied to a term fails when that term ends, while an ordinary one goes to the next leader. A
+  /// frozen leader may have decided on stale facts: that a worker is down, or that a service has no tasks yet.
+  @Test func aProposalTiedToATermIsNotForwardedToTheNextLeader() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (id, old) = try (#require(cluster.leaderID), #require(cluster.leader))
     let term = old.leadership.term
@@ -37,7 +37,7 @@ struct AbsentMemberTests {
     try await cluster.close()
   }
 
-  @Test func whoseProcessHasEndedIsAwayAtOnce() async throws {
+  @Test func aMemberWhoseProcessEndedIsInactiveAtOnce() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let leader = try #require(cluster.leader)
     let other = try #require(cluster.members.keys.first { $0 != leader.id })
@@ -50,8 +50,8 @@ struct AbsentMemberTests {
     try await cluster.close()
   }
 
-  /// No term begins without a majority, so nothing else tells whoever waits for an answer of the leader.
-  @Test func thatTheQuorumIsGoneIsNoticedWhileTheTermStays() async throws {
+  /// No term begins without a majority, so a caller that waits for the leader cannot rely on a change of term.
+  @Test func aLostQuorumIsReportedWithoutAChangeOfTerm() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let leader = try #require(cluster.leader)
     let others = cluster.members.keys.filter { $0 != leader.id }
@@ -70,8 +70,8 @@ struct AbsentMemberTests {
     try await cluster.close()
   }
 
-  /// It is silent no longer than usual when somebody asks whether another one may go.
-  @Test func whoLostItsPowerIsMissedAtARollCall() async throws {
+  /// A member that has just lost power still looks active, which would make it seem safe to take another one down.
+  @Test func aRollCallFindsAMemberThatHasJustGoneSilent() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let leader = try #require(cluster.leader)
     let others = cluster.members.keys.filter { $0 != leader.id }
@@ -87,7 +87,7 @@ struct AbsentMemberTests {
     try await cluster.close()
   }
 
-  @Test func whoIsLeftAloneLeads() async throws {
+  @Test func theLastRemainingVoterBecomesLeader() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([1, 2], founders: [1, 2])
     try #require(await cluster.run { cluster.leader != nil } != nil)
@@ -99,8 +99,8 @@ struct AbsentMemberTests {
     try await cluster.close()
   }
 
-  /// It had noted that the other one's removal is committed, and ended before there was a snapshot without it.
-  @Test func whoHearsAtItsStartThatItIsAloneLeads() async throws {
+  /// The member stored the committed removal of the other voter, and stopped before a snapshot recorded it.
+  @Test func aMemberThatReplaysTheRemovalOfTheOtherVoterBecomesLeader() async throws {
     let cluster = RaftTestCluster()
     let log = try LogDatabase.create(
       dataDirectory: cluster.directory(of: 1), identity: LogIdentity(clusterID: "c", nodeID: "n1", memberID: 1),
@@ -115,8 +115,8 @@ struct AbsentMemberTests {
     try await cluster.close()
   }
 
-  /// Somebody who was removed may still speak, and have heard of a later term.
-  @Test func whoIsAloneLeadsAgainWhenItWasDisturbed() async throws {
+  /// A removed member may still send messages, and with a later term.
+  @Test func aSingleVoterLeadsAgainAfterAMessageOfALaterTerm() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([1])
     let member = try #require(cluster.leader)
@@ -127,8 +127,8 @@ struct AbsentMemberTests {
     try await cluster.close()
   }
 
-  /// A daemon that ends on an error has several parts that hand over at the same time.
-  @Test func allWhoWaitForTheNextLeaderGoOn() async throws {
+  /// When the daemon stops on an error, several of its parts call `leave` at the same time.
+  @Test func concurrentCallsOfLeaveAllReturn() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let leader = try #require(cluster.leader)
     let waiting = (0..<2).map { _ in Task { await leader.leave() } }
@@ -137,9 +137,9 @@ struct AbsentMemberTests {
     try await cluster.close()
   }
 
-  /// It may have no room for it: else all that the network carries would be the beginning of a large snapshot, over and
-  /// over.
-  @Test func whoCannotTakeASnapshotIsOfferedOneEverMoreSeldom() async throws {
+  /// The member may have no disk space. Without a backoff, the leader would fill the network with the first chunks of a
+  /// large snapshot, over and over.
+  @Test func theLeaderBacksOffFromAMemberThatRefusesSnapshots() async throws {
     var limits = RaftMember.Limits()
     limits.entriesPerSnapshot = 5
     (limits.trailingBytes, limits.trailingBytesWhileSending) = (0...0, 0)

@@ -5,7 +5,7 @@ import Raft
 import Testing
 
 @Suite struct ClockGuardTests {
-  /// Each member's clock in hours; the first is this manager's. Returns the members whose clock is wrong.
+  /// Takes each member's clock in hours, with this manager's first, and returns the members whose clock is wrong.
   private func wrong(_ hours: [Int64?]) -> [UInt64] {
     let members = hours.indices.map { MemberID(rawValue: UInt64($0 + 1)) }
     var overview = RaftOverview.alone
@@ -17,7 +17,7 @@ import Testing
       \.rawValue)
   }
 
-  @Test func onlyAMajorityMakesAClockWrong() {
+  @Test func aClockIsWrongOnlyIfAMajorityDisagreesWithIt() {
     #expect(wrong([9, 1, 1]) == [1])
     #expect(wrong([5, 5, 1]) == [3])
     #expect(wrong([1, 5, 9]) == [1, 3])

@@ -19,7 +19,7 @@ struct CommitNoticesTests {
     return outbox
   }
 
-  @Test mutating func aNoticeWaitsForATickAndIsSaidOnce() {
+  @Test mutating func onlyTheNewestNoticeForEachFollowerIsReleased() {
     let (notice, newer, others) = (
       Self.append(to: Self.one, commit: 4), Self.append(to: Self.one, commit: 5), Self.append(to: Self.other, commit: 4)
     )
@@ -28,20 +28,20 @@ struct CommitNoticesTests {
     #expect(notices.release().isEmpty)
   }
 
-  @Test mutating func entriesTakeItsPlace() {
+  @Test mutating func anAppendWithEntriesReplacesAHeldNotice() {
     let (notice, others) = (Self.append(to: Self.one, commit: 4), Self.append(to: Self.other, commit: 4))
     let entries = Self.append(to: Self.one, entries: [Entry()], commit: 4)
     #expect(pass(notice, others, entries) == [entries])
     #expect(notices.release() == [others])
   }
 
-  @Test mutating func whatComesAfterItDoesNotOvertakeIt() {
+  @Test mutating func aLaterMessageDoesNotOvertakeAHeldNotice() {
     let (notice, answer) = (Self.append(to: Self.one, commit: 4), Message(.readIndexResponse, to: Self.one, index: 4))
     #expect(pass(notice, answer) == [notice, answer])
     #expect(notices.release().isEmpty)
   }
 
-  @Test mutating func whoeverProposedIsToldAtOnce() {
+  @Test mutating func aFollowerThatProposedGetsItsNoticeAtOnce() {
     notices.expect(5, for: Self.one)
     let entries = Self.append(to: Self.one, entries: [Entry()], commit: 3)
     let (notice, last, next) = (
@@ -50,14 +50,14 @@ struct CommitNoticesTests {
     #expect(pass(Self.append(to: Self.other, commit: 3), entries, notice, last, next) == [entries, notice, last])
   }
 
-  @Test func whatIsCommittedIsToldWithTheNextTickOrAtOnceWhereItIsWaitedFor() async throws {
+  @Test func followersLearnOfACommitAtTheNextTickUnlessItIsUrgentOrTheirOwn() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([1, 2, 3], founders: [1, 2, 3])
     try #require(await cluster.run { cluster.leader != nil } != nil)
     let (id, leader) = try (#require(cluster.leaderID), #require(cluster.leader))
     let follower = try #require(cluster.members.first { $0.key != id }?.value)
     await cluster.settle()
-    /// How many followers have the command, without a tick.
+    /// The number of followers that have applied the command without a further tick.
     func told(_ command: [UInt8]) async -> Int {
       while cluster.journals[id]?.commands.last != command { await Task.yield() }
       await cluster.settle()
@@ -69,14 +69,14 @@ struct CommitNoticesTests {
     #expect(await told([1]) == 2)
     async let urgent = leader.propose([0xfe])
     #expect(await told([0xfe]) == 2)
-    // Its own caller waits, and gets its answer.
+    // Only the follower that proposed is notified, because its caller is waiting.
     async let elsewhere = follower.propose([2])
     #expect(await told([2]) == 1)
     _ = try await (first, urgent, elsewhere)
     try await cluster.close()
   }
 
-  @Test func whatAFollowerHearsWithEntriesItAppliesAtItsNextTickOrForARead() async throws {
+  @Test func aFollowerDefersApplyingUntilItsNextTickOrARead() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([1, 2, 3], founders: [1, 2, 3])
     try #require(await cluster.run { cluster.leader != nil } != nil)

@@ -9,7 +9,7 @@ import Testing
 @testable import Consensus
 @testable import ManagerTestKit
 
-/// Processes that die in the middle of writing. What they acknowledged must be there.
+/// Processes that are killed while they write. Every write that they acknowledged must survive.
 @Suite(.serialized) struct CrashTests {
   private func names(_ scratch: ScratchStore) async throws -> Set<String> {
     let (store, log) = try await scratch.open()
@@ -18,7 +18,7 @@ import Testing
     return names
   }
 
-  @Test func killedAtRandomMoments() async throws {
+  @Test func acknowledgedWritesSurviveKillsAtRandomMoments() async throws {
     var generator = SeededGenerator(seed: 5)
     let scratch = ScratchStore()
     let directory = scratch.directory
@@ -30,21 +30,21 @@ import Testing
         try await onOwnThread {
           let writer = try StoreWriterProcess(dataDirectory: directory, prefix: "r\(round)")
           #expect(writer.read(until: count))
-          // Not a wait for anything: it moves the moment of death away from the acknowledgement.
+          // The sleep only varies the time between the acknowledgement and the kill.
           usleep(wait)
           writer.killAndReadTheRest()
           return writer.acknowledged
         })
       let found = try await names(scratch)
       #expect(acknowledged.subtracting(found).isEmpty)
-      // Beyond those, only what was on its way when the process died: one a writer.
+      // The only other writes are those in flight at the kill: one for each of the four writers.
       #expect(found.count - acknowledged.count <= 4 * (round + 1))
     }
   }
 
-  /// A process that is stopped is at some moment of its work, as a power loss would find it; one that is not goes on
-  /// while it is copied.
-  @Test(arguments: [true, false]) func copiesTakenInFlight(stopped: Bool) async throws {
+  /// A copy of the files stands in for a power loss. With `stopped`, the process is frozen at an arbitrary point;
+  /// otherwise it keeps writing during the copy.
+  @Test(arguments: [true, false]) func aCopyTakenDuringWritesHasAllAcknowledgedOnes(stopped: Bool) async throws {
     let scratch = ScratchStore()
     let directory = scratch.directory
     let images = try await onOwnThread {
@@ -78,7 +78,7 @@ import Testing
     #expect(try await names(scratch).isSuperset(of: writer.acknowledged))
   }
 
-  /// After a failed sync nothing more is acknowledged and the process ends; a new one has all that was acknowledged.
+  /// After a failed sync the process acknowledges nothing more and exits. A restart finds every acknowledged write.
   @Test func failedSyncEndsTheProcess() async throws {
     let scratch = ScratchStore()
     let directory = scratch.directory
@@ -97,8 +97,8 @@ import Testing
   }
 }
 
-/// Copies database and write-ahead log one after the other, until they are as a power loss could have left them: the
-/// write-ahead log was not begun anew meanwhile, and no frame was read half written together with later ones.
+/// Copies the database and then the write-ahead log, and retries until a power loss could have left that copy: the
+/// write-ahead log was not reset meanwhile, and no torn frame is followed by later ones.
 private func copyLog(from source: String, to target: String, acknowledged: () -> Set<String>) throws -> Set<String> {
   let (from, to) = (LogLocation(dataDirectory: source), LogLocation(dataDirectory: target))
   while true {

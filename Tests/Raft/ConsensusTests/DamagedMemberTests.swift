@@ -9,14 +9,14 @@ import Testing
 @testable import Consensus
 @testable import ManagerTestKit
 
-/// A member of three that has lost something it had acknowledged.
+/// One member of three has lost entries that it had acknowledged.
 struct DamagedMemberTests {
   enum Damage: CaseIterable {
-    /// One bit of an entry turned over.
+    /// One bit of an entry is flipped.
     case flippedBit
-    /// An administrator put back a copy of the directory.
+    /// An administrator restored an older copy of the directory.
     case olderCopy
-    /// The same, into the very files: nothing on this machine shows it.
+    /// Older content was written into the existing files, so the member cannot detect it by itself.
     case olderContent
   }
 
@@ -45,7 +45,7 @@ struct DamagedMemberTests {
     }
   }
 
-  /// The file stays the same.
+  /// Writes in place, so that the file keeps its inode.
   private func overwrite(_ url: URL, with content: Data) throws {
     let file = try FileHandle(forWritingTo: url)
     try file.truncate(atOffset: 0)
@@ -53,7 +53,7 @@ struct DamagedMemberTests {
     try file.close()
   }
 
-  @Test(arguments: Damage.allCases, [true, false]) func beginsAnewAsANewMember(_ damage: Damage, ledBefore: Bool)
+  @Test(arguments: Damage.allCases, [true, false]) func aDamagedMemberIsRefusedAndRejoinsUnderANewID(_ damage: Damage, ledBefore: Bool)
     async throws
   {
     let cluster = RaftTestCluster()
@@ -74,7 +74,7 @@ struct DamagedMemberTests {
       let leader = try #require(cluster.leader)
       _ = try await cluster.run { try await leader.change(members: ConfigurationChange(steps)) }
     }
-    /// Whether the rest finds a leader while a member is away.
+    /// Kills a member, and returns whether the others have a leader without it.
     func findsALeader(without id: MemberID) async throws -> Bool {
       try await cluster.kill(id)
       await cluster.run(limit: 100) { false }
@@ -93,7 +93,7 @@ struct DamagedMemberTests {
     try await propose(10)
     #expect(await cluster.run { cluster.agree(on: 20) } != nil)
 
-    // As it was, it is refused, at the start or by the first word from the leader, and then at each start.
+    // The damaged log is refused at the start or on the leader's first message, and then at every start.
     try await cluster.kill(old)
     try inflict(damage, on: directory, earlier: earlier)
     if damage == .olderContent {
@@ -110,7 +110,7 @@ struct DamagedMemberTests {
     try await propose(5)
     #expect(try LogRecovery(dataDirectory: cluster.directory(of: old)).inspect().damage != nil)
 
-    // Under a new number it is nobody at first: with it, one of the others is no majority.
+    // Under a new id the member has no vote yet, so it forms no majority with one of the others.
     let new: MemberID = 4
     let aside = try cluster.rejoin(old, as: new)
     #expect(FileManager.default.fileExists(atPath: aside + "/log.sqlite"))
@@ -123,7 +123,7 @@ struct DamagedMemberTests {
     #expect(!member.leadership.isLeader && member.storage.hardState.vote == .none)
     try await cluster.start([others[0]])
 
-    // As a learner it has everything, and still no vote.
+    // As a learner it has every entry, and still no vote.
     try await change(.init(.addLearner, new))
     try await propose(5)
     #expect(await cluster.run { cluster.agree(on: 30) } != nil)
@@ -131,7 +131,7 @@ struct DamagedMemberTests {
     #expect(!member.leadership.isLeader && member.storage.hardState.vote == .none)
     try await cluster.start([others[1]])
 
-    // It takes the old one's place, in one step.
+    // One configuration change replaces the old member with the new one.
     try await change(.init(.addVoter, new), .init(.remove, old))
     #expect(
       await cluster.run {

@@ -12,12 +12,12 @@ import Testing
 
 /// Members whose disks fail.
 struct DiskFaultTests {
-  /// - Parameter founders: when they are not those that are started; there is no leader then.
+  /// - Parameter founders: the initial voters, if they differ from `ids`. No leader is awaited then.
   private func cluster(
     of ids: [MemberID] = [1, 2, 3], founders: MemberSet? = nil
   ) async throws -> (RaftTestCluster, NIOLockedValueBox<[MemberID: FailingStorage]>) {
     let cluster = RaftTestCluster()
-    // The clock goes on while a busy machine does its part.
+    // Virtual time keeps advancing while a busy machine does the real work, so requests need a long timeout.
     cluster.requestTime = .seconds(60)
     let disks = NIOLockedValueBox<[MemberID: FailingStorage]>([:])
     cluster.disk = { id, log in
@@ -30,8 +30,8 @@ struct DiskFaultTests {
     return (cluster, disks)
   }
 
-  /// The leader's or a follower's, with what was being written on the disk or not: it ends, the others go on, and it
-  /// comes back.
+  /// The sync fails on the leader or a follower, before or after the data reaches the disk. The member stops, the
+  /// others continue, and it catches up after a restart.
   @Test(arguments: [true, false], [true, false]) func aFailedSyncEndsTheMember(leads: Bool, isWritten: Bool)
     async throws
   {
@@ -44,7 +44,7 @@ struct DiskFaultTests {
     let proposal = Task { try await other.propose([2]) }
     let error = await #expect(throws: WarrenError.self) { try await cluster.run { try await running.value } }
     #expect(error?.message == "syncing failed")
-    // Nothing is taken, said or read any more.
+    // The member refuses proposals and reads from now on.
     await #expect(throws: WarrenError.self) { try await member.propose([9]) }
     await #expect(throws: WarrenError.self) { try await member.readBarrier() }
     try await cluster.kill(id)
@@ -56,12 +56,12 @@ struct DiskFaultTests {
     try await cluster.close()
   }
 
-  /// A leader without room hands over; it follows again, by itself, when there is room.
-  @Test func aLeaderWithoutRoomStepsAside() async throws {
+  /// A leader with a full disk transfers leadership, and catches up by itself when there is space again.
+  @Test func aLeaderWithAFullDiskTransfersLeadership() async throws {
     let (cluster, disks) = try await cluster()
     let (id, leader) = try (#require(cluster.leaderID), #require(cluster.leader))
     disks.withLockedValue { $0[id] }?.fail(.noRoom)
-    // Also what is proposed at it is stored, by the next one.
+    // A proposal made at this member is stored too, by the next leader.
     let proposal = Task { try await leader.propose([1]) }
     #expect(await cluster.run { cluster.leaderID.map { $0 != id } ?? false } != nil)
     let other = try #require(cluster.leader)
@@ -73,8 +73,8 @@ struct DiskFaultTests {
     try await cluster.close()
   }
 
-  /// What it passes on to the leader goes on: only itself hears of none.
-  @Test func aFullDiskIsNotTakenForALostQuorum() async throws {
+  /// A member with a full disk hears from no leader, but the proposals that it forwards still succeed.
+  @Test func aFullDiskIsNotReportedAsALostQuorum() async throws {
     let (cluster, disks) = try await cluster()
     let leader = try #require(cluster.leader)
     let (id, member) = try #require(cluster.members.first { $0.key != leader.id })
@@ -86,7 +86,7 @@ struct DiskFaultTests {
       defer { hasEnded.withLockedValue { $0 = true } }
       _ = try await member.leaderless(lookingEach: .milliseconds(1))
     }
-    // Longer than a read may take.
+    // The ticks below add up to more than a read's timeout.
     cluster.tickTime = .milliseconds(100)
     #expect(await cluster.run(limit: 2000) { hasEnded.withLockedValue { $0 } } == nil)
     watching.cancel()
@@ -94,9 +94,9 @@ struct DiskFaultTests {
     try await cluster.close()
   }
 
-  /// What it has in memory still begins with members that are not in the log: by that alone, a new one would not hear
-  /// of them.
-  @Test func whoJoinsAfterAFullDiskHearsOfAllMembers() async throws {
+  /// The founding voters are in no log entry. If the recovered member sent only the entries that it has in memory, a
+  /// new member would never learn of them.
+  @Test func aLeaderThatHadAFullDiskGivesANewMemberTheWholeConfiguration() async throws {
     let (cluster, disks) = try await cluster()
     let leader = try #require(cluster.leader)
     let (id, member) = try #require(cluster.members.first { $0.key != leader.id })
@@ -119,8 +119,8 @@ struct DiskFaultTests {
     try await cluster.close()
   }
 
-  /// Else a member that was alone before would lead by its own vote.
-  @Test func aFullDiskJustAfterASnapshotLeavesItsMembers() async throws {
+  /// With its old configuration, a former single voter would elect itself.
+  @Test func aFullDiskJustAfterASnapshotKeepsTheSnapshotsConfiguration() async throws {
     let (cluster, disks) = try await cluster(of: [4])
     let member = try #require(cluster.members[4])
     let gate = DispatchSemaphore(value: 0)
@@ -143,8 +143,8 @@ struct DiskFaultTests {
     try await cluster.close()
   }
 
-  /// Nothing is written there after which the leader would try again.
-  @Test func whoJoinsAQuietClusterGetsItsSnapshotOnceThereIsRoom() async throws {
+  /// An idle cluster has no further write that would make the leader retry the snapshot.
+  @Test func aNewMemberOfAnIdleClusterGetsItsSnapshotOnceTheLeaderHasSpace() async throws {
     let (cluster, disks) = try await cluster()
     let (id, leader) = try (#require(cluster.leaderID), #require(cluster.leader))
     let (disk, journal) = try (#require(disks.withLockedValue { $0[id] }), #require(cluster.journals[id]))
@@ -159,15 +159,15 @@ struct DiskFaultTests {
     try await cluster.close()
   }
 
-  /// What was still to be applied was left to the snapshot.
-  @Test func aSnapshotWithoutRoomLeavesNoGap() async throws {
+  /// The member skips pending entries because a snapshot covers them, and then cannot store that snapshot.
+  @Test func entriesAreStillAppliedIfASnapshotCannotBeStored() async throws {
     let (cluster, disks) = try await cluster()
     let leader = try #require(cluster.leader)
     let (id, member) = try #require(cluster.members.first { $0.key != leader.id })
     let (applying, writing) = (DispatchSemaphore(value: 0), DispatchSemaphore(value: 0))
     cluster.stalled = [id]
     member.applyThread.async { applying.wait() }
-    // So large that it is not applied by the thread that writes.
+    // The command is too large to be applied inline by the write thread.
     let index = try await cluster.run { try await leader.propose([UInt8](repeating: 1, count: 20_000)) }
     try #require(await cluster.run { member.state.withLockedValue { $0.node.log.applying >= index } } != nil)
 
@@ -190,8 +190,8 @@ struct DiskFaultTests {
     try await cluster.close()
   }
 
-  /// That the change is to be applied was found before the snapshot came, which then gets on the disk or does not.
-  @Test(arguments: [true, false]) func aChangeOfMembersIsNotMadeToThoseOfALaterSnapshot(hasRoom: Bool) async throws {
+  /// The change is already queued for applying when the snapshot arrives, which is then stored or finds no space.
+  @Test(arguments: [true, false]) func anOlderConfigurationChangeIsNotAppliedOnTopOfASnapshot(hasRoom: Bool) async throws {
     let (cluster, disks) = try await cluster(of: [1], founders: [1, 2, 3])
     let (member, journal) = try (#require(cluster.members[1]), #require(cluster.journals[1]))
     let disk = disks.withLockedValue { $0[1] }
@@ -221,14 +221,14 @@ struct DiskFaultTests {
     try await cluster.close()
   }
 
-  /// The last of it is on the disk, but not that it is committed.
-  @Test func whoStartsAloneOnAFullDiskHasAllThatItAcknowledged() async throws {
+  /// The last entries are on the disk, but the stored commit index does not cover them.
+  @Test func aSingleVoterThatStartsOnAFullDiskAppliesAllAcknowledgedEntries() async throws {
     let (cluster, _) = try await cluster(of: [1])
     let member = try #require(cluster.members[1])
     let commands = (0..<5 as Range<UInt8>).map { [$0] }
     for command in commands { _ = try await member.propose(command) }
     try await cluster.kill(1)
-    // It takes several turns to apply them.
+    // Applying the entries takes several batches.
     cluster.limits.applyBytes = 1
     cluster.disk = { _, log in
       let disk = FailingStorage(log)
@@ -240,13 +240,13 @@ struct DiskFaultTests {
     try await cluster.close()
   }
 
-  /// What was written before is stored, also when it is applied only afterwards.
-  @Test func aFullDiskRefusesOnlyWhatIsNotOnIt() async throws {
+  /// A proposal that was written before the disk filled up succeeds, even if it is applied afterwards.
+  @Test func aFullDiskFailsOnlyProposalsThatWereNotWritten() async throws {
     let (cluster, disks) = try await cluster(of: [1])
     let member = try #require(cluster.members[1])
     let gate = DispatchSemaphore(value: 0)
     member.applyThread.async { gate.wait() }
-    // So large that it is not applied by the thread that writes.
+    // The command is too large to be applied inline by the write thread.
     let stored = Task { try await member.propose([UInt8](repeating: 1, count: 20_000)) }
     while member.state.withLockedValue({ $0.applies.isEmpty }) { await Task.yield() }
     disks.withLockedValue { $0[1] }?.fail(.noRoom)

@@ -6,7 +6,7 @@ import RaftStorage
 /// A log whose writes can be made to fail, before or after they are on the disk.
 final class FailingStorage: MemberStorage {
   enum Fault {
-    /// What was written is on the disk, or not: nobody knows.
+    /// The sync fails. The member cannot know whether the data reached the disk; `isWritten` decides that.
     case sync(isWritten: Bool)
     case noRoom
   }

@@ -11,7 +11,7 @@ import Testing
 
 /// Leaders that crash, shut down or can no longer write, and the members that succeed them.
 struct LeaderChangeTests {
-  @Test func aDeadLeaderIsGivenUpAtOnce() async throws {
+  @Test func followersDropALeaderAsSoonAsItsProcessEnds() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (old, term) = try (#require(cluster.leaderID), #require(cluster.leader?.leadership.term))
     try await cluster.kill(old)
@@ -26,7 +26,7 @@ struct LeaderChangeTests {
     try await cluster.close()
   }
 
-  /// Those are proposed again to the next leader, also when the old one had them already: each happens once.
+  /// Pending proposals are sent again to the next leader, even if the old one had them. Each is applied once.
   @Test func proposalsOutliveTheLeader() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let old = try #require(cluster.leaderID)
@@ -38,7 +38,7 @@ struct LeaderChangeTests {
         group.addTask { try await member.propose([UInt8(number)]) }
         if number == wanted / 2 {
           await cluster.settle()
-          // What it sends from now on is lost, then it is.
+          // The leader's messages are dropped from now on, and then it is killed.
           for id in followers.keys { cluster.network.cut(old, to: id) }
         }
       }
@@ -52,14 +52,14 @@ struct LeaderChangeTests {
     try await cluster.close()
   }
 
-  @Test func aLeaderThatShutsDownHandsOver() async throws {
+  @Test func aLeaderThatShutsDownTransfersLeadership() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (id, leader) = try (#require(cluster.leaderID), #require(cluster.leader))
     let running = Task { try await leader.run() }
     _ = try await cluster.run { try await leader.propose([1]) }
     running.cancel()
     let ticks = await cluster.run { cluster.leaderID.map { $0 != id } ?? false }
-    // Within less than any election timeout.
+    // The transfer takes less than the shortest election timeout.
     #expect(try #require(ticks) < 30)
     try await running.value
     await #expect(throws: WarrenError.self) { try await leader.propose([2]) }
@@ -68,7 +68,7 @@ struct LeaderChangeTests {
     try await cluster.close()
   }
 
-  @Test func aStalledDiskLosesTheLead() async throws {
+  @Test func aLeaderWithAStalledDiskIsReplaced() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (id, leader) = try (#require(cluster.leaderID), #require(cluster.leader))
     let gate = DispatchSemaphore(value: 0)
@@ -84,7 +84,7 @@ struct LeaderChangeTests {
   }
 
   /// Needs root: mounts a small tmpfs.
-  @Test func aFullDiskStepsAsideAndComesBack() async throws {
+  @Test func aLeaderOnAFullFileSystemStepsDownAndCatchesUp() async throws {
     let cluster = RaftTestCluster()
     let small = cluster.directory(of: 1)
     try FileManager.default.createDirectory(atPath: small, withIntermediateDirectories: true)

@@ -5,9 +5,9 @@ import Testing
 @testable import ClusterStore
 @testable import Consensus
 
-/// A follower whose leader's process has ended is asked for its vote before its own turn to campaign.
+/// After its leader's process has ended, a follower is asked for its vote before its own turn to campaign.
 struct LostLeaderTests {
-  /// What it is when its turn has passed.
+  /// The follower's role after its turn to campaign has passed.
   private func role(afterCandidateWith last: LogPosition) async throws -> Role {
     let cluster = RaftTestCluster()
     let (own, leader, candidate) = (MemberID(rawValue: 1), MemberID(rawValue: 2), MemberID(rawValue: 3))
@@ -23,11 +23,11 @@ struct LostLeaderTests {
     return role
   }
 
-  @Test func whoHasVotedDoesNotUnseatTheWinner() async throws {
+  @Test func aFollowerThatGrantedItsVoteDoesNotCampaign() async throws {
     #expect(try await role(afterCandidateWith: LogPosition(term: 1, index: 1)) == .follower)
   }
 
-  @Test func whoRefusedACandidateThatIsBehindCampaigns() async throws {
+  @Test func aFollowerThatRefusedAStaleCandidateCampaigns() async throws {
     #expect(try await role(afterCandidateWith: LogPosition(term: 0, index: 0)) == .preCandidate)
   }
 }

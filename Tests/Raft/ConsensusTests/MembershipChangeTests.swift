@@ -8,7 +8,7 @@ import Testing
 
 /// Adding, promoting and removing the members of a running cluster.
 struct MembershipChangeTests {
-  @Test func membersComeAndGo() async throws {
+  @Test func membersAreAddedPromotedAndRemoved() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     try await cluster.start([4], founders: [])
     func change(_ steps: ConfigurationChange.Step...) async throws {
@@ -21,7 +21,7 @@ struct MembershipChangeTests {
     try await change(.init(.addLearner, 4))
     #expect(await cluster.run { cluster.agree(on: 1) } != nil)
     try await change(.init(.addVoter, 4))
-    // One that goes, the leader or not, and another that leads: the rest is a quorum.
+    // The leader removes itself, and the remaining members elect another.
     let gone = try #require(cluster.leaderID)
     try await change(.init(.remove, gone))
     #expect(await cluster.run { cluster.leaderID != nil && cluster.leaderID != gone } != nil)
@@ -29,7 +29,7 @@ struct MembershipChangeTests {
     let next = try #require(cluster.leader)
     _ = try await cluster.run { try await next.propose([2]) }
     #expect(await cluster.run { cluster.agree(on: 2) } != nil)
-    // All of them remember.
+    // The configuration survives a restart of all members.
     let rest = Array(cluster.members.keys)
     for id in rest { try await cluster.kill(id) }
     try await cluster.start(rest)
@@ -40,7 +40,7 @@ struct MembershipChangeTests {
     try await cluster.close()
   }
 
-  @Test func onlyTheLeaderChangesMembersAndOnlyAsCanBe() async throws {
+  @Test func aChangeOfMembersNeedsTheLeaderAndMustLeaveAVoter() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let follower = try #require(cluster.members.values.first { !$0.leadership.isLeader })
     let refused = await #expect(throws: WarrenError.self) {

@@ -20,7 +20,7 @@ struct RaftClusterTests {
     try await cluster.close()
   }
 
-  @Test func refusalsReachTheProposerWhereverItIs() async throws {
+  @Test func aRejectionReachesTheProposerOnAnyMember() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     for member in cluster.members.values {
       let error = await #expect(throws: WarrenError.self) { try await cluster.run { try await member.propose([0xff]) } }
@@ -52,7 +52,7 @@ struct RaftClusterTests {
     try await cluster.close()
   }
 
-  @Test func anAnswerToAnEarlierRunAnswersNoRead() async throws {
+  @Test func aReadIndexResponseForAnEarlierProcessIsIgnored() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (leader, term) = try (#require(cluster.leaderID), #require(cluster.leader?.leadership.term))
     let (id, member) = try #require(cluster.members.first { $0.key != leader })
@@ -76,7 +76,7 @@ struct RaftClusterTests {
     try await cluster.close()
   }
 
-  @Test func requestsFailInTheEndWithoutALeader() async throws {
+  @Test func requestsTimeOutWithoutALeader() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (id, leader) = try (#require(cluster.leaderID), #require(cluster.leader))
     for other in cluster.members.keys where other != id { try await cluster.kill(other) }
@@ -87,9 +87,10 @@ struct RaftClusterTests {
     try await cluster.close()
   }
 
-  /// Also on a machine that is too busy for most of its ticks, where the leader has not even noticed that it is alone.
+  /// Timeouts follow the clock and not ticks: a busy machine skips most ticks, so its leader may not even have noticed
+  /// that it lost the quorum.
   @Test(arguments: [10, 20, 150])
-  func requestsFailByTheClockAndNameWhoIsMissing(millisecondsEachTick: Int) async throws {
+  func requestsTimeOutByTheClockAndNameTheMissingMembers(millisecondsEachTick: Int) async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (id, leader) = try (#require(cluster.leaderID), #require(cluster.leader))
     leader.setNames([1: "one", 2: "two", 3: "three"])
@@ -111,8 +112,8 @@ struct RaftClusterTests {
     try await cluster.close()
   }
 
-  /// A member that was told by the leader that it may read, but not the last entries, has no leader any more.
-  @Test func whatIsConfirmedButNeverAppliedFails() async throws {
+  /// The member receives a read index from the leader, but is cut off from the entries up to that index.
+  @Test func aReadFailsIfItsIndexIsNeverApplied() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (leader, term) = try (#require(cluster.leaderID), #require(cluster.leader?.leadership.term))
     let (id, member) = try #require(cluster.members.first { $0.key != leader })
@@ -131,7 +132,7 @@ struct RaftClusterTests {
   }
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
-  func everythingAcknowledgedHappensOnceOnABadNetwork(seed: UInt64) async throws {
+  func eachAcknowledgedCommandIsAppliedOnceOnALossyNetwork(seed: UInt64) async throws {
     let faults = MemoryNetwork.Faults(drop: 0.1, duplicate: 0.1, delay: .zero ... .milliseconds(60))
     var limits = RaftMember.Limits()
     limits.entriesPerSnapshot = 40

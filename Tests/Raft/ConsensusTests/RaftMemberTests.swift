@@ -12,7 +12,7 @@ import Testing
 @testable import ManagerTestKit
 
 struct RaftMemberTests {
-  @Test func oneBatchForAllThatQueuedMeanwhile() async throws {
+  @Test func proposalsThatQueueBehindABusyDiskAreAllStored() async throws {
     let scratch = ScratchStore()
     let (store, log) = try await scratch.open()
     // Holds the write thread until all proposals are queued.
@@ -26,13 +26,13 @@ struct RaftMemberTests {
     }
     #expect(store.view.services.count == 20)
     let entries = try log.storage.readEntries(after: 0, byteLimit: .max)
-    // Before them, the entry with which the member began its term.
+    // The first entry is the empty one with which the leader began its term.
     #expect(entries.map(\.index) == Array(1...21))
     #expect(entries.map(\.term) == Array(repeating: 1, count: 21))
     try await log.close()
   }
 
-  @Test func aLoneProposalWaitsForNoOther() async throws {
+  @Test func aSingleProposalDoesNotWaitForABatch() async throws {
     let scratch = ScratchStore()
     let (store, log) = try await scratch.open()
     let gate = DispatchSemaphore(value: 0)
@@ -47,7 +47,7 @@ struct RaftMemberTests {
     try await log.close()
   }
 
-  @Test func refusesWhatIsTooLarge() async throws {
+  @Test func refusesACommandOverTheSizeLimit() async throws {
     let scratch = ScratchStore()
     let (store, log) = try await scratch.open()
     let tooLarge = SecretValue(
@@ -102,10 +102,10 @@ struct RaftMemberTests {
     try await log.close()
   }
 
-  @Test func whatIsCommittedWhileAPictureIsTakenIsNotInIt() async throws {
+  @Test func aSnapshotExcludesEntriesCommittedWhileItIsTaken() async throws {
     let scratch = ScratchStore()
     var limits = RaftMember.Limits()
-    // The first is the one with which the member begins its term.
+    // The first entry is the empty one with which the leader begins its term.
     limits.entriesPerSnapshot = 2
     let journal = Journal()
     let log = try await RaftMember.start(
@@ -114,11 +114,11 @@ struct RaftMemberTests {
     journal.beforePicture.withLockedValue {
       $0 = {
         Task { try await log.propose([2]) }
-        // Until it is committed: then it waits, or was applied by the thread that wrote it.
+        // Waits for the commit. The entry is then queued for applying, or the write thread has applied it.
         while log.state.withLockedValue({ $0.applies.isEmpty }), journal.commands.count < 2 { sched_yield() }
       }
     }
-    // So large that it is not applied, and no picture taken, by the thread that writes.
+    // The command is too large for the write thread to apply inline, so another thread takes the snapshot.
     let large = [UInt8](repeating: 1, count: 20_000)
     _ = try await log.propose(large)
     while journal.commands.count < 2 || log.state.withLockedValue({ $0.snapshots.running }) { await Task.yield() }
@@ -132,8 +132,8 @@ struct RaftMemberTests {
     #expect(journal.commands.map(\.count) == [large.count, 1])
   }
 
-  /// It waits for that thread, which would wait for itself.
-  @Test func aChangeOfMembersIsNotAppliedByTheThreadThatWrites() async throws {
+  /// Applying a configuration change waits for the write thread, so applying it there would deadlock.
+  @Test func aChangeOfMembersIsNotAppliedOnTheWriteThread() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([1], founders: [1, 2, 3])
     let member = try #require(cluster.members[1])
@@ -146,7 +146,7 @@ struct RaftMemberTests {
     member.writeThread.async {
       member.change { state in
         try? state.node.step(Message(.heartbeat, to: 1, from: 2, term: 1, commit: 1))
-        // After the command was found to be committed, and before it is applied.
+        // This runs after the command is known to be committed, and before it is applied.
         state.answers.append { member.receive([Message(.heartbeat, to: 1, from: 2, term: 1, commit: 2)]) }
       }
     }
@@ -163,12 +163,12 @@ struct RaftMemberTests {
     member.snapshotThread.async { gate.wait() }
     for _ in 0..<2 { _ = try await member.change(members: ConfigurationChange([.init(.update, 1)])) }
     gate.signal()
-    // Though nothing more is written.
+    // The next snapshot is taken without any further write.
     #expect(await cluster.run { member.storage.snapshot.index == member.storage.lastIndex } != nil)
     try await cluster.close()
   }
 
-  @Test func closedLogRefuses() async throws {
+  @Test func aClosedLogRefusesProposalsAndReads() async throws {
     let (store, log) = try await ScratchStore().open()
     let runner = Task { try await log.run() }
     let leadership = log.leadershipChanges()
@@ -222,7 +222,7 @@ struct RaftMemberTests {
     await #expect(throws: WarrenError.self) { try await store.update { try $0.put(makeService("a")) } }
   }
 
-  /// The reads of a leader wait until what earlier terms left is committed by an entry of its own term.
+  /// A leader's reads wait until an entry of its own term has committed the entries of earlier terms.
   @Test func eachStartIsANewTermAndReadsSeeEverything() async throws {
     let scratch = ScratchStore()
     for term in 1...3 as ClosedRange<UInt64> {
@@ -235,8 +235,8 @@ struct RaftMemberTests {
     }
   }
 
-  /// As an earlier version left it: bare commands of one term, and a snapshot without sessions.
-  @Test func takesOverTheLogOfAManagerThatWasAlone() async throws {
+  /// An earlier version wrote this log: commands without session envelopes, all of one term.
+  @Test func opensTheLogOfASingleManagerOfAnEarlierVersion() async throws {
     let scratch = ScratchStore()
     let commands = try ["a", "b", "c"].map { name -> [UInt8] in
       var transaction = StoreTransaction(base: StoreView())
@@ -256,7 +256,7 @@ struct RaftMemberTests {
     try await log.close()
   }
 
-  @Test func refusesTheLogOfAMemberAmongOthers() async throws {
+  @Test func withoutATransportTheLogOfALargerClusterIsRefused() async throws {
     let scratch = ScratchStore()
     try scratch.create(founders: [1, 2, 3]).close()
     let error = await #expect(throws: WarrenError.self) { try await scratch.open() }

@@ -13,7 +13,7 @@ import Testing
 
 /// Three processes with sockets and disks of their own. The same program is measured by `warren-bench raft-failover`.
 struct RaftProcessTests {
-  @Test func whatIsAcknowledgedOutlivesEveryLeader() async throws {
+  @Test func acknowledgedWritesSurviveTheLossOfEachLeader() async throws {
     let directory = NSTemporaryDirectory() + "warren-raft-" + UUID().uuidString
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let group = try RaftGroup(
@@ -30,7 +30,7 @@ struct RaftProcessTests {
             writers.addTask {
               var left = 20
               var key: UInt8 = 0
-              // Some before, some in the middle of it, and some after.
+              // Writes go on before and during the leader's exit, and twenty more follow it.
               while left > 0 {
                 let command = [UInt8(round), UInt8(number), key]
                 try await client.put(key: command, value: [], timeout: .seconds(120))
@@ -54,7 +54,7 @@ struct RaftProcessTests {
       throw error
     }
     await group.stop()
-    // Each member has a majority's word: what one lacks of the newest, the two others have.
+    // Each acknowledged write must be in the logs of a majority, though one member may lack the newest.
     var copies: [[UInt8]: Int] = [:]
     for member in 0..<3 {
       let storage = try LogDatabase.open(

@@ -16,13 +16,12 @@ final class RaftTestCluster {
   let directory = NSTemporaryDirectory() + "warren-raft-" + UUID().uuidString
   let network: MemoryNetwork
   var limits = RaftMember.Limits()
-  /// How much time goes by from tick to tick; more than a tick is meant to take: the machine is too busy for the
-  /// others.
+  /// The virtual time between two ticks. More than the nominal interval models a busy machine that skips ticks.
   var tickTime = Duration.milliseconds(10)
-  /// How long a proposal or read may take, by that clock.
+  /// The timeout of a proposal or a read, in virtual time.
   var requestTime = RaftTiming.lan.requestTime
   private let start = ContinuousClock.now
-  /// What a member is given in place of its database.
+  /// Wraps a member's database, to inject faults.
   var disk: (MemberID, LogDatabase) -> any MemberStorage = { $1 }
   private(set) var members: [MemberID: RaftMember] = [:]
   private(set) var journals: [MemberID: Journal] = [:]
@@ -44,17 +43,17 @@ final class RaftTestCluster {
 
   func directory(of id: MemberID) -> String { "\(directory)/\(homes[id, default: id].rawValue)" }
 
-  /// Members that live in the directory of an earlier one.
+  /// For a member that has rejoined, the earlier id whose directory it uses.
   private var homes: [MemberID: MemberID] = [:]
 
-  /// Lets the machine of a member begin anew as another one. Returns where the old files are.
+  /// Gives a member's machine a new id and an empty log. Returns the directory to which the old files were moved.
   func rejoin(_ old: MemberID, as new: MemberID) throws -> String {
     homes[new] = homes[old, default: old]
     return try LogRecovery(dataDirectory: directory(of: new)).rejoin(
       as: LogIdentity(clusterID: "c", nodeID: NodeID("n\(homes[new, default: new].rawValue)"), memberID: new.rawValue))
   }
 
-  /// Starts members from their disks, or with an empty one; one that is no founder waits to be told.
+  /// Starts members from their disks, or with empty ones. A member that is no founder waits to be added.
   func start(_ ids: [MemberID], founders: MemberSet? = nil) async throws {
     for id in ids {
       let path = directory(of: id)
@@ -80,7 +79,7 @@ final class RaftTestCluster {
     }
   }
 
-  /// The process is gone; what it was writing is written, or not.
+  /// Stops a member like a crash: a write in progress may or may not reach the disk.
   func kill(_ id: MemberID) async throws {
     network.kill(id)
     try await members.removeValue(forKey: id)?.close()
@@ -93,8 +92,8 @@ final class RaftTestCluster {
   }
   var leaderID: MemberID? { leader?.id }
 
-  /// Lets time go by until something is so. Between two ticks everybody does what there is to do.
-  /// - Returns: how many ticks that took; nil when it was not so after `limit`.
+  /// Ticks until the condition holds. All members finish their pending work between two ticks.
+  /// - Returns: the number of ticks, or nil if the condition did not hold within `limit`.
   @discardableResult
   func run(limit: Int = 3000, until condition: () -> Bool) async -> Int? {
     for ticks in 0..<limit {
@@ -106,7 +105,7 @@ final class RaftTestCluster {
     return nil
   }
 
-  /// Lets time go by while something is being done.
+  /// Ticks until `work` has finished.
   func run<Result: Sendable>(while work: @Sendable @escaping () async throws -> Result) async throws -> Result {
     let done = NIOLockedValueBox(false)
     async let result = {
@@ -134,23 +133,23 @@ final class RaftTestCluster {
     }
   }
 
-  /// Members whose disk is held up by the test.
+  /// Members whose threads the test has blocked. `settle` does not wait for them.
   var stalled: Set<MemberID> = []
 
-  /// Everybody has applied the same, as far as `count` commands.
+  /// Whether all running members have applied the same `count` commands.
   func agree(on count: Int) -> Bool {
     let all = members.keys.compactMap { journals[$0]?.commands }
     return all.allSatisfy { $0.count == count && $0 == all.first }
   }
 }
 
-/// A state machine that keeps all commands in order, refuses those that begin with 0xff, and has those that begin with
-/// 0xfe told at once.
+/// A state machine that records all commands in order. It rejects those that begin with 0xff, and marks those that
+/// begin with 0xfe as urgent.
 final class Journal: ReplicatedStateMachine {
   private let state = NIOLockedValueBox<[[UInt8]]>([])
   /// Called once, before the next commands are applied, by the thread that applies them.
   let beforeApplying = NIOLockedValueBox<(@Sendable () -> Void)?>(nil)
-  /// Called before a picture is taken, by the thread that takes it.
+  /// Called before a snapshot is taken, by the thread that takes it.
   let beforePicture = NIOLockedValueBox<(@Sendable () -> Void)?>(nil)
 
   var commands: [[UInt8]] { state.withLockedValue { $0 } }

@@ -6,7 +6,7 @@ import Testing
 @testable import ClusterStore
 @testable import Consensus
 
-/// Counts how often it was told to do what.
+/// A state machine that records the commands that it applies.
 private final class Recorder: ReplicatedStateMachine {
   let applied = NIOLockedValueBox<[[UInt8]]>([])
 
@@ -29,7 +29,7 @@ struct SessionTests {
       data: ProposalEnvelope(session: session, sequence: sequence, floor: floor, command: [command]).bytes)
   }
 
-  @Test func aRepeatedProposalHappensOnce() throws {
+  @Test func aRepeatedProposalIsAppliedOnce() throws {
     let recorder = Recorder()
     let machine = SessionStateMachine(recorder)
     let results = try machine.apply([
@@ -38,7 +38,7 @@ struct SessionTests {
       entry(4, session: 8, sequence: 1, 30),
     ]).results
     #expect(results.map(\.index) == [1, 2, 4])
-    // Also when it comes much later, after the proposer has said that it waits for it no more.
+    // A duplicate is also dropped after the proposer has raised its floor above that sequence number.
     #expect(
       try machine.apply([
         entry(5, session: 7, sequence: 4, floor: 3, 40), entry(6, session: 7, sequence: 2, floor: 2, 20),
@@ -48,7 +48,7 @@ struct SessionTests {
     #expect(recorder.applied.withLockedValue { $0 } == [[10], [20], [30], [40]])
   }
 
-  @Test func whatLeadersBeginWithAndChangesOfMembersAreNoCommands() throws {
+  @Test func emptyEntriesAndConfigurationChangesAreNotCommands() throws {
     let recorder = Recorder()
     let applied = try SessionStateMachine(recorder).apply([
       Entry(term: 1, index: 1),
@@ -71,7 +71,7 @@ struct SessionTests {
     try second.restore(picture, index: 2)
     _ = try second.apply([entry(3, session: 7, sequence: 3, 30), entry(4, session: 7, sequence: 2, 20)])
     #expect(recorder.applied.withLockedValue { $0 } == [[10], [30], [20]])
-    // One from before there were sessions.
+    // A snapshot from a version without sessions.
     try second.restore([1, 2], index: 2)
     #expect(recorder.applied.withLockedValue { $0 } == [[1], [2]])
   }
@@ -97,7 +97,7 @@ struct SessionTests {
     #expect(SessionTable(bytes: table.bytes) == table)
   }
 
-  @Test func envelopesSurviveTheirBytes() {
+  @Test func envelopesRoundTripAndTruncatedOnesAreRefused() {
     let envelope = ProposalEnvelope(session: .max, sequence: 1 << 40, floor: 3, command: [1, 2, 3])
     #expect(ProposalEnvelope(envelope.bytes) == envelope)
     #expect(envelope.bytes.count == ProposalEnvelope.overhead + 3)

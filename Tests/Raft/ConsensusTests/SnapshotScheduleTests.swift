@@ -16,7 +16,7 @@ import Testing
     SnapshotSchedule(entries: 100, bytes: 1000...4000, size: size)
   }
 
-  @Test(arguments: [(0, 1000), (1000, 1000), (2500, 2500), (9000, 4000)]) func isDueAfterAsManyBytesAsTheNewestHas(
+  @Test(arguments: [(0, 1000), (1000, 1000), (2500, 2500), (9000, 4000)]) func aSnapshotIsDueWhenTheLogHasGrownByTheLastSnapshotsSize(
     _ size: Int, _ limit: Int
   ) {
     var known = schedule(size: size)
@@ -36,7 +36,7 @@ import Testing
     expect(&taken, true)
   }
 
-  @Test(arguments: [(0, 1000), (2500, 2500), (9000, 4000)]) func asMuchOfTheLogIsKeptAsTheSnapshotHas(
+  @Test(arguments: [(0, 1000), (2500, 2500), (9000, 4000)]) func theTrailingLogIsAsLargeAsTheSnapshotWithinLimits(
     _ size: Int, _ trailing: Int
   ) {
     var limits = RaftMember.Limits()
@@ -44,7 +44,7 @@ import Testing
     #expect(limits.trailing(snapshot: size) == trailing)
   }
 
-  @Test func isDueAfterSoManyEntries() {
+  @Test func aSnapshotIsDueAfterTheEntryLimit() {
     var schedule = schedule(size: 4000)
     schedule.wrote(entries: 99, bytes: 10)
     expect(&schedule, false)
@@ -58,7 +58,7 @@ import Testing
     expect(&schedule, true)
   }
 
-  @Test func whatCouldNotBeStoredIsTakenAgainAWhileLater() {
+  @Test func aFailedSnapshotIsRetriedAfterMoreEntries() {
     var schedule = schedule()
     schedule.wrote(entries: 100, bytes: 0)
     expect(&schedule, true)

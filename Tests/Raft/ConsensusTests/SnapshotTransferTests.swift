@@ -9,7 +9,7 @@ import Testing
 
 /// Snapshots that a leader sends to members that its log no longer reaches.
 struct SnapshotTransferTests {
-  @Test func whoIsFarBehindGetsASnapshot() async throws {
+  @Test func aMemberThatIsFarBehindGetsASnapshot() async throws {
     var limits = RaftMember.Limits()
     limits.entriesPerSnapshot = 50
     (limits.trailingBytes, limits.trailingBytesWhileSending) = (0...0, 0)
@@ -24,7 +24,7 @@ struct SnapshotTransferTests {
     try await cluster.start([away])
     #expect(await cluster.run { cluster.agree(on: 120) } != nil)
     #expect(try #require(cluster.members[away]).storage.snapshot.index > 50)
-    // It goes on from there, and also after a restart from its own disk.
+    // The member continues from the snapshot, also after a restart from its own disk.
     _ = try await cluster.run { try await leader.propose([200]) }
     try await cluster.kill(away)
     try await cluster.start([away])
@@ -32,9 +32,9 @@ struct SnapshotTransferTests {
     try await cluster.close()
   }
 
-  /// Else a leader that has no entries so far back, and does not know how far the member is, would offer it a snapshot
-  /// for ever.
-  @Test func whoHasEverythingSaysSoWhenASnapshotIsOffered() async throws {
+  /// A leader that has compacted its log and does not know the member's position would otherwise offer a snapshot for
+  /// ever.
+  @Test func anUpToDateMemberAcknowledgesASnapshotWithoutItsChunks() async throws {
     var limits = RaftMember.Limits()
     limits.entriesPerSnapshot = 5
     let cluster = try await RaftTestCluster.withLeader(limits: limits)
@@ -50,7 +50,7 @@ struct SnapshotTransferTests {
     try await cluster.close()
   }
 
-  @Test func aTransferThatBrokeOffKeepsNobodyFromCompacting() async throws {
+  @Test func anAbandonedTransferDoesNotBlockCompaction() async throws {
     var limits = RaftMember.Limits()
     limits.entriesPerSnapshot = 5
     let cluster = try await RaftTestCluster.withLeader(limits: limits)
@@ -65,7 +65,7 @@ struct SnapshotTransferTests {
     try await cluster.close()
   }
 
-  @Test func aSnapshotThatIsComingGoesOnAfterARestart() async throws {
+  @Test func aSnapshotTransferResumesAfterARestart() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([4])
     let metadata = SnapshotMetadata(

@@ -5,9 +5,9 @@ import Testing
 @testable import Consensus
 @testable import ManagerTestKit
 
-/// What a member keeps in memory follows from what is under way, not from how much was ever written.
+/// A member's memory depends on the requests in flight, not on how much was ever written.
 struct SteadyStateTests {
-  @Test func nothingIsKeptForWhatIsDone() async throws {
+  @Test func memoryDoesNotGrowWithCompletedRequests() async throws {
     let cluster = RaftTestCluster()
     cluster.limits.entriesPerSnapshot = 100
     (cluster.limits.trailingBytes, cluster.limits.trailingBytesWhileSending) = (1000...1000, 1000)
@@ -15,7 +15,7 @@ struct SteadyStateTests {
     try await cluster.start(ids, founders: MemberSet(ids))
     try #require(await cluster.run { cluster.leader != nil } != nil)
 
-    // The most that any of them keeps, over several compactions.
+    // The largest state of any member, measured across several compactions.
     func most(during batches: Int) async throws -> Int {
       var most = 0
       for _ in 0..<batches {
@@ -44,14 +44,14 @@ struct SteadyStateTests {
 }
 
 extension RaftMember {
-  /// Numbers, bytes and other plain values that its state and its table of sessions are made of.
+  /// The number of plain values in the member's state and its session table, as a measure of memory.
   fileprivate var kept: Int {
     state.withLockedValue { Self.values(in: $0) } + Self.values(in: machine.table.withLockedValue { $0 })
   }
 
   private static func values(in any: Any) -> Int {
     let mirror = Mirror(reflecting: any)
-    // Other objects are not its state.
+    // A referenced object is not part of the state, so it counts as one value.
     if mirror.displayStyle == .class { return 1 }
     return max(1, mirror.children.reduce(0) { $0 + values(in: $1.value) })
   }

@@ -3,7 +3,7 @@ import Foundation
 import Glibc
 import TestKit
 
-/// A `warren-bench store-writer` of its own process, and what it has acknowledged.
+/// A child process that runs `warren-bench store-writer`, and the writes that it has acknowledged.
 final class StoreWriterProcess {
   let process: ChildProcess
   private var unfinished: [UInt8] = []
@@ -15,7 +15,7 @@ final class StoreWriterProcess {
       environment: ProcessInfo.processInfo.environment.merging(environment) { $1 })
   }
 
-  /// Blocks until so many writes are acknowledged in all. False when the process ended before.
+  /// Blocks until `count` writes are acknowledged in total. Returns false if the process ends first.
   func read(until count: Int) -> Bool {
     while acknowledged.count < count {
       let bytes = process.output.read()
@@ -29,7 +29,7 @@ final class StoreWriterProcess {
     return true
   }
 
-  /// Takes in everything that is already acknowledged and not read yet.
+  /// Reads the acknowledgements that are already in the pipe.
   func readAvailable() {
     var count: Int32 = 0
     while ioctl(process.output.descriptor, UInt(FIONREAD), &count) == 0, count > 0, read(until: acknowledged.count + 1)
@@ -42,7 +42,7 @@ final class StoreWriterProcess {
     _ = process.wait()
   }
 
-  /// Blocks until the process has ended by itself; what it said on standard error.
+  /// Blocks until the process exits by itself, and returns its standard error.
   func waitUntilExit() -> String {
     _ = read(until: .max)
     let words = process.errors.readToEnd()
