@@ -30,8 +30,8 @@ struct ClusterStoreTests {
     #expect(store.view.index == 3)
   }
 
-  /// From the log it would end every manager, at each start.
-  @Test func whatCouldNotBeReadAgainIsNotStored() async throws {
+  /// Once in the log, an undecodable command would stop every manager at every start.
+  @Test func aCommandThatCannotBeDecodedIsNotProposed() async throws {
     let (store, log) = makeStore()
     var service = makeService("a")
     service.unknown = UnknownFields((0..<99).flatMap { _ in [0xC3, 0x3E] } + (0..<99).flatMap { _ in [0xC4, 0x3E] })
@@ -78,7 +78,7 @@ struct ClusterStoreTests {
       try await store.update { try $0.put(makeService("b", name: "Web")) }
     }
     #expect(error?.code == .alreadyExists)
-    // A removed or renamed object gives its name free, in the same transaction too.
+    // Removing or renaming an object frees its name, even within the same transaction.
     let old = try #require(store.view.service("a"))
     try await store.update { transaction in
       try transaction.remove(old)
@@ -93,10 +93,10 @@ struct ClusterStoreTests {
     #expect(store.view.service(named: "web")?.id == "c")
   }
 
-  /// Decided on a view in which the name was free. Commands are applied in place: what came before the refusal could
-  /// not be taken back.
+  /// The command was built on a view in which the name was free. Commands are applied in place, so the conflict must be
+  /// found before the first change is made.
   @Test(arguments: [["new", "web"], ["new", "NEW"], ["web", "new"]])
-  func aCommandWithANameThatIsTakenChangesNothing(names: [String]) throws {
+  func aCommandWithANameConflictChangesNothing(names: [String]) throws {
     var view = StoreView()
     func apply(_ changes: [StoreCommand.Change]) throws {
       _ = try view.apply(StoreCommand(changes: changes, proposedAt: .epoch), index: view.index + 1)
@@ -116,7 +116,7 @@ struct ClusterStoreTests {
     #expect(view.service(named: "db")?.id == "a" && view.service(named: "web")?.id == "b", "two may exchange theirs")
   }
 
-  @Test func oneClusterObject() async throws {
+  @Test func aSecondClusterObjectIsRefused() async throws {
     let (store, _) = makeStore()
     try await store.update { try $0.put(Cluster(id: "one")) }
     await #expect(throws: WarrenError.self) { try await store.update { try $0.put(Cluster(id: "two")) } }
@@ -152,7 +152,7 @@ struct ClusterStoreTests {
         == .notFound)
   }
 
-  @Test func idTwiceAlreadyExists() async throws {
+  @Test func creatingAnIDTwiceFails() async throws {
     let (store, _) = makeStore()
     try await store.update { try $0.put(makeNode("n")) }
     #expect(
@@ -160,8 +160,8 @@ struct ClusterStoreTests {
         == .alreadyExists)
   }
 
-  /// Two transactions on one base: the one that loses runs again and sees the other's result.
-  @Test func losersRunAgain() async throws {
+  /// Of two transactions on the same view, the one that conflicts runs again and sees the other's result.
+  @Test func conflictingTransactionsAreRetried() async throws {
     let (store, _) = makeStore()
     try await store.update { try $0.put(makeService("counter")) }
     try await withThrowingTaskGroup { group in
@@ -179,13 +179,13 @@ struct ClusterStoreTests {
     #expect(store.view.service("counter")?.revision == 51)
   }
 
-  @Test func checkedObjectThatMovedMakesTheTransactionRunAgain() async throws {
+  @Test func aChangeToACheckedObjectRetriesTheTransaction() async throws {
     let ticks = TestTicks()
     let store = ClusterStore { ticks.next() }
     let raced = NIOLockedValueBox(false)
     let plain = MemoryLog(store)
     try await store.update { try $0.put(makeNode("n")) }
-    // The first proposal is overtaken by a change of the node it was decided on.
+    // The node that the transaction checked changes before the first proposal reaches the log.
     let overtaken = OvertakenLog(plain) {
       guard
         !raced.withLockedValue({ raced in
@@ -210,7 +210,7 @@ struct ClusterStoreTests {
     #expect(store.view.task("t") == nil)
   }
 
-  @Test func givesUpWhenItAlwaysLoses() async throws {
+  @Test func aTransactionThatAlwaysConflictsFails() async throws {
     let store = ClusterStore { .epoch }
     let losing = OvertakenLog(MemoryLog(store)) {
       throw StoreRejection.nameTaken(StoreObjectKey(kind: .service, id: "x"), by: "y")
@@ -238,7 +238,7 @@ struct ClusterStoreTests {
     #expect(store.view.tasks.count == 3)
   }
 
-  /// A store that is behind another one in which service `s` was made and then scaled.
+  /// A store that lacks the last `behind` of two commands, which create the service `s` and scale it to five.
   private func lateStore(by behind: Int, leads: Bool = false) async throws -> ClusterStore {
     let (others, log) = makeStore()
     try await others.update { try $0.put(makeService("s")) }
@@ -253,13 +253,13 @@ struct ClusterStoreTests {
     return store
   }
 
-  @Test func refusesNothingForWhatItHasNotHeardOfYet() async throws {
+  @Test func aStaleStoreCatchesUpBeforeItReportsAnError() async throws {
     let store = try await lateStore(by: 2)
     let found = try await store.update { try $0.view.findService("s") }
     #expect(found.spec.mode == .replicated(replicas: 5))
   }
 
-  @Test func whatIsPutUnchangedMustStillBeSo() async throws {
+  @Test func puttingAnUnchangedObjectStillChecksItsVersion() async throws {
     let store = try await lateStore(by: 1)
     try await store.update { transaction in
       var service = try transaction.view.findService("s")
@@ -270,8 +270,8 @@ struct ClusterStoreTests {
     #expect(store.view.service("s")?.spec.mode == .replicated(replicas: 1))
   }
 
-  /// Also where there is another leader that this manager has not heard of yet.
-  @Test(arguments: [false, true]) func thatThereIsNothingToChangeIsSaidOfWhatOthersStored(leads: Bool) async throws {
+  /// This also holds for a deposed leader that has not heard of its successor yet.
+  @Test(arguments: [false, true]) func aStaleStoreCatchesUpBeforeItSkipsAnEmptyTransaction(leads: Bool) async throws {
     let store = try await lateStore(by: 1, leads: leads)
     try await store.update { transaction in
       var service = try transaction.view.findService("s")
@@ -295,7 +295,7 @@ struct ClusterStoreTests {
     #expect(store.view.request("r4999") != nil)
     #expect(store.view.request("r904") != nil)
     #expect(store.view.request("r903") == nil)
-    // The order survives a snapshot: the same one goes next.
+    // A snapshot preserves the order of eviction.
     var restored = try StoreView(snapshot: store.view.encodeSnapshot(), index: store.view.index)
     #expect(restored == store.view)
     var next = StoreTransaction(base: restored)
@@ -304,7 +304,7 @@ struct ClusterStoreTests {
     #expect(restored.request("r904") == nil)
   }
 
-  @Test func keepsYoungRequestRecordsBeyondThat() throws {
+  @Test func keepsRecentRequestRecordsBeyondTheUsualLimit() throws {
     var view = StoreView()
     func remember(_ numbers: Range<Int>, at now: Timestamp) throws {
       var transaction = StoreTransaction(base: view)
@@ -324,7 +324,7 @@ struct ClusterStoreTests {
   }
 }
 
-/// Lets something happen between a transaction's decision and its place in the log.
+/// A log that runs a closure after a transaction is decided and before its command is appended.
 private struct OvertakenLog: ReplicatedLog {
   let log: MemoryLog
   let overtake: @Sendable () async throws -> Void
@@ -344,7 +344,7 @@ private struct OvertakenLog: ReplicatedLog {
   func leadershipChanges() -> AsyncStream<Leadership> { log.leadershipChanges() }
 }
 
-/// The log of a manager that has not heard yet of what others stored last, also when it takes itself for the leader.
+/// The log of a manager that lacks the newest commands until it proposes or reads. It may believe that it leads.
 private final class LateLog: ReplicatedLog {
   private let log: MemoryLog
   private let missed: NIOLockedValueBox<[[UInt8]]>

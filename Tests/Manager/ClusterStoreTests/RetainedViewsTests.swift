@@ -7,7 +7,7 @@ import Testing
 @testable import ClusterStore
 @testable import ManagerTestKit
 
-/// A part of a stored service, as long as anybody keeps it.
+/// A weak reference to storage of a service, which shows whether any view still retains that service.
 private final class Trace: Sendable {
   private struct Reference {
     weak var object: AnyObject?
@@ -23,7 +23,7 @@ private final class Trace: Sendable {
   var isKept: Bool { storage.withLock { $0.object != nil } }
 }
 
-/// Who waits for changes keeps nothing of how things were when it began.
+/// A watcher must not retain the view with which it started.
 struct RetainedViewsTests {
   private static func store(_ id: ServiceID, in store: ClusterStore) async throws -> Trace {
     var container = ContainerSpec(image: "nginx")
@@ -37,7 +37,7 @@ struct RetainedViewsTests {
     try await store.update { try $0.remove(try #require($0.view.service(id))) }
   }
 
-  @Test func theLoopsKeepNoServiceThatIsGone() async throws {
+  @Test func theControlLoopsDoNotRetainARemovedService() async throws {
     let trace = NIOLockedValueBox<Trace?>(nil)
     try await LoopsFixture.run(prepare: { fixture in
       let made = try await Self.store("a", in: fixture.store)
@@ -49,7 +49,7 @@ struct RetainedViewsTests {
     }
   }
 
-  @Test func whoIsNotWokenKeepsNoServiceThatIsGone() async throws {
+  @Test func anIdleWatcherDoesNotRetainARemovedService() async throws {
     let store = ClusterStore { .epoch }
     let log = MemoryLog(store)
     let trace = try await Self.store("a", in: store)
@@ -62,7 +62,7 @@ struct RetainedViewsTests {
     #expect(log.commands.count == 2)
   }
 
-  @Test func aBatchThatIsReadKeepsNoServiceThatIsGone() async throws {
+  @Test func aWatchReleasesARemovedServiceOnceItsEventIsRead() async throws {
     let store = ClusterStore { .epoch }
     let log = MemoryLog(store)
     let trace = try await Self.store("a", in: store)

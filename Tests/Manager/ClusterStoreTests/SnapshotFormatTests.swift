@@ -3,9 +3,9 @@ import ClusterStore
 import Foundation
 import Testing
 
-/// Formats that no release has written yet. Those of releases are in test/compatibility.
+/// Snapshot formats that no release has written. Those of releases are in test/compatibility.
 struct SnapshotFormatTests {
-  /// From a running cluster, without its nodes, tokens, requests and authority.
+  /// A snapshot of a running cluster, without its nodes, tokens, requests and certificate authority.
   private static let format10 = """
     CAoQDBpkChQzMHNyZ3lldnFjaDg2dGdndjN3eBIdCAkSCwi8tcPZBhDUhsEjGgwIx7XD2QYQw/y1lwIoAVgJYgwxMC43Mi4wLjAvMTPCAhoKCgoE
     bm9kZRICaDESDAjX0cPZBhDz6o2XAiqnAQoUOTJlc3lmcXRuM2RoMzQwemV2OWQSHggLEgwIyLXD2QYQh5HmuQEaDAjItcPZBhDgs9LDARo5CgZy
@@ -23,7 +23,7 @@ struct SnapshotFormatTests {
     w9kGEJze2Y8DGgwIxrXD2QYQnN7ZjwMSFGd5NnFwamI4Z2VqN3hoYWhrdjQ3GgdwcnVuaW5nYgA=
     """
 
-  /// From a running cluster: only the objects that this format adds to, without their PEM texts.
+  /// A snapshot of a running cluster, with only the objects that this format extends, and without their PEM texts.
   private static let format11 = """
     CAsQLxqsAQoUbTc2ZnBmMWZ3anpkcTMxMG5rM3gSHQglEgwIgITF2QYQi6nemAMaCwilhMXZBhDeubYUKAJYCmIMMTAuNzIuMC4wLzEz4ghfChFh
     ZG1pbkBleGFtcGxlLmNvbRIdaHR0cHM6Ly8xMC4yNTAuMC4xMzoxNDAwMC9kaXIiDHRyYWVmaWs6djMuN4IKHAoLMTAuMjUwLjAuNTASDTEwLjI1
@@ -45,7 +45,7 @@ struct SnapshotFormatTests {
     MERtcjFkbzJECg9hcHAuZXhhbXBsZS5jb20SHWh0dHBzOi8vMTAuMjUwLjAuMTM6MTQwMDAvZGlyGgsIm4TF2QYQ/sX7ISIFCP/N2gM=
     """
 
-  @Test func format11OpensWhole() throws {
+  @Test func format11DecodesAndEncodesWithoutLoss() throws {
     let bytes = Array(try #require(Data(base64Encoded: Self.format11, options: .ignoreUnknownCharacters)))
     let view = try StoreView(snapshot: bytes, index: 47)
     #expect(view.cluster?.ingress?.address?.ip.description == "10.250.0.50")
@@ -57,7 +57,7 @@ struct SnapshotFormatTests {
     #expect(try view.encodeSnapshot() == bytes)
   }
 
-  @Test func format10OpensWhole() throws {
+  @Test func format10DecodesAndEncodesWithoutLoss() throws {
     let bytes = Array(try #require(Data(base64Encoded: Self.format10, options: .ignoreUnknownCharacters)))
     let view = try StoreView(snapshot: bytes, index: 12)
     #expect(view.cluster?.silences.map(\.subject.name) == ["h1"])

@@ -18,7 +18,7 @@ import Testing
     (try? metrics.expectCounter(label, state.map { [("state", $0)] } ?? []))?.totalValue
   }
 
-  @Test func showsWhatThereIsAndCountsWhatHappens() async throws {
+  @Test func gaugesFollowTheStateAndCountersItsChanges() async throws {
     let store = ClusterStore(metrics: StoreMetrics(factory: metrics)) { .epoch }
     _ = MemoryLog(store)
     #expect(gauge("warren_services") == 0)
@@ -67,7 +67,7 @@ import Testing
     #expect(gauge("warren_tasks", "failed") == 1)
   }
 
-  @Test func aReplayedPastIsNotCounted() async throws {
+  @Test func replayedEntriesAreNotCounted() async throws {
     let first = ClusterStore { .epoch }
     let log = MemoryLog(first)
     var task = makeTask("t", service: "web", node: "n")
@@ -81,7 +81,7 @@ import Testing
     #expect(gauge("warren_tasks", "failed") == 1)
   }
 
-  @Test(arguments: 1...5) func theCensusIsRightAfterAnyChanges(seed: UInt64) {
+  @Test(arguments: 1...5) func theIncrementalCensusMatchesARecount(seed: UInt64) {
     var random = SeededGenerator(seed: seed)
     var view = StoreView()
     var census = StoreCensus(view)

@@ -12,8 +12,8 @@ import WarrenProto
 @testable import ManagerTestKit
 
 struct StoreReplayTests {
-  /// Random transactions on a real log, with restarts and snapshots in between. The model is a dictionary; and the
-  /// state after a restart is the one before it, whether it came from entries, a snapshot, or both.
+  /// Runs random transactions on a real log, with restarts and snapshots, and compares the store with a dictionary. A
+  /// restart must give the same state, whether from entries, a snapshot, or both.
   @Test(arguments: 1...10) func behavesLikeADictionaryAcrossRestarts(seed: UInt64) async throws {
     var generator = SeededGenerator(seed: seed)
     let scratch = ScratchStore()
@@ -92,7 +92,7 @@ struct StoreReplayTests {
     return content
   }
 
-  /// The same commands make the same state: applied live, one by one; in batches; and from a snapshot at any point.
+  /// The same commands give the same state: applied one by one, in a batch, or after a snapshot at any point.
   @Test(arguments: 1...5) func applyIsDeterministic(seed: UInt64) async throws {
     var generator = SeededGenerator(seed: seed)
     let ticks = TestTicks()
@@ -100,7 +100,7 @@ struct StoreReplayTests {
     let log = MemoryLog(store)
     var model: [StoreObjectKey: String] = [:]
     for step in 0..<60 { try await store.update { try Self.change(&$0, &model, step, &generator) } }
-    // Commands that lost a race are in the log too and must be rejected everywhere alike.
+    // Conflicting commands are in the log too, and every replica must reject them alike.
     var entries = log.commands.enumerated().map { CommittedEntry(index: UInt64($0.offset) + 1, command: $0.element) }
     for command in log.commands.shuffled(using: &generator).prefix(20) {
       let entry = CommittedEntry(index: UInt64(entries.count) + 1, command: command)
@@ -126,12 +126,12 @@ struct StoreReplayTests {
     }
   }
 
-  /// A newer version wrote a field we do not know: it survives our update of the object, a snapshot and a restart.
+  /// A field that a newer version wrote survives an update of the object, a snapshot and a restart.
   @Test func unknownFieldsSurvive() async throws {
     let scratch = ScratchStore()
     scratch.limits.entriesPerSnapshot = 2
     var (store, log) = try await scratch.open()
-    // Field 1000, a varint: as a newer manager would have put it.
+    // Field 1000 as a varint, as a newer manager might write it.
     let unknown: [UInt8] = [0xc0, 0x3e, 0x2a]
     var command = Warren_V1_StoreCommand()
     command.format = 1

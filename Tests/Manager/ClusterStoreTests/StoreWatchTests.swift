@@ -8,9 +8,9 @@ import Testing
 @testable import ManagerTestKit
 
 struct StoreWatchTests {
-  /// Watches that start at any moment while others write: the view they begin with and the changes they are told add up
-  /// to the state at each index.
-  @Test func nothingIsMissedOrRepeated() async throws {
+  /// Watches start at arbitrary moments during writes. Each one's initial view and its events must add up to the
+  /// store's state.
+  @Test func aWatchMissesAndRepeatsNoChange() async throws {
     let ticks = TestTicks()
     let store = ClusterStore { ticks.next() }
     let log = MemoryLog(store)
@@ -55,8 +55,8 @@ struct StoreWatchTests {
     #expect(log.commands.count >= writers * perWriter)
   }
 
-  /// The same while a log is replayed, which is published in parts.
-  @Test func nothingIsMissedOrRepeatedOfALogThatIsReplayed() async throws {
+  /// A replay publishes its changes in several parts, and a watch may start between them.
+  @Test func aWatchMissesAndRepeatsNoChangeDuringAReplay() async throws {
     let ticks = TestTicks()
     let (original, entries) = try await Self.replayed(1000, ticks)
     let store = ClusterStore { ticks.next() }
@@ -80,8 +80,8 @@ struct StoreWatchTests {
     #expect(store.view == original.view)
   }
 
-  /// So that the changes of a long log are not all in memory at once, also those of no interest to anybody.
-  @Test func aLogThatIsReplayedIsToldInParts() async throws {
+  /// Otherwise all changes of a long log would be in memory at once, even those that no watch wants.
+  @Test func aReplayPublishesItsChangesInParts() async throws {
     let ticks = TestTicks()
     let (_, entries) = try await Self.replayed(1000, ticks)
     let store = ClusterStore { ticks.next() }
@@ -100,7 +100,7 @@ struct StoreWatchTests {
     withExtendedLifetime(watches) {}
   }
 
-  /// The log of a store to which so many services were added.
+  /// A store to which `count` services were added, and its log.
   private static func replayed(_ count: Int, _ ticks: TestTicks) async throws -> (
     store: ClusterStore, entries: [CommittedEntry]
   ) {
@@ -123,7 +123,7 @@ struct StoreWatchTests {
     withExtendedLifetime(log) {}
   }
 
-  @Test func whatIsOfNoInterestWakesNobody() async throws {
+  @Test func filteredChangesDoNotReachAWatch() async throws {
     let store = ClusterStore(watchLimit: 10) { .epoch }
     let log = MemoryLog(store)
     let (_, changes) = store.watch([.node])
@@ -133,7 +133,7 @@ struct StoreWatchTests {
     withExtendedLifetime(log) {}
   }
 
-  @Test func readerThatFallsBehindIsTold() async throws {
+  @Test func aWatchThatFallsBehindFails() async throws {
     let store = ClusterStore(watchLimit: 10) { .epoch }
     let log = MemoryLog(store)
     let (_, slow) = store.watch()
@@ -143,7 +143,7 @@ struct StoreWatchTests {
       #expect(try await quick.nextBatch().count == 1)
     }
     #expect(await #expect(throws: WarrenError.self) { try await slow.nextBatch() }?.code == .resourceExhausted)
-    // Starting over works.
+    // A new watch works.
     let (view, again) = store.watch()
     #expect(view.services.count == 11)
     try await store.update { try $0.put(makeService("b")) }
@@ -151,7 +151,7 @@ struct StoreWatchTests {
     withExtendedLifetime(log) {}
   }
 
-  @Test func endsWithItsTaskAndWithTheStore() async throws {
+  @Test func aWatchEndsWhenItIsCancelledOrFinished() async throws {
     let store = ClusterStore { .epoch }
     let reader = Task {
       let (_, changes) = store.watch()
@@ -167,7 +167,7 @@ struct StoreWatchTests {
     #expect(try await batch.isEmpty)
   }
 
-  @Test func aStateIsWaitedFor() async throws {
+  @Test func untilWaitsForAConditionOnTheState() async throws {
     let store = ClusterStore { .epoch }
     let log = MemoryLog(store)
     let looks = NIOLockedValueBox(0)
@@ -205,7 +205,7 @@ struct StoreWatchTests {
 }
 
 extension StoreView {
-  /// What a reader of a watch does with an event to keep its own copy.
+  /// Applies an event to a watcher's own copy of the state.
   fileprivate mutating func follow(_ event: StoreEvent) {
     index = event.index
     for change in event.changes {

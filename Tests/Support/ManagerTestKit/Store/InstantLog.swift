@@ -5,8 +5,8 @@ import Raft
 @testable import ClusterStore
 @testable import Consensus
 
-/// A log that keeps nothing: what is proposed is applied at once. A gate can hold commits back, to see what collects
-/// meanwhile.
+/// A log that stores nothing and applies each proposal at once. A gate can hold proposals back, so that a test sees
+/// what queues up meanwhile.
 final class InstantLog: ReplicatedLog {
   private let store: ClusterStore
   private let state = NIOLockedValueBox(
@@ -23,7 +23,7 @@ final class InstantLog: ReplicatedLog {
     store.attach(to: self)
   }
 
-  /// How many commands were taken.
+  /// The number of commands that were appended.
   var count: Int { Int(state.withLockedValue { $0.index }) }
   /// How many proposals wait at the closed gate.
   var waiting: Int { state.withLockedValue { $0.gate.count } }
@@ -39,15 +39,15 @@ final class InstantLog: ReplicatedLog {
     for continuation in waiting { continuation.resume() }
   }
 
-  /// Makes every proposal fail until told otherwise.
+  /// Makes every proposal fail, until it is called with nil.
   func fail(with error: (any Error)?) { state.withLockedValue { ($0.failure, $0.passes) = (error, 0) } }
-  /// The same, after one more proposal.
+  /// Lets one more proposal succeed, and makes all later ones fail.
   func failAfterNext(with error: WarrenError) { state.withLockedValue { ($0.failure, $0.passes) = (error, 1) } }
 
-  /// Takes no command of more bytes.
+  /// Refuses commands that are longer than `bytes`.
   func refuse(longerThan bytes: Int) { longest.withLockedValue { $0 = bytes } }
 
-  /// Happens once the next proposal is applied, and before its proposer hears of it.
+  /// Runs `body` after the next proposal is applied, and before its `propose` returns.
   func afterNext(_ body: @escaping @Sendable () async throws -> Void) { interlude.withLockedValue { $0 = body } }
 
   func propose(_ command: [UInt8], in _: UInt64?) async throws -> LogIndex {
@@ -85,7 +85,7 @@ final class InstantLog: ReplicatedLog {
     }
   }
 
-  /// Tells those who watch now that the leadership is over.
+  /// Sends the loss of leadership to the current subscribers.
   func announceDeposition() {
     for watcher in watchers.withLockedValue({ $0 }) { watcher.yield(Leadership(term: 1, isLeader: false)) }
   }

@@ -8,7 +8,7 @@ import RaftStorage
 @testable import ClusterStore
 @testable import Consensus
 
-/// A store on a real log in a directory that is gone after the test; it can be closed and opened again.
+/// A store on a real log in a temporary directory. It can be closed and opened again.
 final class ScratchStore {
   let directory: String
   var limits = RaftMember.Limits()
@@ -22,7 +22,7 @@ final class ScratchStore {
       dataDirectory: directory, identity: LogIdentity(clusterID: "c", nodeID: "n"), founders: founders, logger: logger)
   }
 
-  /// The clock ticks a second with each transaction.
+  /// Opens or creates the store. Its clock advances by a second with each transaction.
   func open() async throws -> (store: ClusterStore, log: RaftMember) {
     let storage =
       LogDatabase.exists(dataDirectory: directory)
@@ -46,7 +46,7 @@ final class TestTicks: Sendable {
   }
 }
 
-/// A log in memory, to test the store alone: applies at once.
+/// An in-memory log that applies each command at once, to test the store alone.
 final class MemoryLog: ReplicatedLog {
   private let state: NIOLockedValueBox<(index: LogIndex, commands: [[UInt8]])> = .init((0, []))
   private let store: ClusterStore
