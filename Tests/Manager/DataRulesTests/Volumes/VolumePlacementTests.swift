@@ -6,7 +6,7 @@ import Testing
 @testable import Dispatching
 @testable import Orchestration
 
-/// The control loops, step by step, on a store of three workers.
+/// The placement of tasks with volumes, by the reconciler on a store with three workers.
 @Suite struct VolumePlacementTests {
   private var store = StoreTransaction(base: StoreView())
   private var view: StoreView { store.view }
@@ -27,7 +27,7 @@ import Testing
     try store.put(ClusterService(id: ServiceID(name), spec: spec))
   }
 
-  /// Workers start and stop what they are told to, unless they are down.
+  /// Runs the reconciler a few times. Between the passes, the ready workers start and stop their tasks.
   private mutating func settle(imageVolumes: [String] = []) throws {
     for _ in 0..<4 {
       store = StoreTransaction(base: view)
@@ -61,7 +61,7 @@ import Testing
   }
   private func nodes(_ id: ServiceID) -> [NodeID] { wanted(id).compactMap(\.nodeID).sorted() }
 
-  @Test mutating func servicesThatAreTiedThroughAThirdGoWhereThatMayRun() throws {
+  @Test mutating func servicesLinkedBySharedVolumesArePlacedTogether() throws {
     try add("a", "one")
     try add("b", "two")
     try add("c", "one", "two") { $0.task.placement.constraints = ["node.id==n3"] }
@@ -111,7 +111,7 @@ import Testing
       ])
   }
 
-  @Test mutating func anAnonymousVolumeFollowsUpdatesButNoFailover() throws {
+  @Test mutating func anAnonymousVolumeSurvivesAnUpdateButStaysOnALostNode() throws {
     try add("db")
     try settle(imageVolumes: ["/data"])
     try add("other") { $0.task.placement.constraints = ["node.id==n1"] }
@@ -165,7 +165,7 @@ import Testing
     #expect(noted.first?.volumeNote.hasSuffix("warren volume adopt \(old.dataID) --name state@again") == true)
   }
 
-  @Test mutating func aLockedVolumeGetsNoTaskAndTheSwitchTakesItsUsersAlong() throws {
+  @Test mutating func aMovingVolumeGetsNoTaskAndItsUsersFollowIt() throws {
     try add("db", "data") { $0.task.pin = true }
     try settle()
     var volume = try view.findVolume("data")

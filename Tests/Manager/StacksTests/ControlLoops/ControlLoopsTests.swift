@@ -8,7 +8,7 @@ import Testing
 @testable import Stacks
 
 @Suite struct ControlLoopsTests {
-  /// Tasks that run, once the worker has worked off what it was told.
+  /// Makes the worker report its assigned tasks as running, until it has `count` that should run.
   private static func runAll(_ worker: inout FakeWorker, until count: Int) async throws {
     while true {
       for task in worker.tasks.values where task.desiredState == .running && task.status.state == .assigned {
@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  @Test func aServiceThatBeginsWithoutReplicasWakesThemWhenItGetsSome() async throws {
+  @Test func scalingUpFromZeroWakesTheLoops() async throws {
     var service = makeService("web")
     service.spec.mode = .replicated(replicas: 0)
     #expect(StoreChange.service(old: nil, new: service).concernsControlLoops, "they give it its virtual IP")
@@ -64,7 +64,7 @@ import Testing
     }
   }
 
-  @Test func aPendingTaskIsPlacedWhenANodeComes() async throws {
+  @Test func aPendingTaskIsPlacedWhenANodeJoins() async throws {
     try await LoopsFixture.run { fixture in
       try await fixture.createService("web", mode: .replicated(replicas: 1))
       try await fixture.eventually { $0.tasks.contains { $0.status.message == "the cluster has no nodes" } }
@@ -73,7 +73,7 @@ import Testing
     }
   }
 
-  @Test func roomThatBecomesFreeIsUsed() async throws {
+  @Test func aPendingTaskIsPlacedWhenItsPortBecomesFree() async throws {
     try await LoopsFixture.run { fixture in
       var worker = try await FakeWorker("n1", fixture.dispatcher)
       let port = PublishedPort(hostPort: 80, containerPort: 80)
@@ -90,7 +90,7 @@ import Testing
     }
   }
 
-  /// A node of another platform gets it; while there is none, it waits and says why.
+  /// The replacement goes to a node of another platform. Until there is one, it is pending with that reason.
   @Test func aTaskWhoseImageIsForAnotherPlatformIsReplaced() async throws {
     try await LoopsFixture.run { fixture in
       var worker = try await FakeWorker("n1", fixture.dispatcher)
@@ -144,14 +144,14 @@ import Testing
     }
   }
 
-  @Test func goesOnWhenTheStoreTakesChangesAgain() async throws {
+  @Test func theLoopsRetryAfterTheStoreRefusedAWrite() async throws {
     try await LoopsFixture.run { fixture in
       var worker = try await FakeWorker("n1", fixture.dispatcher)
       _ = try await worker.next()
       try await fixture.createService("web", mode: .replicated(replicas: 2))
       while worker.tasks.count < 2 { _ = try await worker.next() }
       let before = fixture.log.count
-      // The loops hear of the change and cannot store what follows from it.
+      // The change itself is stored, but the loops cannot store the tasks that follow from it.
       fixture.log.failAfterNext(with: WarrenError(.unavailable, "no leader"))
       try await fixture.change("web") { $0.spec.mode = .replicated(replicas: 5) }
       try await fixture.settle { fixture.clock.sleepers == 1 }
@@ -162,7 +162,7 @@ import Testing
     }
   }
 
-  @Test func startsOverWhenTheStateIsReplaced() async throws {
+  @Test func theLoopsRestartAfterASnapshotIsRestored() async throws {
     try await LoopsFixture.run { fixture in
       var worker = try await FakeWorker("n1", fixture.dispatcher)
       _ = try await worker.next()

@@ -5,11 +5,11 @@ import Testing
 @testable import Orchestration
 @testable import Stacks
 
-/// Random scaling, updates, deletions, drains, lost and returning nodes and failing tasks: the rules hold at every
-/// step, and once the trouble ends the cluster comes to what was declared and then to rest.
+/// Applies random scaling, updates, deletions, drains, node failures and task failures. The invariants must hold at
+/// every step. Once the faults end, the cluster must reach the declared state and stop writing.
 @Suite struct ConvergenceTests {
   @Test(arguments: UInt64(1)...16)
-  func convergesWhateverHappens(seed: UInt64) throws {
+  func convergesAfterRandomChangesAndFaults(seed: UInt64) throws {
     var cluster = SimulatedCluster(seed: seed)
     for node in ["n1", "n2", "n3", "n4"] as [NodeID] { try cluster.addNode(node) }
     for round in 0..<300 {
@@ -94,7 +94,7 @@ import Testing
     try cluster.update { try $0.put(service) }
   }
 
-  /// One node gone for good, the others back and active, nothing fails any more, and enough time.
+  /// Removes one node, makes the others ready and active, ends all faults, and gives the cluster time to converge.
   private func heal(_ cluster: inout SimulatedCluster) throws {
     cluster.failureRate = 0
     try cluster.removeNode("n4")
@@ -119,12 +119,12 @@ import Testing
   private func checkRules(_ cluster: SimulatedCluster, _ comment: Comment) {
     for service in cluster.services {
       let tasks = cluster.view.tasks(ofService: service.id)
-      // What may run out of sight is let go when another does.
+      // A task on a down node stays wanted until its replacement runs, so it is left out here.
       let wanted = tasks.filter { $0.desiredState == .running && $0.nodeID.flatMap(cluster.view.node)?.state != .down }
       #expect(!service.waitsToStart || tasks.isEmpty, comment)
       if case .replicated(let replicas) = service.spec.mode, !service.deleting {
         #expect(Set(wanted.map(\.slot)).count <= replicas, comment)
-        // In a rollout the task that goes may run beside the one that comes.
+        // During a rollout, a slot's old task may run beside its new one.
         #expect(service.isRolling || Set(wanted.map(\.slot)).count == wanted.count, comment)
         #expect(
           Dictionary(grouping: wanted, by: \.slot).values.allSatisfy { Set($0.map(\.revision)).count == $0.count },
@@ -140,8 +140,7 @@ import Testing
       }
       #expect(history.values.allSatisfy { $0.count <= ServicePlanner.historyLimit + 1 }, comment)
     }
-    // No slot has two containers on machines that the cluster can reach; of two revisions only where the new one comes
-    // first.
+    // No slot has two containers on reachable machines, except of two revisions under a start-first policy.
     let reachable = cluster.containers.filter {
       cluster.alive.contains($0.key) && cluster.view.node($0.key)?.state == .ready
     }
@@ -161,7 +160,7 @@ import Testing
     for service in cluster.services {
       let wanted = cluster.view.tasks(ofService: service.id).filter { $0.desiredState == .running }
       if service.waitsToStart {
-        // For one whose task has given up.
+        // A service may still wait here, for a dependency whose task has given up.
         #expect(!StartGate.blockers(of: service, in: cluster.view).isEmpty, comment)
         continue
       }
@@ -181,7 +180,7 @@ import Testing
     }
   }
 
-  /// Looking at everything once more, or an hour later, changes nothing.
+  /// Checks that a full pass an hour later writes nothing and sets no timer.
   private func checkRest(_ cluster: inout SimulatedCluster, _ comment: Comment) throws {
     let transactions = cluster.transactions
     try cluster.advance(.seconds(3600))

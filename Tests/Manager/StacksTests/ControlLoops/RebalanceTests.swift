@@ -41,7 +41,7 @@ import Testing
   }
 
   @Test(arguments: [Mount(kind: .volume, target: "/data"), Mount(kind: .bind, source: "/srv", target: "/data")])
-  func aTaskWithDataStays(_ mount: Mount) throws {
+  func aTaskWithDataIsNotMoved(_ mount: Mount) throws {
     var fixture = try RolloutFixture(replicas: 4, nodes: 1) { $0.task.container.mounts = [mount] }
     try fixture.cluster.addNode("m2")
     #expect(fixture.serving.count == 4)

@@ -6,7 +6,7 @@ import Testing
 @testable import Orchestration
 
 @Suite struct ReconcilerTests {
-  /// Removing what ended long ago must fit into the log's largest command, however much there is.
+  /// However many ended tasks there are, each transaction that removes some must fit into one log entry.
   @Test func removalsAreSpreadOverTransactions() throws {
     var service = makeService("web")
     service.deleting = true
@@ -31,7 +31,7 @@ import Testing
     #expect(left == [15, 5, 0])
   }
 
-  @Test func whatIsForNoPlatformThereIsTriedAgainLater() throws {
+  @Test func placementIsRetriedLaterIfNoNodeHasTheImagesPlatform() throws {
     var cluster = PlanFixture()
     cluster.add(slot: 1, .rejected, desired: .shutdown)
     cluster.add(slot: 1, .pending)

@@ -43,7 +43,7 @@ import Testing
     tasks(name, cluster).count { $0.status.isUp }
   }
 
-  /// Steps of the workers and of the loops until `condition` holds.
+  /// Steps the workers and the loops until `condition` holds.
   private static func run(_ cluster: inout SimulatedCluster, until condition: (SimulatedCluster) -> Bool) throws {
     for _ in 0..<2000 {
       if condition(cluster) { return }
@@ -53,20 +53,20 @@ import Testing
     Issue.record("it did not come to it: \(cluster.view.tasks.map { "\($0.displayName) \($0.status.state)" })")
   }
 
-  @Test func oneStartsAfterTheOtherIsUp() throws {
+  @Test func aServiceStartsOnceItsDependenciesAreUp() throws {
     var cluster = try Self.cluster()
-    // Made in the wrong order, and in no alphabetical one.
+    // The services are created neither in dependency order nor in alphabetical order.
     try Self.add("api", after: ["db", "Cache"], to: &cluster)
     try Self.add("web", after: ["api"], to: &cluster)
     try Self.add("cache", to: &cluster)
     try Self.add("db", after: ["cache"], to: &cluster)
     var isWaiting = true
     for _ in 0..<3000 where isWaiting {
-      // `api` was made when there was nothing to wait for yet.
+      // `api` is not checked, because its dependencies did not exist when it was created.
       #expect(Self.up("cache", cluster) == 2 || Self.tasks("db", cluster).isEmpty)
       #expect(Self.up("api", cluster) == 2 || Self.tasks("web", cluster).isEmpty)
       try cluster.step(cluster.pick(Self.nodes) ?? "n1")
-      // Whoever leads, it goes on.
+      // The order must survive a change of leader.
       if cluster.number(0..<5) == 0 { cluster.loseLeader() }
       try cluster.work()
       isWaiting = cluster.view.services.contains { $0.waitsToStart }
@@ -75,7 +75,7 @@ import Testing
     try Self.run(&cluster) { ["api", "web", "cache", "db"].allSatisfy { [cluster = $0] in Self.up($0, cluster) == 2 } }
   }
 
-  @Test func allTogetherStartInTheirOrder() throws {
+  @Test func servicesCreatedTogetherStartInDependencyOrder() throws {
     var cluster = try Self.cluster()
     try cluster.update { transaction in
       for (name, others) in [("a", ["b", "c"]), ("b", ["c"]), ("c", [])] {
@@ -89,7 +89,7 @@ import Testing
     #expect(Self.tasks("a", cluster).isEmpty && Self.tasks("b", cluster).count == 1)
     try Self.run(&cluster) { Self.up("b", $0) == 1 }
     #expect(Self.tasks("a", cluster).count == 1)
-    // What is up once need not stay so for the others.
+    // Once a service has started, its dependencies need not stay up.
     try Self.change("c", in: &cluster) { $0.spec.mode = .replicated(replicas: 0) }
     try Self.change("a", in: &cluster) { $0.spec.mode = .replicated(replicas: 3) }
     #expect(Self.tasks("a", cluster).count == 3)
@@ -110,7 +110,7 @@ import Testing
     #expect(Self.tasks("web", cluster).count == 1)
   }
 
-  @Test func nobodyWaitsForWhatIsNotThere() throws {
+  @Test func aMissingOrDeletedDependencyIsNotWaitedFor() throws {
     var cluster = try Self.cluster()
     try Self.add("web", after: ["nothing"], to: &cluster)
     #expect(Self.tasks("web", cluster).count == 2)
@@ -121,7 +121,7 @@ import Testing
     #expect(Self.tasks("api", cluster).count == 2)
   }
 
-  @Test func whatItWaitsForMayChangeMeanwhile() throws {
+  @Test func aWaitingServiceCanBeUpdatedWithoutARollout() throws {
     var cluster = try Self.cluster()
     try Self.add("db", to: &cluster)
     try Self.add("web", after: ["db"], to: &cluster)
@@ -134,10 +134,10 @@ import Testing
     #expect(Self.tasks("web", cluster).map(\.spec) == [template, template])
   }
 
-  @Test func aGlobalServiceIsUpOnEveryNode() throws {
+  @Test func aGlobalDependencyMustBeUpOnEveryNode() throws {
     var cluster = try Self.cluster()
     try cluster.update { transaction in
-      // The one that waits is looked at first.
+      // The waiting service is planned first, before its dependency has any task.
       var spec = ServiceSpec(name: "a", task: TaskSpec(container: ContainerSpec(image: "nginx")))
       spec.startsAfter = ["b"]
       try transaction.put(ClusterService(id: "a", spec: spec))
@@ -154,7 +154,7 @@ import Testing
     #expect(Self.tasks("a", cluster).count == 1)
   }
 
-  @Test func whatHasDoneItsWorkIsNotWaitedFor() throws {
+  @Test func aCompletedDependencyCountsAsUp() throws {
     var cluster = try Self.cluster()
     try Self.add("migrate", mode: .replicated(replicas: 1), to: &cluster)
     try Self.add("web", after: ["migrate"], to: &cluster)
@@ -164,7 +164,7 @@ import Testing
     #expect(Self.tasks("web", cluster).count == 2)
   }
 
-  @Test func aRingThatNobodySawHoldsNobodyUp() throws {
+  @Test func aStoredDependencyCycleBlocksNoService() throws {
     var cluster = try Self.cluster()
     try cluster.update { transaction in
       for (name, others) in [("a", ["b"]), ("b", ["c"]), ("c", ["a"]), ("d", ["a"])] {
@@ -177,8 +177,8 @@ import Testing
     try Self.run(&cluster) { ["a", "b", "c", "d"].allSatisfy { [cluster = $0] in Self.up($0, cluster) == 1 } }
   }
 
-  /// Reports that change nothing for those who wait do not wake them.
-  @Test func onlyWhatMattersWakes() throws {
+  /// A waiting service is planned again only for a report that may end its wait.
+  @Test func onlyATaskThatComesUpWakesWaitingServices() throws {
     var agenda = Agenda()
     agenda.begin(with: [], [])
     _ = agenda.take(now: .epoch) { [] }
@@ -198,7 +198,7 @@ import Testing
     #expect(agenda.take(now: .epoch) { [] }.services == [waiting.id])
   }
 
-  @Test func ringsAreFound() throws {
+  @Test func dependencyCyclesAreDetected() throws {
     let after = ["a": ["b", "x"], "b": ["C"], "c": ["d", "A"], "d": [], "e": ["a"]]
     func path(_ start: String, _ goal: String) -> [String]? {
       StartOrder.path(from: start, to: goal) { after[$0.lowercased()] ?? [] }

@@ -20,7 +20,7 @@ import Testing
     if let node { cluster.tasks[index].nodeID = node }
   }
 
-  @Test func aTaskGoesWhenTheOneThatTakesItsPlaceRuns() {
+  @Test func aTaskStopsOnceItsReplacementRuns() {
     var cluster = Self.cluster()
     let old = cluster.add(slot: 1, .running)
     let plan = cluster.plan()
@@ -37,7 +37,7 @@ import Testing
     #expect(cluster.plan().isEmpty)
   }
 
-  @Test func afterTheDeadlineNothingIsWaitedFor() {
+  @Test func atTheDeadlineATaskStopsWithoutAReplacement() {
     var cluster = Self.cluster()
     let old = cluster.add(slot: 1, .running)
     _ = cluster.plan()
@@ -48,7 +48,7 @@ import Testing
   }
 
   @Test(arguments: ["at once", "starting", "outdated", "constraint", "global"])
-  func whatCannotRunTwiceIsStoppedFirst(_ why: String) {
+  func aTaskThatCannotOverlapWithItsReplacementStopsFirst(_ why: String) {
     var cluster = Self.cluster(
       grace: why == "at once" ? nil : 60, mode: why == "global" ? .global : .replicated(replicas: 1))
     let old = cluster.add(
@@ -64,7 +64,7 @@ import Testing
       "the next one starts when this one has stopped")
   }
 
-  @Test func activatingKeepsOneOfTheTwo() {
+  @Test func endingADrainKeepsTheOldTaskAndDropsItsReplacement() {
     var cluster = Self.cluster()
     let old = cluster.add(slot: 1, .running)
     _ = cluster.plan()
@@ -73,9 +73,9 @@ import Testing
     #expect(cluster.tasks.map(\.id) == [old])
   }
 
-  /// What is restarted whenever it ends was no job.
+  /// A task with the restart condition `any` is not a job, so its replacement is kept.
   @Test(arguments: [RestartPolicy.Condition.none, .onFailure, .any])
-  func aJobThatEndsWhileItsNodeDrainsIsNotDoneAgain(_ condition: RestartPolicy.Condition) {
+  func aJobThatCompletesDuringADrainDoesNotRunAgain(_ condition: RestartPolicy.Condition) {
     var cluster = Self.cluster()
     cluster.service.spec.task.restart.condition = condition
     let job = cluster.add(slot: 1, .running)
@@ -100,7 +100,7 @@ import Testing
     #expect(cluster.tasks.contains { $0.status.state == .pending && $0.desiredState == .running })
   }
 
-  @Test func whatRunsOnANodeThatFallsSilentWhileItDrainsGoesWhenAnotherRunsOrAtTheDeadline() {
+  @Test func aTaskOnADownDrainingNodeIsOrphanedOnceReplacedOrAtTheDeadline() {
     for isReplaced in [true, false] {
       var cluster = Self.cluster()
       let old = cluster.add(slot: 1, .running)
@@ -117,7 +117,7 @@ import Testing
     }
   }
 
-  @Test func scalingDownTakesBoth() {
+  @Test func scalingDownRemovesATaskAndItsReplacement() {
     var cluster = Self.cluster()
     cluster.add(slot: 1, .running)
     _ = cluster.plan()
@@ -126,8 +126,8 @@ import Testing
     #expect(cluster.summary == ["1:remove:running"])
   }
 
-  /// What only says that a task gets on wakes nobody, except while somebody waits for it.
-  @Test(arguments: [true, false]) func aTaskThatRunsIsNoticedWhileANodeDrains(_ isDraining: Bool) {
+  /// A task's progress normally wakes no planner, but during a drain an old task may be waiting for it.
+  @Test(arguments: [true, false]) func aTaskThatStartsRunningWakesThePlannerOnlyDuringADrain(_ isDraining: Bool) {
     var cluster = Self.cluster()
     if !isDraining { cluster.nodes[0].availability = .active }
     cluster.add(slot: 1, .starting, on: "n2")

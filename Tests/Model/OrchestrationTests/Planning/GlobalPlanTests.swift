@@ -22,7 +22,7 @@ import Testing
     #expect(cluster.plan().puts.compactMap(\.nodeID) == ["n4"])
   }
 
-  @Test func followsNodes() {
+  @Test func tasksFollowAddedDrainedAndRemovedNodes() {
     var cluster = PlanFixture(nodes: 3, mode: .global)
     let first = cluster.add(slot: 0, .running, on: "n1")
     let second = cluster.add(slot: 0, .running, on: "n2")
@@ -35,7 +35,7 @@ import Testing
     #expect(plan.puts.contains { $0.nodeID == "n3" && $0.status.state == .pending })
   }
 
-  @Test func aTaskWaitsForItsNode() {
+  @Test func aTaskOnADownNodeIsNotReplaced() {
     var cluster = PlanFixture(nodes: 2, mode: .global)
     cluster.add(slot: 0, .running, on: "n1")
     cluster.add(slot: 0, .running, on: "n2")

@@ -17,8 +17,8 @@ import Testing
     #expect(cluster.summary.contains("1:running:pending"))
   }
 
-  /// Its worker can neither start it nor say that it has stopped.
-  @Test func whatAnEngineThatDoesNotAnswerKeepsFromStartingStartsElsewhere() {
+  /// While containerd does not answer, the worker can neither start the task nor confirm that it has stopped.
+  @Test func aTaskStuckOnAnUnresponsiveRuntimeIsReplaced() {
     var cluster = PlanFixture(nodes: 2)
     cluster.service.spec.mode = .replicated(replicas: 2)
     let (stuck, runs) = (cluster.add(slot: 1, .preparing), cluster.add(slot: 2, .running))
@@ -31,9 +31,9 @@ import Testing
     #expect(cluster.summary == ["1:running:pending", "1:shutdown:preparing", "2:running:running"])
   }
 
-  /// What it leaves there stops when that engine answers, which may be days later.
+  /// The stuck task stops only when containerd answers again, which may be days later.
   @Test(arguments: [UpdatePolicy.Strategy.rolling, .blueGreen(keep: .zero)])
-  func whatIsStuckHoldsUpNoLaterRollout(_ strategy: UpdatePolicy.Strategy) throws {
+  func aStuckTaskDoesNotBlockALaterRollout(_ strategy: UpdatePolicy.Strategy) throws {
     var web = try RolloutFixture(replicas: 1, nodes: 2) { $0.update.strategy = strategy }
     let stuck = try #require(web.wanted.first)
     var node = try #require(stuck.nodeID.flatMap(web.cluster.view.node))
@@ -59,21 +59,21 @@ import Testing
     #expect(web.tasks.first { $0.id == stuck.id }?.status.state == .preparing)
   }
 
-  @Test func withNowhereElseToGoItWaitsForItsEngine() {
+  @Test func aStuckTaskStaysIfNoOtherNodeCanRunIt() {
     var cluster = PlanFixture(nodes: 2)
     cluster.add(slot: 1, .preparing)
     for node in 0..<2 { cluster.nodes[node].runtimeProblem = "containerd does not answer" }
     #expect(cluster.plan().isEmpty)
   }
 
-  @Test func aTaskOfAClockThatWasAheadIsReplacedAtOnce() {
+  @Test func aRejectedTaskDatedInTheFutureIsReplacedAtOnce() {
     var cluster = PlanFixture()
     let rejected = cluster.add(slot: 1, .rejected, createdAt: 5000)
     _ = cluster.plan()
     #expect(cluster.task(rejected)?.desiredState == .shutdown)
   }
 
-  /// Seconds between the replacements of a task that every node rejects at once.
+  /// Collects the delays, in seconds, between the replacements of a task that is always rejected.
   @Test func rejectionsBackOffToAMinute() {
     var cluster = PlanFixture()
     cluster.add(slot: 1, .rejected, createdAt: 1000)
@@ -121,7 +121,7 @@ import Testing
     cluster.nodes[0].state = .down
     _ = cluster.plan()
     if successor != .pending { cluster.place("new1", on: "n2", successor) }
-    // That the other places are gone, too, takes nothing back.
+    // The replacement is kept even if the other nodes go down too.
     for node in 1...2 { cluster.nodes[node].state = .down }
     #expect(cluster.plan().isEmpty)
     for node in 0...2 { cluster.nodes[node].state = .ready }

@@ -38,7 +38,7 @@ import Testing
     (TaskState.pending, TaskState.running), (.failed, .pending), (.complete, .running), (.preparing, .running),
     (.rejected, .starting),
   ])
-  func scalesDownWhatRunsLeastFirst(_ worse: TaskState, _ better: TaskState) {
+  func scalingDownRemovesTheLeastHealthyTaskFirst(_ worse: TaskState, _ better: TaskState) {
     var cluster = Self.fixture(replicas: 1)
     let first = cluster.add(slot: 1, worse)
     let second = cluster.add(slot: 2, better)
@@ -47,7 +47,7 @@ import Testing
     #expect(cluster.task(second)?.desiredState == .running)
   }
 
-  @Test func ofTwoThatRunTheOneThatCrashedMoreOftenGoesFirst() {
+  @Test func scalingDownRemovesTheTaskWithMoreRestartsFirst() {
     var cluster = Self.fixture(replicas: 1)
     let crashed = cluster.add(slot: 1, .running)
     let steady = cluster.add(slot: 2, .running)
@@ -57,7 +57,7 @@ import Testing
     #expect(cluster.task(steady)?.desiredState == .running)
   }
 
-  @Test func howEarlierTasksOfASlotEndedIsNotHeldAgainstIt() {
+  @Test func scalingDownIgnoresTheRestartsOfEarlierTasks() {
     var cluster = Self.fixture(replicas: 1)
     let steady = cluster.add(slot: 1, .running)
     let crashed = cluster.add(slot: 2, .running)
@@ -130,8 +130,9 @@ import Testing
     #expect(cluster.plan().removesService)
   }
 
-  /// While others came and went beside it: what a slot had last says what it goes on with.
-  @Test func whatEndedLastIsInTheHistoryThoughItIsTheOldest() throws {
+  /// Other tasks came and went beside the oldest one. The task that ended last decides which revision the slot
+  /// continues with.
+  @Test func historyKeepsTheTaskThatEndedLastEvenIfItIsTheOldest() throws {
     var cluster = PlanFixture()
     let first = cluster.add(slot: 1, .orphaned)
     for _ in 1...ServicePlanner.historyLimit { cluster.add(slot: 1, .shutdown, desired: .shutdown) }

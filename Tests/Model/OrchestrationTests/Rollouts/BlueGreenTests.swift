@@ -3,8 +3,8 @@ import Testing
 
 @testable import ManagerTestKit
 
-/// Two sets of tasks side by side: whoever is killed, scaled or rolled back meanwhile, the slots that serve are never
-/// fewer.
+/// Blue-green updates run two sets of tasks side by side. No failure, scaling or rollback may reduce the number of
+/// slots that serve.
 @Suite struct BlueGreenTests {
   private func web(replicas: Int = 3, keep: Duration = .seconds(60), _ change: (inout ServiceSpec) -> Void = { _ in })
     throws -> RolloutFixture
@@ -35,11 +35,11 @@ import Testing
     #expect(web.serving == old && web.standby == new && web.rollout?.state == .staged)
   }
 
-  @Test func promotionTurnsThePortsAndKeepsTheOldOnesForAWhile() throws {
+  @Test func promotionSwitchesTrafficAndKeepsTheOldTasksForAWhile() throws {
     var web = try staged()
     let before = Set(web.wanted.map(\.id))
     try web.change { try $0.promoteRollout(at: $1) }
-    // Only when the new one of a slot serves does the old one step aside.
+    // A slot's old task stops serving only once its new task serves.
     #expect(web.serving == old && web.wanted.filter(\.isStandby).isEmpty)
     try web.obey()
     #expect(Set(web.serving) == Set(old + new))
@@ -53,13 +53,13 @@ import Testing
     #expect(web.serving == new && web.standby == [] && web.wanted.count == 3 && web.rollout?.state == .completed)
   }
 
-  @Test func goingBackWhileTheOldOnesAreKeptMovesNoTask() throws {
+  @Test func aRollbackAfterThePromotionReusesTheKeptTasks() throws {
     var web = try staged()
     let first = Set(web.wanted.filter { $0.revision == 1 }.map(\.id))
     try web.change { try $0.promoteRollout(at: $1) }
     try web.settle()
     try web.change { try $0.rollBack(to: nil, at: $1) }
-    // The new ones serve on until the old ones do.
+    // The new tasks serve until the old ones do again.
     #expect(web.serving == new)
     try web.obey()
     #expect(Set(web.serving).isSuperset(of: old))
@@ -69,7 +69,7 @@ import Testing
         && web.service.revision == 1)
   }
 
-  @Test func goingBackBeforeThePromotionOnlyStopsTheNewOnes() throws {
+  @Test func aRollbackBeforeThePromotionOnlyStopsTheNewTasks() throws {
     var web = try staged()
     let first = web.wanted.filter { $0.revision == 1 }.map(\.id)
     try web.change { try $0.rollBack(to: nil, at: $1) }
@@ -101,7 +101,7 @@ import Testing
     #expect(web.serving.count == 2 && web.standby.count == 2)
   }
 
-  @Test func aKeptTaskCoversForANewOneThatEnds() throws {
+  @Test func aKeptTaskServesWhileItsSuccessorRestarts() throws {
     var web = try staged(replicas: 1)
     try web.change { try $0.promoteRollout(at: $1) }
     try web.settle()
@@ -116,7 +116,7 @@ import Testing
     #expect(web.serving == ["1@2"] && web.standby == ["1@1"])
   }
 
-  @Test func aNewerUpdateTakesThePlaceOfTheOneThatIsStaged() throws {
+  @Test func aNewerUpdateReplacesTheStagedOne() throws {
     var web = try staged()
     try web.update(image: "web:3")
     try web.finish { #expect($0.serving == old) }
@@ -126,7 +126,7 @@ import Testing
     #expect(web.serving == ["1@3", "2@3", "3@3"])
   }
 
-  @Test func anUpdateWhileTheOldOnesAreKeptCountsFromTheNewOnes() throws {
+  @Test func anUpdateAfterThePromotionStartsFromThePromotedRevision() throws {
     var web = try staged()
     try web.change { try $0.promoteRollout(at: $1) }
     try web.settle()
@@ -155,7 +155,7 @@ import Testing
     #expect(web.rollout?.state == .completed && web.wanted.map(\.revision) == [2, 2, 2])
   }
 
-  @Test func onlyWhatIsStagedCanBePromoted() throws {
+  @Test func onlyAStagedRolloutCanBePromoted() throws {
     var web = try web()
     #expect(throws: WarrenError.self) { try web.change { try $0.promoteRollout(at: $1) } }
     try web.update()
@@ -165,7 +165,7 @@ import Testing
     #expect(throws: WarrenError.self) { try web.change { try $0.promoteRollout(at: $1) } }
   }
 
-  @Test func itIsRefusedWhereTwoTasksAreInEachOthersWay() throws {
+  @Test func blueGreenIsRefusedIfTwoTasksCannotRunSideBySide() throws {
     var spec = ServiceSpec(name: "web", task: TaskSpec(container: ContainerSpec(image: "web")))
     spec.update.strategy = .blueGreen(keep: .zero)
     try spec.validate()

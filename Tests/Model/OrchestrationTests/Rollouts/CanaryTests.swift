@@ -3,7 +3,7 @@ import Testing
 
 @testable import ManagerTestKit
 
-/// A share of the slots first, the next with each promotion.
+/// Canary updates replace a share of the slots, and a larger share with each promotion.
 @Suite struct CanaryTests {
   private func web(replicas: Int = 10, weights: [Int], _ change: (inout ServiceSpec) -> Void = { _ in }) throws
     -> RolloutFixture
@@ -16,7 +16,7 @@ import Testing
 
   private func updated(_ web: RolloutFixture) -> Int { web.serving.count { $0.hasSuffix("@2") } }
 
-  @Test func itGoesFromShareToShare() throws {
+  @Test func eachPromotionAdvancesToTheNextShare() throws {
     var web = try web(weights: [10, 35])
     try web.update()
     for (share, words) in [(1, "1 of 10 tasks run revision 2"), (4, "4 of 10 tasks run revision 2")] {
@@ -31,7 +31,7 @@ import Testing
     #expect(web.rollout?.state == .completed && updated(web) == 10 && web.wanted.count == 10)
   }
 
-  @Test func goingBackTouchesOnlyTheCanary() throws {
+  @Test func aRollbackReplacesOnlyTheCanaryTasks() throws {
     var web = try web(weights: [20])
     let before = Set(web.wanted.map(\.id))
     try web.update()
@@ -43,7 +43,7 @@ import Testing
     #expect(Set(web.wanted.map(\.id)).intersection(before).count == 8)
   }
 
-  @Test func newSlotsOfAStagedCanaryAreOld() throws {
+  @Test func slotsAddedToAStagedCanaryRunTheOldRevision() throws {
     var web = try web(replicas: 4, weights: [25])
     try web.update()
     try web.finish()
@@ -60,7 +60,7 @@ import Testing
     #expect(web.rollout?.kind == .rollback && Set(web.wanted.map(\.id)) == before)
   }
 
-  @Test func aShareThatIsAllOfTheSlotsIsNotWaitedFor() throws {
+  @Test func aShareThatCoversAllSlotsNeedsNoPromotion() throws {
     var web = try web(replicas: 1, weights: [10])
     try web.update()
     try web.finish()
@@ -78,7 +78,7 @@ import Testing
     #expect(rollout.share(of: 25) == nil)
   }
 
-  @Test func weightsGrowAndAreShares() throws {
+  @Test func weightsMustBeIncreasingPercentages() throws {
     var policy = UpdatePolicy()
     for weights in [[], [0], [100], [50, 10], [10, 10], Array(1...11)] {
       policy.strategy = .canary(weights: weights)

@@ -4,10 +4,9 @@ import Testing
 @testable import ManagerTestKit
 @testable import Orchestration
 
-/// Rollouts that are overtaken by another change, or by the loss of a node. The simulator of rollouts has found each of
-/// these.
+/// Rollouts that another change or the loss of a node interrupts. The rollout simulator found each of these cases.
 @Suite struct ChangedRolloutTests {
-  @Test func otherConstraintsDoNotTakeAllTasksAtOnce() throws {
+  @Test func changedConstraintsDoNotStopAllTasksAtOnce() throws {
     var web = try RolloutFixture()
     try web.change { service, now in
       var template = service.spec.task
@@ -18,7 +17,7 @@ import Testing
     #expect(web.rollout?.state == .completed && web.wanted.allSatisfy { $0.revision == 2 && $0.nodeID != "m1" })
   }
 
-  @Test func whatAnEarlierRolloutLeftIsNoProgress() throws {
+  @Test func endedTasksOfAnEarlierRolloutDoNotCountAsProgress() throws {
     var web = try RolloutFixture(replicas: 3) { $0.update.parallelism = .slots(3) }
     try web.update()
     try web.obey()
@@ -45,7 +44,7 @@ import Testing
     #expect(web.rollout?.state == .completed && web.serving == ["1@2"])
   }
 
-  @Test func aTaskOnANodeThatIsDownDoesNotProveItself() throws {
+  @Test func aTaskOnADownNodeDoesNotPassItsMonitorPeriod() throws {
     var web = try RolloutFixture(replicas: 1) { $0.update.monitor = .zero }
     try web.update()
     let new = try #require(web.wanted.first { $0.revision == 2 })
@@ -58,7 +57,7 @@ import Testing
     #expect(web.serving == ["1@1"])
   }
 
-  @Test func aTaskOnANodeThatIsDownIsNotLate() throws {
+  @Test func aTaskOnADownNodeDoesNotMissItsReadinessDeadline() throws {
     var web = try RolloutFixture(replicas: 1, nodes: 1) { $0.task.readiness = HealthCheck(.tcp(port: 80)) }
     try web.update()
     try web.obey()
@@ -67,8 +66,9 @@ import Testing
     #expect(web.rollout?.state == .running && web.rollout?.failures == 0)
   }
 
-  /// Stop-first, one at a time, overtakes start-first, all at a time: only what serves is left alone.
-  @Test(arguments: [true, false]) func anotherOrderTakesNoMoreThanItMay(isUpdate: Bool) throws {
+  /// The policy changes from start-first for all slots at once to stop-first for one at a time. At most one slot may
+  /// then be out of service.
+  @Test(arguments: [true, false]) func switchingToStopFirstRespectsTheParallelism(isUpdate: Bool) throws {
     var web = try RolloutFixture { $0.update.parallelism = .slots(0) }
     try web.update()
     try web.change { service, now in
@@ -83,9 +83,9 @@ import Testing
     #expect(web.rollout?.state == .completed && web.serving.count == 4)
   }
 
-  /// The new tasks have lost their nodes, and find no room beside the old ones: these go first now, and no more of them
-  /// than may.
-  @Test func anotherOrderMakesTheRoomThatNewTasksWaitFor() throws {
+  /// The new tasks have lost their nodes, and do not fit beside the old ones. With stop-first the old ones make room,
+  /// one slot at a time.
+  @Test func switchingToStopFirstFreesRoomForPendingTasks() throws {
     var web = try RolloutFixture(replicas: 2, nodes: 4) {
       $0.task.reservations.memoryBytes = 700 << 20
       $0.update.parallelism = .slots(0)
@@ -104,8 +104,8 @@ import Testing
     #expect(web.rollout?.state == .completed && web.serving == ["1@2", "2@2"])
   }
 
-  /// Blue-green is not for tasks that serve already.
-  @Test func anUpdateBackToWhatServesPutsNothingAside() throws {
+  /// Tasks that already serve the target revision are not staged again.
+  @Test func anUpdateBackToTheServingRevisionKeepsItsTasksServing() throws {
     var web = try staged(replicas: 3)
     let before = Set(web.wanted.filter { $0.revision == 1 }.map(\.id))
     try web.update(image: "web:1")
@@ -113,7 +113,7 @@ import Testing
     #expect(web.rollout?.to == 1 && Set(web.wanted.map(\.id)) == before)
   }
 
-  /// Promoted, the new task serves only when its worker says so.
+  /// After a promotion, the new task counts as serving only once its worker reports that.
   @Test func anUpdateRightAfterAPromotionLeavesNoGap() throws {
     var web = try staged(replicas: 1)
     try web.change { try $0.promoteRollout(at: $1) }
@@ -123,7 +123,7 @@ import Testing
     #expect(web.serving == ["1@2"])
   }
 
-  @Test func whatIsKeptLeavesANodeThatDrains() throws {
+  @Test func aKeptTaskLeavesADrainingNode() throws {
     var web = try staged(replicas: 1)
     try web.change { try $0.promoteRollout(at: $1) }
     try web.settle()
@@ -136,7 +136,7 @@ import Testing
     #expect(!web.wanted.contains { $0.nodeID == node.id })
   }
 
-  @Test func aTaskThatLeavesItsNodeAtOnceDoesNotProveItself() throws {
+  @Test func aTaskEvictedByADrainDoesNotPassItsMonitorPeriod() throws {
     var web = try RolloutFixture(replicas: 1) { $0.update.monitor = .zero }
     try web.update()
     let new = try #require(web.wanted.first { $0.revision == 2 })
@@ -150,9 +150,9 @@ import Testing
     #expect(web.serving == ["1@1"])
   }
 
-  /// A node that only the new constraints allow waits for its turn with a task that has no place there, and is not
-  /// asked again and again.
-  @Test func aTaskWithoutAPlaceIsMadeOnce() throws {
+  /// While the rollout is paused, a node that only the new constraints allow gets an old task that cannot be placed
+  /// there. The planner must not replace that task on every pass.
+  @Test func anUnschedulableGlobalTaskIsCreatedOnce() throws {
     var web = try RolloutFixture {
       $0.mode = .global
       $0.task.placement.constraints = ["node.id!=m1"]
@@ -169,8 +169,8 @@ import Testing
     #expect(web.wanted.first { $0.nodeID == "m1" }?.id == waiting.id && waiting.status.state == .pending)
   }
 
-  /// Not with what was tried there meanwhile, though all of it ends with the node at once.
-  @Test func aSlotGoesOnWithWhatItHadLast() throws {
+  /// The slot does not continue with the revision that was being tried, though both of its tasks end with the node.
+  @Test func aSlotThatLosesItsNodeRestartsWithTheRevisionThatServed() throws {
     var web = try RolloutFixture(replicas: 1, nodes: 1)
     try web.update()
     #expect(web.wanted.map(\.revision) == [1, 2])
@@ -186,7 +186,7 @@ import Testing
     #expect(web.wanted.map(\.revision) == [1])
   }
 
-  @Test(arguments: [true, false]) func aNewSlotBeginsWithWhatIsTrusted(isRollback: Bool) throws {
+  @Test(arguments: [true, false]) func aSlotAddedToAPausedRolloutStartsWithTheTrustedRevision(isRollback: Bool) throws {
     var web = try RolloutFixture(replicas: 2)
     try web.update()
     if isRollback {
@@ -200,9 +200,9 @@ import Testing
     #expect(web.wanted.filter { $0.slot == 3 }.map(\.revision) == [1])
   }
 
-  /// Also when others have their delay to wait by the time that its old task has stopped. A pause leads it back:
-  /// nothing of the new one runs.
-  @Test(arguments: [true, false]) func aSlotThatWasStoppedForItsTurnHasIt(isPaused: Bool) throws {
+  /// The slot gets its new task even if another slot has started the delay by the time that its old task stops. If the
+  /// rollout is paused, it gets the old revision again, because no new task has run in it.
+  @Test(arguments: [true, false]) func aSlotWhoseOldTaskWasStoppedDoesNotWaitForTheDelay(isPaused: Bool) throws {
     var web = try RolloutFixture(replicas: 3) {
       ($0.update.parallelism, $0.update.order) = (.slots(2), .stopFirst)
       ($0.update.delay, $0.update.monitor) = (.seconds(30), .zero)
@@ -217,8 +217,8 @@ import Testing
     #expect(web.wanted.filter { $0.slot == 3 }.map(\.revision) == [1])
   }
 
-  /// Its task of the rollback before was taken away; what stands by for another does not stand in for it.
-  @Test func whatStandsByDoesNotCountAsServing() throws {
+  /// Slot 2 has lost its serving task. Its staged task does not serve, so stop-first must leave slot 1 running.
+  @Test func aStagedTaskDoesNotCountAsServing() throws {
     var web = try staged(replicas: 2)
     #expect(web.standby == ["1@2", "2@2"])
     let lost = try #require(web.wanted.first { $0.slot == 2 && $0.revision == 1 })
@@ -232,8 +232,9 @@ import Testing
     #expect(web.serving == ["1@1"])
   }
 
-  /// The rollout that made the second is overtaken by one that is paused, and a node drains with some time left.
-  @Test(arguments: [1, 2]) func ofTwoTheOneThatStaysIsKeptAndOneServesOn(nodes: Int) throws {
+  /// A slot has two tasks when a paused rollout replaces the running one, and the newer task's node drains with a
+  /// deadline.
+  @Test(arguments: [1, 2]) func aSlotWithTwoTasksKeepsOneServingDuringADrain(nodes: Int) throws {
     var web = try RolloutFixture(replicas: 1, nodes: nodes)
     try web.update()
     try web.obey()
@@ -253,8 +254,8 @@ import Testing
     #expect(web.serving.contains(nodes == 1 ? "1@2" : "1@1"))
   }
 
-  /// The store may have the first half of a step only.
-  @Test func aRolloutIsNotOverWhileWhatGoesIsInTheStore() throws {
+  /// A plan may be split across transactions, so the store may hold only its first part.
+  @Test func aRolloutDoesNotCompleteInThePlanThatRemovesItsTasks() throws {
     var web = try RolloutFixture(replicas: 2)
     try web.update()
     var service = web.service
@@ -268,7 +269,7 @@ import Testing
     #expect(web.rollout?.state == .completed && web.tasks.isEmpty)
   }
 
-  @Test func aSlotThatWasScaledAwayIsNew() throws {
+  @Test func aSlotThatIsScaledAwayAndBackForgetsItsRevision() throws {
     var web = try RolloutFixture(replicas: 2)
     try web.update()
     try web.finish()
@@ -283,7 +284,7 @@ import Testing
     #expect(web.wanted.filter { $0.slot == 2 }.map(\.revision) == [1], "not with what it had before it was scaled away")
   }
 
-  @Test func aNodeThatIsAwayDoesNotHoldUpTheOthers() throws {
+  @Test func aDownNodeDoesNotBlockAGlobalRollout() throws {
     var web = try RolloutFixture { $0.mode = .global }
     try web.cluster.loseNode("m3", stored: true)
     try web.update()
@@ -294,7 +295,7 @@ import Testing
     #expect(web.serving == ["0@2", "0@2", "0@2"])
   }
 
-  /// The next revision may be what takes the machines down.
+  /// The new revision may be the reason why the machine went down.
   @Test func aNodeThatIsLostWithItsNewTaskStopsTheRollout() throws {
     var web = try RolloutFixture { $0.mode = .global }
     try web.update()
@@ -309,7 +310,7 @@ import Testing
     #expect(web.serving.filter { $0 == "0@1" }.count == 2 && web.rollout?.state == .running)
   }
 
-  @Test func aFailedTaskOnANodeThatIsOffHoldsUpNoResumedRollout() throws {
+  @Test func aFailedTaskOnADownNodeDoesNotBlockAResumedRollout() throws {
     var web = try RolloutFixture { $0.mode = .global }
     try web.update()
     try web.finish(bad: ["web:2"])
@@ -321,7 +322,7 @@ import Testing
       web.wanted.filter { $0.nodeID != failed }.allSatisfy { $0.revision == 2 } && web.rollout?.state == .completed)
   }
 
-  @Test(arguments: [3, 4]) func aTaskWithoutAPlaceDoesNotHoldUpTheOthers(_ replicas: Int) throws {
+  @Test(arguments: [3, 4]) func anUnschedulableTaskDoesNotBlockOtherSlots(_ replicas: Int) throws {
     var web = try RolloutFixture(replicas: replicas) { $0.task.placement.maxPerNode = 1 }
     if replicas == 3 { try web.cluster.loseNode("m3", stored: true) }
     try web.settle()

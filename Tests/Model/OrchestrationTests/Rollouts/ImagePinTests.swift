@@ -35,7 +35,7 @@ import Testing
         && fixture.serving == ["1@1", "2@1"])
   }
 
-  @Test func onlyAnotherImageOrForceResolvesAgainAndARollbackReturns() throws {
+  @Test func thePinSurvivesAnUpdateIsResetByForceAndReturnsWithARollback() throws {
     var fixture = try pinned()
     try fixture.change { service, now in
       var template = service.spec.task
@@ -55,7 +55,7 @@ import Testing
         && fixture.service.imageDigests == [1: first, 2: first, 3: second])
   }
 
-  @Test func whatIsNoDigestPinsNothing() throws {
+  @Test func anInvalidDigestPinsNothing() throws {
     var fixture = try RolloutFixture(replicas: 1)
     try resolve(fixture.wanted[0], to: "latest", in: &fixture)
     #expect(fixture.service.imageDigests.isEmpty)

@@ -29,7 +29,7 @@ import Testing
   }
 
   @Test(arguments: [UpdatePolicy.FailureAction.pause, .proceed, .rollback])
-  func aMissingImageStopsNothing(_ action: UpdatePolicy.FailureAction) throws {
+  func aMissingImageLeavesTheOldTaskRunning(_ action: UpdatePolicy.FailureAction) throws {
     var fixture = try database(action)
     let before = fixture.wanted.map(\.id)
     try fixture.update()
@@ -40,7 +40,7 @@ import Testing
     #expect(fixture.rollout?.message.contains("no such tag") == true)
   }
 
-  @Test func aResumedRolloutAsksAgain() throws {
+  @Test func aResumedRolloutRequestsTheImageAgain() throws {
     var fixture = try database()
     try fixture.update()
     try fixture.cluster.answerImageRequests(failure: "denied")
@@ -51,7 +51,7 @@ import Testing
     #expect(fixture.serving == ["1@2"])
   }
 
-  @Test func anOlderWorkerIsNotWaitedFor() throws {
+  @Test func aRolloutDoesNotWaitForAnOlderWorkerToFetchTheImage() throws {
     var fixture = try database()
     for var node in fixture.cluster.view.nodes {
       node.description.featureLevel = .stacks

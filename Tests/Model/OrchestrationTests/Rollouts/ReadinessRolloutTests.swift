@@ -25,14 +25,14 @@ import Testing
     #expect(web.serving == ["1@2"])
   }
 
-  @Test func neverFewerAreReady() throws {
+  @Test func everySlotStaysReadyDuringARollout() throws {
     var web = try fixture()
     try web.update()
     try web.finish { web in #expect(Set(web.wanted.filter(\.status.isUp).map(\.slot)).count == 3) }
     #expect(web.rollout?.state == .completed && web.serving == ["1@2", "2@2", "3@2"])
   }
 
-  @Test func whatIsNotReadyInTimeHasFailed() throws {
+  @Test func aTaskThatIsNotReadyInTimeFails() throws {
     var web = try fixture()
     try web.update()
     try web.finish(unready: ["web:2"])
@@ -40,7 +40,7 @@ import Testing
     #expect(web.serving == ["1@1", "2@1", "3@1"])
   }
 
-  @Test func itIsRolledBackWhenThatIsAskedFor() throws {
+  @Test func anUnreadyUpdateIsRolledBackIfThePolicySaysSo() throws {
     var web = try fixture { $0.update.failureAction = .rollback }
     try web.update()
     try web.finish(unready: ["web:2"])
@@ -49,19 +49,19 @@ import Testing
     #expect(web.serving == ["1@1", "2@1", "3@1"] && web.service.spec.task.container.image == "web:1")
   }
 
-  @Test func theStartPeriodIsWaitedFor() throws {
+  @Test func theReadinessDeadlineIncludesTheStartPeriod() throws {
     var web = try fixture(startPeriod: .seconds(60))
     try web.update()
     try web.settle(unready: ["web:2"])
-    // And for two probes after it, each a second after the one before.
+    // The deadline allows two more probes after the start period, a second apart.
     try web.advance(.milliseconds(61_999))
     #expect(web.rollout?.state == .running)
     try web.advance(.milliseconds(1))
     #expect(web.rollout?.state == .paused)
   }
 
-  /// As Docker's own check is, when the image says nothing else of it.
-  @Test func whoIsAskedEveryFiveSecondsHasMoreThanOneChance() throws {
+  /// Five seconds is Docker's default start interval.
+  @Test func aLongStartIntervalStillAllowsASecondProbe() throws {
     var web = try fixture(replicas: 1) { $0.task.readiness?.startInterval = .seconds(5) }
     try web.update()
     try web.settle(unready: ["web:2"])
@@ -70,7 +70,7 @@ import Testing
     #expect(web.rollout?.state == .completed && web.serving == ["1@2"])
   }
 
-  @Test func aReportOfItsHealthDoesNotPutTheTimeOff() throws {
+  @Test func healthReportsDoNotExtendTheReadinessDeadline() throws {
     var web = try fixture()
     try web.update()
     try web.settle(unready: ["web:2"])
@@ -85,7 +85,7 @@ import Testing
     #expect(web.rollout?.state == .paused)
   }
 
-  @Test func onlyWhatIsReadyCounts() throws {
+  @Test func onlyReadyTasksCountAsReplicas() throws {
     var web = try fixture { $0.update.order = .stopFirst }
     #expect(web.cluster.view.tally(of: web.service) == (3, 3))
     try web.update()
@@ -93,7 +93,7 @@ import Testing
     #expect(web.cluster.view.tally(of: web.service) == (2, 3))
   }
 
-  @Test func whatIsRestartedForItsHealthHasFailed() throws {
+  @Test func aTaskThatIsRestartedAsUnhealthyFails() throws {
     var web = try fixture()
     try web.update()
     try web.obey()

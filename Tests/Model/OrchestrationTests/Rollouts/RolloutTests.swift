@@ -4,7 +4,7 @@ import Testing
 @testable import ManagerTestKit
 
 @Suite struct RolloutTests {
-  @Test func startFirstNeverServesWithFewer() throws {
+  @Test func startFirstKeepsEverySlotRunning() throws {
     var web = try RolloutFixture()
     try web.update()
     #expect(web.rollout?.state == .running && web.service.revision == 2)
@@ -17,7 +17,7 @@ import Testing
     #expect(most == 5)
   }
 
-  @Test(arguments: [1, 2, 3]) func stopFirstTakesNoMoreThanItMay(_ parallelism: Int) throws {
+  @Test(arguments: [1, 2, 3]) func stopFirstRespectsTheParallelism(_ parallelism: Int) throws {
     var web = try RolloutFixture(replicas: 6) {
       $0.update.order = .stopFirst
       $0.update.parallelism = .slots(parallelism)
@@ -32,8 +32,8 @@ import Testing
     #expect(fewest == 6 - parallelism)
   }
 
-  /// Which platforms an image is for is found out by trying.
-  @Test(arguments: [false, true]) func anImageThatIsNotForOnePlatformOfSeveralStopsNoUpdate(_ isForNone: Bool) throws {
+  /// The cluster learns an image's platforms only when a node rejects a task.
+  @Test(arguments: [false, true]) func anUpdatePausesOnlyIfItsImageFitsNoPlatform(_ isForNone: Bool) throws {
     var web = try RolloutFixture(replicas: 3)
     try web.cluster.update { transaction in
       guard var node = transaction.view.node("m1") else { return }
@@ -57,7 +57,7 @@ import Testing
     #expect(web.rollout?.message.contains("no variant") == isForNone)
   }
 
-  @Test func theOldTaskGoesWhenTheNewOneHasProvedItself() throws {
+  @Test func theOldTaskStopsAfterTheNewOnesMonitorPeriod() throws {
     var web = try RolloutFixture(replicas: 1)
     try web.update()
     try web.obey()
@@ -66,12 +66,12 @@ import Testing
     #expect(web.serving == ["1@1", "1@2"])
     try web.advance(.milliseconds(1))
     #expect(web.serving == ["1@2"] && web.rollout?.state == .running)
-    // It ends when the old one has stopped.
+    // The rollout completes when the old task has stopped.
     try web.obey()
     #expect(web.rollout?.state == .completed && web.rollout?.endedAt == web.cluster.now)
   }
 
-  @Test func aDelayIsServedBetweenReplacements() throws {
+  @Test func theDelayPassesBetweenReplacements() throws {
     var web = try RolloutFixture(replicas: 2) {
       $0.update.delay = .seconds(30)
       $0.update.monitor = .zero
@@ -87,8 +87,8 @@ import Testing
     #expect(web.serving == ["1@2", "2@2"] && web.rollout?.state == .completed)
   }
 
-  /// By itself, or because the next leader's is behind: nothing waits until it is as late again.
-  @Test func aClockThatIsSetBackHoldsNothingUp() throws {
+  /// The clock may be set back, or the next leader's may be behind. The rollout must not wait for it to catch up.
+  @Test func aClockThatIsSetBackDoesNotBlockARollout() throws {
     var web = try RolloutFixture { $0.update.delay = .seconds(10) }
     try web.update()
     for _ in 0..<3 {
@@ -99,8 +99,8 @@ import Testing
     #expect(web.rollout?.state == .completed && web.serving == ["1@2", "2@2", "3@2", "4@2"])
   }
 
-  /// What an earlier rollout left of the revision was made when the clock was ahead, too, and says nothing of this one.
-  @Test func aClockThatIsSetBackDuringARollbackTakesNoMoreSlotsAtOnce() throws {
+  /// Ended tasks of the target revision now look newer than the rollback, and must not count as its progress.
+  @Test func aRollbackRespectsTheParallelismAfterTheClockIsSetBack() throws {
     var web = try RolloutFixture { ($0.update.order, $0.rollback.order) = (.stopFirst, .stopFirst) }
     try web.advance(.seconds(600))
     try web.update()
@@ -137,7 +137,7 @@ import Testing
     #expect(web.wanted.filter { $0.revision == 2 }.map(\.slot) == [1])
   }
 
-  @Test func aBadUpdateUndoesItself() throws {
+  @Test func aBadUpdateIsRolledBack() throws {
     var web = try RolloutFixture { $0.update.failureAction = .rollback }
     let before = web.wanted.map(\.id)
     try web.update()
@@ -145,11 +145,11 @@ import Testing
     #expect(web.rollout?.kind == .rollback && web.rollout?.state == .completed && web.service.revision == 1)
     #expect(web.service.spec.task.container.image == "web:1")
     #expect(web.rollout?.message == "web.1 failed: exited with 3")
-    // None of them was touched.
+    // No old task was replaced.
     #expect(web.wanted.map(\.id) == before)
   }
 
-  @Test func whatFailsLaterInTheRolloutIsUndoneToo() throws {
+  @Test func aLateFailureAlsoRollsBackTheUpdatedSlots() throws {
     var web = try RolloutFixture {
       $0.update.failureAction = .rollback
       $0.update.order = .stopFirst
@@ -197,7 +197,7 @@ import Testing
     #expect(web.serving == ["1@2", "2@2", "3@2", "4@2"])
   }
 
-  @Test func afterAFailureResumeTriesAgainAndCountsAnew() throws {
+  @Test func resumingRetriesAndResetsTheFailureCount() throws {
     var web = try RolloutFixture()
     try web.update()
     try web.finish(bad: ["web:2"])
@@ -209,7 +209,7 @@ import Testing
   }
 
   @Test(arguments: [UpdatePolicy.Strategy.rolling, .blueGreen(keep: .seconds(5)), .canary(weights: [50])])
-  func resumingABadUpdateTakesNoTaskThatServes(_ strategy: UpdatePolicy.Strategy) throws {
+  func resumingABadUpdateStopsNoServingTask(_ strategy: UpdatePolicy.Strategy) throws {
     var web = try RolloutFixture(replicas: 2) { $0.update.strategy = strategy }
     try web.update()
     for _ in 0..<3 {
@@ -228,11 +228,11 @@ import Testing
     try web.update(image: "web:3")
     try web.finish { #expect(Set($0.wanted.filter { $0.status.state == .running }.map(\.slot)).count == 4) }
     #expect(web.rollout?.state == .completed && web.serving == ["1@3", "2@3", "3@3", "4@3"])
-    // What was never all of the service is nothing to go back to.
+    // A revision that was never fully rolled out is no target for a rollback.
     #expect(web.rollout?.from == 1)
   }
 
-  @Test func aRollbackInTheMiddleReplacesOnlyWhatWasReplaced() throws {
+  @Test func aRollbackDuringAnUpdateReplacesOnlyTheUpdatedSlots() throws {
     var web = try RolloutFixture()
     try web.update()
     try web.settle()
@@ -256,7 +256,7 @@ import Testing
     #expect(web.serving == ["1@2", "2@2", "3@2", "4@2"])
   }
 
-  @Test func aTaskThatIsLostMeanwhileComesBackAsWhatItWas() throws {
+  @Test func aTaskLostDuringAPausedRolloutIsReplacedWithItsOwnRevision() throws {
     var web = try RolloutFixture()
     try web.update()
     try web.obey()
@@ -280,7 +280,7 @@ import Testing
     #expect(web.rollout?.state == .completed && web.wanted.allSatisfy { $0.revision == 2 && $0.nodeID != node.id })
   }
 
-  @Test func scalingMeanwhileIsDoneToo() throws {
+  @Test func scalingDuringARolloutTakesEffect() throws {
     var web = try RolloutFixture(replicas: 2)
     try web.update()
     try web.obey()
@@ -305,7 +305,7 @@ import Testing
     #expect(web.rollout?.state == .completed)
   }
 
-  @Test func aTaskThatItsMachineTookDownHasNotFailed() throws {
+  @Test func aTaskLostWithItsMachineDoesNotCountAsAFailure() throws {
     var web = try RolloutFixture()
     try web.update()
     try web.obey()
@@ -318,7 +318,7 @@ import Testing
     #expect(web.rollout?.state == .completed && web.rollout?.failures == 0)
   }
 
-  @Test func theOrderFollowsFromWhatTwoTasksWouldShare() {
+  @Test func theDefaultOrderIsStopFirstIfTwoTasksWouldConflict() {
     var spec = ServiceSpec(name: "web", task: TaskSpec(container: ContainerSpec(image: "web")))
     spec.task.ports = [PublishedPort(hostPort: 80, containerPort: 80)]
     #expect(spec.order(of: spec.update).order == .startFirst)
@@ -343,8 +343,8 @@ import Testing
     #expect(spec.order(of: spec.update) == (.stopFirst, "a node may have no room for two tasks"))
   }
 
-  /// Beside the old one it would wait for ever for a port that only that one can give back.
-  @Test func whoHasThePortsOfTheHostGoesFirst() throws {
+  /// With start-first, the new task would wait for ever for the port that the old one holds.
+  @Test func anOldTaskOnTheHostsNetworkIsStoppedFirst() throws {
     var web = try RolloutFixture(replicas: 1, nodes: 1) { spec in
       (spec.task.network, spec.task.ports) = (.host, [PublishedPort(hostPort: 80, containerPort: 80)])
     }

@@ -31,8 +31,8 @@ import Testing
     #expect(same.map(\.nodeID) == ["n3", "n2", "n3"])
   }
 
-  /// The old task of a slot goes when its new one has come.
-  @Test func anUpdateLeavesTasksWhereTheyAreSpread() {
+  /// Each slot's old task is removed only after its new one is placed, as with start-first.
+  @Test func anUpdateKeepsTasksSpreadOverTheNodes() {
     var cluster = PlanFixture(nodes: 2)
     let old = [cluster.add(slot: 1, .running, on: "n1"), cluster.add(slot: 2, .running, on: "n2")]
     for (slot, old) in zip(1..., old) {
@@ -43,7 +43,7 @@ import Testing
     #expect(Set(cluster.tasks.map(\.nodeID)) == ["n1", "n2"])
   }
 
-  @Test func managersHaveTwoPortsThemselves() {
+  @Test func aManagersAPIAndRaftPortsAreReserved() {
     var cluster = PlanFixture(nodes: 2)
     (cluster.nodes[0].apiAddress, cluster.nodes[0].raftAddress) = ("n1:8080", "n1:7946")
     func places(_ port: UInt16) -> [NodeID?] {
@@ -85,7 +85,7 @@ import Testing
     var cluster = PlanFixture(nodes: 2)
     for slot in 1...3 { cluster.add(slot: slot, .failed, on: "n1") }
     cluster.add(slot: 4, .failed, on: "n1", desired: .shutdown)
-    // Images are to blame for these.
+    // Rejections are the image's fault, so they do not count against the node.
     for slot in 1...4 { cluster.add(slot: slot, .rejected, on: "n1", desired: .shutdown, revision: 2) }
     for slot in 5...6 { cluster.add(slot: slot, .running, on: "n2") }
     #expect(Self.schedule(Self.pending(1, in: cluster), in: cluster).map(\.nodeID) == ["n1"], "four may be chance")
@@ -100,7 +100,7 @@ import Testing
       "five minutes later it is forgotten")
   }
 
-  @Test func tasksThatAreRestartedWhereTheyAreCountAsFailures() {
+  @Test func restartsAfterACrashCountAgainstTheNode() {
     let exits: [(ClusterModel.ExitStatus.Cause, Int32, NodeID)] = [
       (.outOfMemory, 137, "n2"), (.exited, 0, "n1"), (.lostWithMachine, -1, "n1"),
     ]
@@ -117,7 +117,7 @@ import Testing
     }
   }
 
-  @Test func whatFailsInManyPlacesLeavesNodesToOtherServices() {
+  @Test func failuresAffectOtherServicesOnlyIfSeveralServicesFail() {
     var cluster = PlanFixture(nodes: 2)
     for slot in 1...9 { cluster.add(slot: slot, .failed, on: "n1") }
     cluster.add(slot: 10, .running, on: "n2")
@@ -128,7 +128,7 @@ import Testing
       "of many services: it is the node")
   }
 
-  @Test func anImageThatANodeRejectedIsForOtherPlatforms() {
+  @Test func aRejectedImageIsPlacedOnOtherPlatforms() {
     var cluster = PlanFixture(nodes: 4)
     for position in 2...3 { cluster.nodes[position].description.architecture = "arm64" }
     cluster.add(slot: 1, .rejected, on: "n1", desired: .shutdown)
@@ -145,7 +145,7 @@ import Testing
       "of another revision, which may have another image")
   }
 
-  @Test func anImageForNoPlatformThatThereIsWaitsAndSaysSo() {
+  @Test func aTaskRejectedOnEveryPlatformIsPendingWithThatReason() {
     var cluster = PlanFixture(nodes: 3)
     cluster.nodes[2].description.architecture = "arm64"
     cluster.add(slot: 1, .rejected, on: "n2", desired: .shutdown)
@@ -171,7 +171,7 @@ import Testing
       Self.schedule([task], in: cluster).map(\.status.message) == ["1 node: not enough memory (need 2MiB, 1MiB free)"])
   }
 
-  @Test func explainsInTheWordsOfTheContract() {
+  @Test func aPendingTaskCountsTheNodesForEachReason() {
     var cluster = PlanFixture(nodes: 3)
     cluster.nodes[0].labels = ["zone": "a"]
     cluster.nodes[1].labels = ["zone": "a"]

@@ -9,7 +9,7 @@ import Testing
 @testable import Orchestration
 @testable import Stacks
 
-/// A store with dispatcher and control loops running on a clock that stands still.
+/// A store with a running dispatcher and control loops, on a manual clock.
 struct LoopsFixture: Sendable {
   let clock = ManualClock()
   let store: ClusterStore
@@ -65,7 +65,7 @@ struct LoopsFixture: Sendable {
     }
   }
 
-  /// A task that is placed on a node already.
+  /// Adds a task that is already placed on a node.
   func addTask(_ id: TaskID, on node: NodeID, _ state: TaskState = .assigned) async throws {
     var task = ClusterTask(
       id: id, serviceID: "s", serviceName: "s", slot: 1, revision: 1,
@@ -75,7 +75,7 @@ struct LoopsFixture: Sendable {
     try await store.update { try $0.put(task) }
   }
 
-  /// Waits until the store's state satisfies the condition; every change is looked at.
+  /// Waits until the store's state satisfies the condition, which is checked after every change.
   func eventually(_ condition: @escaping @Sendable (StoreView) -> Bool, location: SourceLocation = #_sourceLocation)
     async throws
   {
@@ -87,7 +87,7 @@ struct LoopsFixture: Sendable {
         return condition(store.view)
       }
       group.addTask {
-        // The bound of a wait that ends by itself.
+        // A timeout, so that a failing test ends.
         try await Task.sleep(for: .seconds(300))
         return false
       }
@@ -101,7 +101,7 @@ struct LoopsFixture: Sendable {
     }
   }
 
-  /// Waits until something outside the store holds.
+  /// Polls a condition that does not depend on the store.
   func settle(until condition: @Sendable () async -> Bool, location: SourceLocation = #_sourceLocation) async throws {
     for _ in 0..<100_000 {
       if await condition() { return }
@@ -128,7 +128,7 @@ struct FakeWorker {
     assignments = try await dispatcher.openSession(node: PlanFixture.node(id)).makeAsyncIterator()
   }
 
-  /// The next message, taken in.
+  /// Receives the next assignment, and applies it to `tasks`.
   mutating func next() async throws -> Assignment? {
     let assignment = try await assignments.next()
     if assignment?.isComplete == true { tasks = [:] }

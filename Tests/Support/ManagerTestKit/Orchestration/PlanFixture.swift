@@ -2,7 +2,7 @@ import ClusterModel
 
 @testable import Orchestration
 
-/// A small cluster to plan and place in: nodes `n1`…, one service `web` of image `nginx`.
+/// Input for the planner and the scheduler: nodes `n1`…, and one service `web` of the image `nginx`.
 struct PlanFixture {
   var nodes: [ClusterNode]
   var service: ClusterService
@@ -44,7 +44,7 @@ struct PlanFixture {
     return task.id
   }
 
-  /// One plan, with what it leaves in place of `tasks`.
+  /// Runs the planner once, and applies its plan to `tasks`.
   mutating func plan() -> ServicePlan {
     var fresh = 0
     let plan = ServicePlanner.plan(service: service, tasks: tasks, nodes: NodeDirectory(nodes), now: now) {
@@ -56,7 +56,7 @@ struct PlanFixture {
     return plan
   }
 
-  /// Its worker has taken the task so far.
+  /// Puts a task on a node, in the state that its worker would report.
   mutating func place(_ id: TaskID, on node: NodeID, _ state: TaskState) {
     for index in tasks.indices where tasks[index].id == id {
       tasks[index].nodeID = node

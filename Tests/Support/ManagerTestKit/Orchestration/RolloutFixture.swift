@@ -4,12 +4,12 @@ import Testing
 @testable import ManagerCore
 @testable import Orchestration
 
-/// A cluster with one service `web`, whose tasks do what a test says; time is the test's.
+/// A cluster in virtual time with one service, `web`, whose tasks behave as a test directs.
 struct RolloutFixture {
   var cluster = SimulatedCluster(seed: 1)
   private let id: ServiceID = "web"
 
-  /// With so many replicas that run.
+  /// Creates the service, and settles until its replicas run.
   init(replicas: Int = 4, nodes: Int = 3, _ change: (inout ServiceSpec) -> Void = { _ in }) throws {
     for number in 1...nodes { try cluster.addNode(NodeID("m\(number)")) }
     var spec = ServiceSpec(
@@ -28,9 +28,9 @@ struct RolloutFixture {
     cluster.view.tasks(ofService: id).sorted { ($0.slot, $0.revision, $0.id) < ($1.slot, $1.revision, $1.id) }
   }
   var wanted: [ClusterTask] { tasks.filter { $0.desiredState == .running } }
-  /// `slot@revision` of each that is wanted and in its ports.
+  /// `slot@revision` of each wanted task that receives traffic.
   var serving: [String] { wanted.filter(\.status.isServing).map { "\($0.slot)@\($0.revision)" } }
-  /// Of each that runs beside those.
+  /// `slot@revision` of each wanted task that is up but receives no traffic, as in a blue-green update.
   var standby: [String] { wanted.filter { $0.status.isUp && $0.status.isStandby }.map { "\($0.slot)@\($0.revision)" } }
 
   mutating func change(_ body: (inout ClusterService, Timestamp) throws -> Void) throws {
@@ -53,9 +53,9 @@ struct RolloutFixture {
     try cluster.work()
   }
 
-  /// Every worker does what it is told, except that tasks of images in `bad` end as they start, and those of images in
-  /// `unready` never are. Tasks with a readiness check become ready the time after they began to run; `slow` takes its
-  /// time.
+  /// Moves each task one step towards its desired state, as its worker would, except for the task `slow`. Tasks of an
+  /// image in `bad` exit as they start. A task with a readiness check becomes ready one step after it runs, unless its
+  /// image is in `unready`.
   mutating func obey(bad: Set<String> = [], unready: Set<String> = [], except slow: TaskID? = nil) throws {
     for task in tasks where !task.status.state.isTerminal && task.id != slow {
       guard let node = task.nodeID, task.isPlaced, cluster.alive.contains(node) else { continue }
@@ -85,7 +85,7 @@ struct RolloutFixture {
     try cluster.work()
   }
 
-  /// Until nothing is left to do but to wait.
+  /// Runs the loops and the workers, without advancing time, until nothing changes.
   mutating func settle(bad: Set<String> = [], unready: Set<String> = []) throws {
     for _ in 0..<20 {
       let before = cluster.view.index
@@ -96,7 +96,7 @@ struct RolloutFixture {
     }
   }
 
-  /// To the end of the rollout, or until it is paused; `each` is called after every change.
+  /// Advances time until the rollout is no longer running. `each` is called after every step.
   mutating func finish(bad: Set<String> = [], unready: Set<String> = [], _ each: (Self) -> Void = { _ in }) throws {
     for _ in 0..<200 {
       try cluster.work()

@@ -18,16 +18,16 @@ struct SimulatedCluster {
   private(set) var view = StoreView()
   private(set) var now = Timestamp(seconds: 1_000_000)
   var agenda = Agenda()
-  /// What each worker has on its machine, by task.
+  /// The containers on each node, by task.
   private(set) var containers: [NodeID: [TaskID: Container]] = [:]
-  /// Workers that are running, whatever the store thinks of their nodes.
+  /// The workers that are running, whatever state their nodes have in the store.
   private(set) var alive: Set<NodeID> = []
   private var serial = 0
   private var random: SeededGenerator
-  /// Percent of worker steps that go wrong.
+  /// The percentage of worker steps that fail.
   var failureRate = 20
   private(set) var transactions = 0
-  /// Whether workers have each image that a rollout asks for at once.
+  /// Whether workers at once report every image that a rollout requests as fetched.
   var fetchesImages = true
 
   init(seed: UInt64) { random = SeededGenerator(seed: seed) }
@@ -48,7 +48,7 @@ struct SimulatedCluster {
     return result
   }
 
-  /// Lets time pass, waking the loops wherever one of their timers ends.
+  /// Advances time, and runs the loops whenever one of their timers fires.
   mutating func advance(_ duration: Duration) throws {
     let end = now + duration
     while let wake = agenda.nextWake, wake <= end {
@@ -58,10 +58,10 @@ struct SimulatedCluster {
     now = end
   }
 
-  /// The clock is set, or no manager has led until then.
+  /// Moves the clock without running the loops, as when it is set or the cluster has had no leader.
   mutating func jump(to time: Timestamp) { now = time }
 
-  /// What `ControlLoops` does when woken, until it has nothing to do.
+  /// Runs the reconciler as `ControlLoops` would, until the agenda is empty.
   mutating func work() throws {
     for _ in 0..<100 {
       if fetchesImages { try answerImageRequests() }
@@ -82,7 +82,7 @@ struct SimulatedCluster {
     throw WarrenError(.internalError, "the loops do not come to rest")
   }
 
-  /// Another manager leads: what the loops remembered is gone.
+  /// Simulates a new leader, which starts with a fresh agenda.
   mutating func loseLeader() {
     agenda = Agenda()
     agenda.begin(with: view.nodes, view.services)
@@ -123,7 +123,7 @@ struct SimulatedCluster {
     if let node = view.node(id) { try update { try $0.remove(node) } }
   }
 
-  /// The worker drops what is not assigned to it any more.
+  /// Removes the containers whose tasks are no longer assigned to the worker.
   private mutating func obey(_ id: NodeID) {
     let assigned = Dictionary(uniqueKeysWithValues: view.tasks(onNode: id).filter(\.isPlaced).map { ($0.id, $0) })
     containers[id, default: [:]] = containers[id, default: [:]].filter { task, container in
@@ -142,7 +142,7 @@ struct SimulatedCluster {
     }
   }
 
-  /// One step of one task on a worker that is alive, and its report.
+  /// Advances a random task of a live worker by one state, and reports that.
   mutating func step(_ id: NodeID) throws {
     guard alive.contains(id) else { return }
     obey(id)
@@ -168,7 +168,7 @@ struct SimulatedCluster {
     try report(task, status, from: id)
   }
 
-  /// What a worker does and says.
+  /// Updates the worker's container for a task, and stores its status report.
   mutating func report(_ task: ClusterTask, _ status: TaskStatus, from id: NodeID) throws {
     let runs = [.starting, .running, .stopping].contains(status.state)
     containers[id, default: [:]][task.id] =
@@ -180,7 +180,7 @@ struct SimulatedCluster {
   }
 }
 
-/// Numbers for task ids.
+/// A counter for task ids.
 private final class Counter {
   private var value: Int
   init(_ value: Int) { self.value = value }
