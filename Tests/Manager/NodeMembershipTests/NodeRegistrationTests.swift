@@ -8,12 +8,12 @@ import Testing
     ClusterNode(id: "n1", roles: roles, description: NodeDescription(hostname: "n1"))
   }
 
-  /// Who could make itself a manager could have its next certificate say so.
+  /// A worker that could claim the manager role would get a manager's certificate at its next renewal.
   @Test func aWorkerDoesNotMakeItselfAManager() {
     #expect(NodeRegistration.arrived(Self.node([.manager, .worker]), stored: Self.node([.worker])).roles == [.worker])
   }
 
-  @Test func aManagerStaysOneAndMayBeginToRunContainers() {
+  @Test func aManagerKeepsItsRoleAndMayAlsoBecomeAWorker() {
     #expect(
       NodeRegistration.arrived(Self.node([.worker]), stored: Self.node([.manager, .worker])).roles == [
         .manager, .worker,
@@ -24,7 +24,7 @@ import Testing
       ])
   }
 
-  @Test func whatPeopleAndAdmissionDecidedIsKept() {
+  @Test func registrationKeepsTheDrainAndTheAdmittedKeys() {
     var stored = Self.node([.worker])
     (stored.availability, stored.drainDeadline, stored.keys) = (.drain, Timestamp(seconds: 9), ["k"])
     var announced = Self.node([.worker])

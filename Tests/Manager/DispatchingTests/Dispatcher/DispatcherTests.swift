@@ -8,7 +8,7 @@ import Testing
 @testable import ManagerTestKit
 
 @Suite struct DispatcherTests {
-  @Test func tellsTheCompleteSetThenChanges() async throws {
+  @Test func sendsTheCompleteAssignmentAndThenChanges() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       try await fixture.addTask("t1", on: "n1")
       try await fixture.addTask("other", on: "n2")
@@ -54,7 +54,7 @@ import Testing
     }
   }
 
-  @Test func aReportWithAnEndlessTextIsStoredShortened() async throws {
+  @Test func oversizedTextsInAReportAreTruncated() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       try await fixture.addTask("t1", on: "n1")
       var status = TaskStatus(state: .waiting, message: String(repeating: "x", count: 2 * maximumCommandSize))
@@ -93,7 +93,7 @@ import Testing
     }
   }
 
-  @Test func anImagesCheckThatCannotBeIsNotStored() async throws {
+  @Test func anInvalidHealthCheckOfAnImageIsNotStored() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       try await fixture.addTask("t1", on: "n1")
       let check = HealthCheck(.exec(["true"]))
@@ -108,7 +108,7 @@ import Testing
     }
   }
 
-  @Test func aRemovedTaskGoesWhenItsWorkerIsDone() async throws {
+  @Test func aTaskMarkedForRemovalIsDeletedOnceItHasStopped() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       try await fixture.addTask("t1", on: "n1", .running)
       var worker = try await FakeWorker("n1", fixture.dispatcher)
@@ -166,7 +166,7 @@ import Testing
     }
   }
 
-  @Test func reportsCollectWhileACommitIsUnderWay() async throws {
+  @Test func reportsAreBatchedWhileACommitIsInFlight() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       for number in 0..<50 { try await fixture.addTask(TaskID("t\(number)"), on: "n1") }
       let commits = fixture.log.count
@@ -188,7 +188,7 @@ import Testing
     }
   }
 
-  @Test func aReporterHearsWhenStoringFailed() async throws {
+  @Test func aReportFailsIfItCannotBeStored() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       try await fixture.addTask("t1", on: "n1")
       fixture.log.fail(with: WarrenError(.unavailable, "no leader"))

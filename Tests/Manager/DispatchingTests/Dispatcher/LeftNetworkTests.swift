@@ -15,7 +15,7 @@ struct LeftNetworkTests {
     var session = WorkerSession(number: 1, continuation: continuation, silence: { .zero }, openSecret: { _, _ in nil })
     session.networks = Set(spec.memberships.map(\.name))
 
-    // Entry 2 removes the task, and the view has it while entry 1 is sent.
+    // Entry 2 removes the task. The view already includes it while entry 1 is sent.
     var view = StoreView()
     view.index = 2
     session.send(NodeChanges(), shared: [], catalog: Changes(), until: 1, of: "n1", in: view)

@@ -13,7 +13,7 @@ import Testing
     fixture.store.view.node(node)?.state
   }
 
-  /// A worker is there and away again; its node's grace has begun.
+  /// Connects a worker and disconnects it, which starts its node's grace period.
   private static func comeAndGo(_ fixture: LoopsFixture) async throws {
     let session = Task {
       var worker = try await FakeWorker("n1", fixture.dispatcher); while try await worker.next() != nil {}
@@ -36,7 +36,7 @@ import Testing
     }
   }
 
-  @Test func keepsWhatPeopleSet() {
+  @Test func registrationKeepsTheAvailabilityAndMergesLabels() {
     var stored = PlanFixture.node("n1")
     stored.availability = .drain
     stored.labels = ["zone": "a", "disk": "hdd"]
@@ -51,7 +51,7 @@ import Testing
     #expect(node.state == .ready && node.message.isEmpty)
   }
 
-  @Test func nothingIsPlacedWhereTheRuntimeCannotBeUsedAndNothingIsReplacedThere() async throws {
+  @Test func aNodeWithARuntimeProblemKeepsItsTasksAndGetsNoNewOnes() async throws {
     try await LoopsFixture.run { fixture in
       try await fixture.createService("web", mode: .replicated(replicas: 1))
       let worker = try await FakeWorker("n1", fixture.dispatcher)
@@ -139,7 +139,7 @@ import Testing
     }
   }
 
-  @Test func aWorkerThatReturnsInTimeIsNotMissed() async throws {
+  @Test func aWorkerThatReturnsWithinTheGracePeriodIsNotMarkedDown() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       let session = Task {
         var worker = try await FakeWorker("n1", fixture.dispatcher); while try await worker.next() != nil {}
@@ -158,7 +158,7 @@ import Testing
     }
   }
 
-  @Test func aNodeThatIsAManagerOnlyIsNotMissed() async throws {
+  @Test func aManagerWithoutAWorkerIsNotMarkedDown() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       var manager = PlanFixture.node("m1")
       manager.roles = [.manager]
@@ -174,9 +174,9 @@ import Testing
     }
   }
 
-  /// It is this manager that was cut off: the first one that is back must not get the others' tasks while those are on
-  /// their way.
-  @Test func whenAllWorkersWereSilentTheOthersAreExpectedWithTheFirst() async throws {
+  /// If all workers were silent, it was probably the manager that was cut off. The first worker to reconnect must not
+  /// get the tasks of those that are about to.
+  @Test func afterAllWorkersWereDownTheFirstToReturnRenewsTheOthersGrace() async throws {
     try await LoopsFixture.run { fixture in
       let sessions = ["n1", "n2"].map { id in
         Task {
@@ -186,7 +186,7 @@ import Testing
           }
         }
       }
-      // Not before: the first alone would get both tasks.
+      // Wait for both nodes, or the first would get both tasks.
       try await fixture.eventually { $0.nodes.count == 2 }
       try await fixture.createService("web", mode: .replicated(replicas: 2))
       try await fixture.eventually { $0.tasks.count == 2 && $0.tasks.allSatisfy { $0.status.state == .running } }
@@ -202,7 +202,7 @@ import Testing
       _ = try await second.next()
       #expect(Set(first.tasks.keys).union(second.tasks.keys) == placed)
       #expect(Set(fixture.store.view.tasks.map(\.id)) == placed)
-      // The one that stays away is missed after all, and its time begins now.
+      // A worker that then disconnects is marked down after a grace period of its own.
       fixture.clock.advance(by: .seconds(1))
       _ = consume second
       try await fixture.settle { fixture.clock.sleepers(for: .seconds(10)) == 1 }
@@ -211,8 +211,9 @@ import Testing
     }
   }
 
-  /// Both graces end at once, and the first worker is back before the manager heard that both nodes are stored as down.
-  @Test func theOthersAreExpectedWithOneThatReturnsAsTheyAreMarkedDown() async throws {
+  /// Both grace periods end together. The first worker reconnects after both nodes are stored as down, but before that
+  /// write has returned to the dispatcher.
+  @Test func aWorkerThatReturnsAsAllAreMarkedDownRenewsTheOthersGrace() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       for id in ["n1", "n2"] {
         _ = try await FakeWorker(NodeID(id), fixture.dispatcher)
@@ -236,7 +237,7 @@ import Testing
     }
   }
 
-  @Test func theOthersHaveTimeAfterTheFirstIsBack() async throws {
+  @Test func aWorkerThatReturnsWhileAllAreSilentRenewsTheOthersGrace() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       let sessions = ["n1", "n2"].map { id in
         Task {
@@ -249,7 +250,7 @@ import Testing
       fixture.clock.advance(by: .seconds(9))
       var first = try await FakeWorker("n1", fixture.dispatcher)
       _ = try await first.next()
-      // What is left of the earlier absences.
+      // The original grace periods would end now.
       fixture.clock.advance(by: .seconds(1))
       try await fixture.settle { fixture.clock.sleepers <= 1 }
       #expect(Self.state(fixture, "n2") == .ready)
@@ -259,9 +260,9 @@ import Testing
     }
   }
 
-  /// Longer where more managers may be silent, each of which a worker tries for 2 s.
+  /// The grace period grows with the number of managers, because a worker may try each silent one for 2 s.
   @Test(arguments: [(managers: 1, grace: 10), (3, 12), (5, 14)])
-  func afterAStartNodesHaveAFreshGrace(_ managers: Int, _ grace: Int) async throws {
+  func aNewDispatcherGivesNodesAFreshGracePeriod(_ managers: Int, _ grace: Int) async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       try await fixture.store.update { transaction in
         try transaction.put(PlanFixture.node("n1"))

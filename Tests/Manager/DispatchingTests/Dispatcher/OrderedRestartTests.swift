@@ -104,7 +104,7 @@ import Testing
     // The old daemon, with a renewed certificate.
     Arrival(isManager: true, member: 0, hasManagerCertificate: true, endsTheOrder: false),
     Arrival(isManager: false, member: 5, hasManagerCertificate: false, endsTheOrder: false),
-    // The role was changed back, and the daemon has yet to follow.
+    // The role was changed back, and the daemon has not restarted for that yet.
     Arrival(isManager: true, member: 4, hasManagerCertificate: true, endsTheOrder: false),
     Arrival(isManager: false, member: 0, hasManagerCertificate: true, endsTheOrder: false),
   ])

@@ -6,7 +6,7 @@ import Worker
 
 @testable import ManagerTestKit
 
-/// A whole worker on a fake engine, whose managers come and go: nothing of what it runs may notice.
+/// A real agent on a fake engine, whose managers are killed. Its containers must not be affected.
 @Suite struct AgentNetworkTests {
   private static func withAgent(
     _ fixture: SessionFixture, _ body: @Sendable (FakeEngine, NetworkSession) async throws -> Void
@@ -44,7 +44,7 @@ import Worker
         for round in 0..<2 {
           let manager = try #require(await session.manager)
           await fixture.managers.first { $0.address == manager }?.kill()
-          // What happens while no manager is there is told to the next, and what was decided is done.
+          // The next manager learns of an exit during the outage, and the worker gets the task that was added then.
           await engine.exit("b-\(round)", code: 1)
           try await fixture.addTask(TaskID("c\(round)"))
           try await fixture.passTime(everywhere: true, until: "the next manager knows all of it") {
@@ -60,12 +60,12 @@ import Worker
     }
   }
 
-  @Test func reportsThatTheManagerDidNotStoreAreToldToTheNext() async throws {
+  @Test func unacknowledgedReportsAreSentToTheNextManager() async throws {
     try await SessionFixture.run(managers: 2) { fixture in
       try await Self.withAgent(fixture) { engine, session in
         try await eventually("a session") { await session.manager != nil }
         try await fixture.addTask("a")
-        // The manager dies with the worker's reports in its hands.
+        // The manager is killed before it has stored the worker's reports.
         fixture.log.closeGate()
         try await eventually("a report is on its way") { fixture.log.waiting > 0 }
         let manager = try #require(await session.manager)

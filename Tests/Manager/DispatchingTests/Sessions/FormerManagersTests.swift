@@ -6,9 +6,9 @@ import Worker
 
 @testable import ManagerTestKit
 
-/// A worker that has heard of the managers with which its cluster was recovered obeys none of those from before.
+/// Once a worker has met the managers of a recovered cluster, it refuses those from before the recovery.
 @Suite struct FormerManagersTests {
-  @Test func aWorkerObeysNoneOfAnEarlierGroup() async throws {
+  @Test func aWorkerRefusesManagersFromBeforeARecovery() async throws {
     try await SessionFixture.run { fixture in
       func become(_ founder: UInt64) async throws {
         try await fixture.store.update { transaction in
@@ -25,7 +25,7 @@ import Worker
       for try await _ in try await session.open(SessionFixture.node) { break }
       #expect(try await fixture.journal.founder() == 7)
 
-      // Also after a restart of the worker.
+      // The second session stands for a worker that has restarted.
       for session in [session, try fixture.session()] {
         for earlier in [UInt64(0), 5, 6] {
           try await become(earlier)

@@ -10,11 +10,11 @@ import Worker
 @testable import ManagerCore
 @testable import ManagerTestKit
 
-/// What a manager asks of a worker on another machine, over its session.
+/// Operations that a manager runs on a remote worker, over that worker's session.
 @Suite struct OperationTests {
   private static let task: TaskID = "t1"
 
-  /// A session of a worker that has `node`'s things, and the manager's way to it.
+  /// Opens a session whose worker serves `node`, and passes `body` the manager's proxy for it.
   private static func run(
     on node: any NodeOperations, _ body: @Sendable (SessionFixture, any NodeOperations) async throws -> Void
   ) async throws {
@@ -33,7 +33,7 @@ import Worker
     LogLine(at: Timestamp(seconds: second), stream: .stderr, bytes: Array(text.utf8))
   }
 
-  @Test func logs() async throws {
+  @Test func logsAreStreamedFromTheWorker() async throws {
     let node = FakeNode()
     node.setLog(of: Self.task, (0..<1000).map { Self.line($0, "line \($0)") })
     try await Self.run(on: node) { _, remote in
@@ -54,7 +54,7 @@ import Worker
     }
   }
 
-  @Test func exec() async throws {
+  @Test func execCarriesInputOutputAndTheExitCode() async throws {
     let node = FakeNode()
     try await Self.run(on: node) { _, remote in
       var command = ExecCommand(arguments: ["cat"])
@@ -74,7 +74,7 @@ import Worker
     }
   }
 
-  @Test func images() async throws {
+  @Test func imageAndStatusCallsReachTheWorker() async throws {
     let node = FakeNode()
     let image = NodeImage(
       reference: "web", digest: "sha256:1", sizeBytes: 7, createdAt: Timestamp(seconds: 9), inUse: true)
@@ -110,7 +110,7 @@ import Worker
     }
   }
 
-  @Test func endsOnTheNodeWhenNobodyReadsAnyMore() async throws {
+  @Test func cancellingAnOperationEndsItOnTheWorker() async throws {
     let node = EndlessNode()
     try await Self.run(on: node) { _, remote in
       let reader = Task {
@@ -120,7 +120,7 @@ import Worker
       reader.cancel()
       try await eventually("the node knows") { node.readers == 0 }
 
-      // Its input is stuck, and nothing comes out of it that could not be delivered.
+      // The command reads no input and writes no output, so no failed write can reveal the cancellation.
       let stuck = Task {
         let flood = AsyncStream<ExecInput> { .stdin([UInt8](repeating: 0, count: 1 << 20)) }
         for try await _ in try await remote.exec(in: Self.task, ExecCommand(arguments: ["sleep"]), input: flood) {}
@@ -131,7 +131,7 @@ import Worker
     }
   }
 
-  @Test func whoAsksHearsThatTheNodeIsLost() async throws {
+  @Test func anOperationFailsWhenTheSessionEnds() async throws {
     let node = EndlessNode()
     try await SessionFixture.run { fixture in
       let session = try fixture.session()
@@ -154,8 +154,8 @@ import Worker
     }
   }
 
-  /// The certificate with which the connection was made can run out while the session lasts.
-  @Test func aWorkerWhoseCallsAreRefusedOpensAnotherSession() async throws {
+  /// The connection's certificate can expire during a session.
+  @Test func aWorkerWhoseCallsAreRefusedEndsItsSession() async throws {
     try await Self.run(on: FakeNode()) { fixture, remote in
       fixture.managers[0].refuses.withLockedValue { $0 = true }
       #expect(await failure { _ = try await remote.listImages() }?.code == .unavailable)
@@ -163,7 +163,7 @@ import Worker
     }
   }
 
-  @Test func anOperationIsItsOwnNodesAlone() async throws {
+  @Test func onlyTheAddressedNodeCanClaimAnOperation() async throws {
     let table = ConnectedWorkers()
     let messages = table.connect("n1", session: table.newSession())
     let asking = Task { try await table.begin(.listImages(.init()), on: "n1") }
@@ -176,7 +176,7 @@ import Worker
     await #expect(throws: CancellationError.self) { _ = try await asking.value }
   }
 
-  @Test func aNodeIsNotAskedForEndlesslyManyThings() async throws {
+  @Test func pendingOperationsOnANodeAreLimited() async throws {
     let table = ConnectedWorkers()
     let messages = table.connect("n1", session: table.newSession())
     let asking = Task {
@@ -193,7 +193,7 @@ import Worker
     await asking.value
   }
 
-  /// The whole way: a person asks a manager, the task is on another node.
+  /// The whole path: a client calls a manager about a task on another node.
   @Test func apiCallsReachTasksOnOtherNodes() async throws {
     let node = FakeNode()
     node.setLog(of: Self.task, [Self.line(1, "from afar")])
@@ -218,7 +218,7 @@ import Worker
   }
 }
 
-/// Logs that never end, and commands that never read nor write.
+/// A node whose logs never end, and whose commands neither read nor write.
 private final class EndlessNode: NodeOperations, WithoutVolumes, WithoutContainers {
   private let count = NIOLockedValueBox(0)
   var readers: Int { count.withLockedValue { $0 } }

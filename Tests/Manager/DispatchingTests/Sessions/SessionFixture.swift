@@ -9,12 +9,12 @@ import Worker
 @testable import ClusterStore
 @testable import ManagerTestKit
 
-/// Managers that share a store, as if Raft kept theirs the same, and a worker's way to them over loopback.
+/// Managers that share one store in place of Raft, and a worker's connections to them over loopback.
 struct SessionFixture: Sendable {
   let store: ClusterStore
   let log: InstantLog
   let managers: [TestManager]
-  /// The worker's.
+  /// The worker's clock.
   let clock = ManualClock()
   let journal: Worker.Journal
 
@@ -25,7 +25,7 @@ struct SessionFixture: Sendable {
     let journal = try Worker.Journal(path: "\(directory)/worker.sqlite")
     let store = ClusterStore(now: { Timestamp(seconds: 1_000_000) })
     let log = InstantLog(store: store)
-    // It was admitted when it joined.
+    // A real node is stored when it joins, before its first session.
     try await store.update { try $0.put(node) }
     var managers: [TestManager] = []
     for _ in 0..<count { managers.append(try await TestManager(store)) }
@@ -43,8 +43,8 @@ struct SessionFixture: Sendable {
   static let node = ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1"))
 
   /// - Parameters:
-  ///   - seeds: the first manager, when nothing is said; of several the first is tried first.
-  ///   - dialled: told of each address that is tried.
+  ///   - seeds: the addresses to try, in order; by default that of the first manager.
+  ///   - dialled: called with each address that is tried.
   func session(seeds: [String]? = nil, dialled: @escaping @Sendable (String) -> Void = { _ in }) throws
     -> NetworkSession
   {
@@ -73,8 +73,8 @@ struct SessionFixture: Sendable {
     try await store.update { try $0.put(new) }
   }
 
-  /// Lets the worker's time pass in its own steps until the condition holds. Returns how much passed.
-  /// - Parameter everywhere: whether the managers' passes too; if not, they are silent.
+  /// Advances the worker's clock from timer to timer until the condition holds. Returns the time that passed.
+  /// - Parameter everywhere: whether the managers' clocks advance too. If not, they send no heartbeats.
   @discardableResult
   func passTime(everywhere: Bool = false, until what: String, _ condition: @Sendable () async throws -> Bool)
     async throws -> Duration
@@ -82,7 +82,7 @@ struct SessionFixture: Sendable {
     var passed = Duration.zero
     try await eventually(what) {
       if try await condition() { return true }
-      // What is on its way in the sockets gets there first: a step of time is long beside it.
+      // Let data in the sockets arrive first, because that takes far less than a step of virtual time.
       try await Task.sleep(for: .milliseconds(20))
       if try await condition() { return true }
       if let delay = clock.nextWakeup {

@@ -9,7 +9,7 @@ import WarrenProto
 @Suite struct SessionGateTests {
   private static let heartbeat = Warren_V1_WorkerMessage.with { $0.heartbeat = .init() }
 
-  @Test func silenceIsMeasuredInItsOwnHeartbeatsAndEndsTheSession() throws {
+  @Test func silenceIsCountedInTicksAndEndsTheSession() throws {
     var gate = SessionGate(peer: "n1", timing: SessionTiming())
     _ = try gate.take(openMessage())
     for _ in 0..<11 { try gate.tick() }
@@ -26,18 +26,18 @@ import WarrenProto
     _ = try gate.take(openMessage())
     for tick in 1...100 { try gate.tick(receivedBytes: tick * 1400) }
     #expect(gate.silence == .zero)
-    // They have waited behind the data.
+    // These heartbeats were queued behind the data.
     for _ in 0..<25 { _ = try gate.take(Self.heartbeat) }
     for tick in 1...11 { try gate.tick(receivedBytes: 140_000 + tick * 39) }
     #expect(throws: WarrenError.self) { try gate.tick(receivedBytes: 140_468) }
   }
 
-  @Test func aShortGraceMeansOftenerHeartbeats() {
+  @Test func aShorterGracePeriodShortensTheHeartbeatInterval() {
     #expect(SessionTiming(downAfter: .seconds(10)).workerInterval == .seconds(2))
     #expect(SessionTiming(downAfter: .seconds(4)).workerInterval == .seconds(1))
   }
 
-  @Test func onlySoManyRequestsWait() throws {
+  @Test func unansweredRequestsAreLimited() throws {
     var gate = SessionGate(peer: "n1", timing: SessionTiming())
     #expect(throws: WarrenError.self) { _ = try gate.take(.with { $0.report.number = 1 }) }
     _ = try gate.take(openMessage())
@@ -50,7 +50,7 @@ import WarrenProto
     #expect(error?.code == .resourceExhausted)
   }
 
-  @Test func onlySoManyHeartbeatsAreTaken() throws {
+  @Test func heartbeatsPerTickAreLimited() throws {
     var gate = SessionGate(peer: "n1", timing: SessionTiming())
     _ = try gate.take(openMessage())
     for _ in 0..<10 {

@@ -12,16 +12,16 @@ import Worker
 @testable import Dispatching
 @testable import ManagerTestKit
 
-/// Workers that break the rules, and what becomes of the others meanwhile.
+/// Workers that violate the session protocol, which must not affect other sessions.
 @Suite struct SessionRulesTests {
-  /// Nothing that one connection does may keep another from a session.
+  /// Checks that a well-behaved worker can still open a session.
   private static func stillServes(_ fixture: SessionFixture) async throws {
     let session = try fixture.session()
     var assignments = try await session.open(SessionFixture.node).makeAsyncIterator()
     #expect(try await assignments.next() != nil)
   }
 
-  @Test func openComesFirstAndOnceAndForTheOwnNode() async throws {
+  @Test func openMustComeFirstAndOnceAndNameTheCaller() async throws {
     try await SessionFixture.run { fixture in
       let address = fixture.addresses[0]
       let report = Warren_V1_WorkerMessage.with { $0.report.number = 1 }
@@ -63,7 +63,7 @@ import Worker
     }
   }
 
-  @Test func whatCannotBeReadIsAnsweredAndTheSessionGoesOn() async throws {
+  @Test func anInvalidRequestGetsAnErrorAndTheSessionContinues() async throws {
     try await SessionFixture.run { fixture in
       try await fixture.addTask("t1")
       let answers = NIOLockedValueBox<[UInt64: String]>([:])
@@ -118,7 +118,7 @@ import Worker
       }
       var huge = openMessage()
       huge.open.node.labels = ["x": String(repeating: "x", count: 5 << 20)]
-      // The transport closes the stream of such a one without a status.
+      // The transport closes the stream of an oversized message without a status.
       #expect(try await ending(of: fixture.addresses[0], [huge]) != nil)
       try await fixture.addTask("t1")
       #expect(try await assignments.nextTasks() == ["t1"], "the session was not touched")
@@ -140,7 +140,7 @@ import Worker
       #expect(error?.code == .unavailable)
       #expect(fixture.store.view.node("n1")?.state == .ready)
       try await eventually("its grace has begun") { manager.clock.sleepers == 1 }
-      // 5.5 of the 10 s have passed for sure.
+      // The worker was certainly silent for 5.5 s, which count towards the grace period of 10 s.
       #expect(manager.clock.nextWakeup == .milliseconds(4500))
       manager.clock.advance(by: .milliseconds(4500))
       try await eventually("it is down") { fixture.store.view.node("n1")?.state == .down }
@@ -159,7 +159,7 @@ import Worker
   }
 }
 
-/// Bytes sent to a port by somebody who does not wait for an answer.
+/// Sends bytes to a loopback port without waiting for an answer.
 enum RawConnection {
   static func send(_ bytes: [UInt8], to address: String) throws {
     let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)

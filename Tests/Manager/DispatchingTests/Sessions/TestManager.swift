@@ -14,22 +14,21 @@ import WarrenProto
 @testable import ManagerAPI
 @testable import ManagerCore
 
-/// A manager as far as workers see it, on a loopback port, with a clock of its own: while that stands still, it is
-/// silent.
+/// The part of a manager that serves workers, on a loopback port. It sends heartbeats only when its clock is advanced.
 final class TestManager: Sendable {
   let clock = ManualClock()
   let dispatcher: Dispatcher
   let workers = ConnectedWorkers()
-  /// The last report of each node.
+  /// The backups that each node reported last.
   let backups = NIOLockedValueBox<[NodeID: [BackupRecord]]>([:])
   let address: String
-  /// Whether calls are refused as of nobody that is known. Connections and sessions that there are go on.
+  /// Whether new calls are refused as unauthenticated. Open connections and sessions continue.
   let refuses = NIOLockedValueBox(false)
   private let life: Task<Void, any Error>
-  /// Nil once it is being killed.
+  /// The accepted connections; nil once `kill` has begun.
   private let connections = NIOLockedValueBox<[any Channel]?>([])
 
-  /// - Parameter peer: who everybody is that connects.
+  /// - Parameter peer: the identity that every caller is given.
   init(_ store: ClusterStore, peer: NodeID = "n1") async throws {
     let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let dispatcher = Dispatcher(
@@ -66,7 +65,7 @@ final class TestManager: Sendable {
     address = try await "127.0.0.1:\(transport.listeningAddress.ipv4?.port ?? 0)"
   }
 
-  /// As by `kill -9`, seen from a worker: all connections are closed, and nobody listens any more.
+  /// Closes all connections and the listener, which looks like `kill -9` to a worker.
   func kill() async {
     // A cancelled server drops the connection that it is just accepting, and NIO ends the process if that is open.
     for channel in connections.withLockedValue({ $0.take() }) ?? [] { try? await channel.close() }
@@ -75,7 +74,7 @@ final class TestManager: Sendable {
   }
 }
 
-/// Stands where a manager looks at certificates.
+/// Stands in for the manager's check of certificates.
 private struct Refusal: ServerInterceptor {
   let refuses: NIOLockedValueBox<Bool>
 
@@ -88,7 +87,7 @@ private struct Refusal: ServerInterceptor {
   }
 }
 
-/// A client that may break every rule.
+/// Runs `body` with a raw gRPC client, which can violate the session protocol.
 func withStub(
   _ address: String,
   _ body: @Sendable (Warren_V1_WorkerSessions.Client<HTTP2ClientTransport.Posix>) async throws -> Void
@@ -99,7 +98,7 @@ func withStub(
   try await withGRPCClient(transport: transport) { try await body(Warren_V1_WorkerSessions.Client(wrapping: $0)) }
 }
 
-/// What a session with these messages ends with; `body` goes on with it, once it is open.
+/// Sends the messages on a new session, and returns the error that ends it. `body` runs once it is open.
 func ending(
   of address: String, _ messages: [Warren_V1_WorkerMessage],
   whenOpen body: @escaping @Sendable () async throws -> Void = {}

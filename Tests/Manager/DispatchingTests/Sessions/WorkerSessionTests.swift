@@ -9,7 +9,7 @@ import Worker
 
 /// Sessions of a worker over real connections.
 @Suite struct WorkerSessionTests {
-  @Test func registersIsToldItsTasksAndReports() async throws {
+  @Test func aWorkerRegistersReceivesItsTasksAndReports() async throws {
     try await SessionFixture.run { fixture in
       try await fixture.addTask("t1")
       try await fixture.addTask("other", on: "n2")
@@ -55,7 +55,7 @@ import Worker
     }
   }
 
-  @Test func aSetThatFitsIntoNoMessageArrivesWhole() async throws {
+  @Test func anAssignmentLargerThanOneMessageArrivesWhole() async throws {
     try await SessionFixture.run { fixture in
       for number in 0..<8 {
         try await fixture.addTask(TaskID("t\(number)")) {
@@ -69,7 +69,7 @@ import Worker
     }
   }
 
-  @Test func aReportWithEndlessTextsAndManyTasksArrives() async throws {
+  @Test func aReportWithOversizedTextsAndManyTasksArrives() async throws {
     try await SessionFixture.run { fixture in
       for number in 0..<500 { try await fixture.addTask(TaskID("t\(number)")) }
       let session = try fixture.session()
@@ -111,12 +111,12 @@ import Worker
       let session = try fixture.session(seeds: fixture.addresses)
       let assignments = try await session.open(SessionFixture.node)
       let first = await session.manager
-      // Nobody lets the managers' time pass: they send no heartbeats.
+      // The managers' clocks stand still, so they send no heartbeats.
       let reader = Task {
         for try await _ in assignments {}
       }
       try await fixture.passTime(until: "the session is over") { await session.isOver }
-      // From the last message: on a busy machine, those that follow the opening arrive after the first ticks.
+      // Silence counts from the last message, which on a busy machine may arrive after the first ticks.
       #expect((Duration.seconds(1)...Duration.seconds(2)).contains(await session.silence))
       await #expect(throws: WarrenError.self) { try await reader.value }
       _ = try await session.open(SessionFixture.node)
@@ -135,14 +135,14 @@ import Worker
     }
   }
 
-  @Test func heartbeatsKeepBothEndsContent() async throws {
+  @Test func heartbeatsKeepAnIdleSessionOpen() async throws {
     try await SessionFixture.run { fixture in
       let session = try fixture.session()
       var assignments = try await session.open(SessionFixture.node).makeAsyncIterator()
       _ = try await assignments.next()
       let manager = fixture.managers[0]
       let index = fixture.store.view.index
-      // Both clocks go on together, a minute long.
+      // Both clocks advance together for a minute.
       for _ in 0..<120 {
         try await eventually("all sleep") { fixture.clock.sleepers == 1 && manager.clock.sleepers == 2 }
         fixture.clock.advance(by: .milliseconds(500))
@@ -161,9 +161,9 @@ import Worker
     }
   }
 
-  @Test func goesOnToTheNextWhenNobodyAnswersAtTheFirst() async throws {
+  @Test func triesTheNextManagerWhenOneDoesNotAnswer() async throws {
     try await SessionFixture.run { fixture in
-      // The kernel takes connections for it; nobody ever reads.
+      // The kernel accepts connections to this port, but nothing reads from them.
       let silent = try SilentListener()
       defer { silent.close() }
       let dead = "127.0.0.1:\(TemporaryPorts.next())"
@@ -175,14 +175,14 @@ import Worker
         dialled.withLockedValue { $0.count > 1 }
       }
       #expect(passed <= .seconds(2))
-      // Who refuses is known at once: no time has to pass.
+      // A refused connection fails at once, so no time has to pass.
       _ = try await opening.value
       #expect(await session.manager == fixture.managers[0].address)
       #expect(dialled.withLockedValue { $0 } == addresses)
     }
   }
 
-  @Test func saysWhatBecameOfEachWhenNoneAnswers() async throws {
+  @Test func theErrorNamesEachAddressWhenNoManagerAnswers() async throws {
     try await SessionFixture.run { fixture in
       let dead = TemporaryPorts.free(2).map { "127.0.0.1:\($0)" }
       let session = try fixture.session(seeds: dead + ["nonsense"])

@@ -2,7 +2,7 @@ import ClusterModel
 import Glibc
 import TestKit
 
-/// A port where connections are made and nothing is said.
+/// A loopback port that accepts connections and never answers.
 struct SilentListener {
   let address: String
   private let descriptor: Int32
