@@ -440,8 +440,8 @@ let package = Package(
     tests(
       "Raft/ConsensusTests",
       [
-        "ClusterModel", "ClusterStore", "Consensus", "ManagerTestKit", "NodeMembership", "Raft", "RaftStorage",
-        "RaftTransport", "TestKit", "warren-bench", .logging, .nioConcurrency,
+        "ClusterModel", "ClusterStore", "Consensus", "ManagerTestKit", "Raft", "RaftStorage", "RaftTransport",
+        "TestKit", "warren-bench", .logging, .nioConcurrency,
       ]),
     tests(
       "Manager/ClusterStoreTests",
