@@ -53,9 +53,8 @@ struct DamagedMemberTests {
     try file.close()
   }
 
-  @Test(arguments: Damage.allCases, [true, false]) func aDamagedMemberIsRefusedAndRejoinsUnderANewID(_ damage: Damage, ledBefore: Bool)
-    async throws
-  {
+  @Test(arguments: Damage.allCases, [true, false])
+  func aDamagedMemberIsRefusedAndRejoinsUnderANewID(_ damage: Damage, ledBefore: Bool) async throws {
     let cluster = RaftTestCluster()
     cluster.limits.entriesPerSnapshot = 1000
     try await cluster.start([1, 2, 3], founders: [1, 2, 3])

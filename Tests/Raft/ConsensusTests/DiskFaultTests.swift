@@ -32,9 +32,8 @@ struct DiskFaultTests {
 
   /// The sync fails on the leader or a follower, before or after the data reaches the disk. The member stops, the
   /// others continue, and it catches up after a restart.
-  @Test(arguments: [true, false], [true, false]) func aFailedSyncEndsTheMember(leads: Bool, isWritten: Bool)
-    async throws
-  {
+  @Test(arguments: [true, false], [true, false])
+  func aFailedSyncEndsTheMember(leads: Bool, isWritten: Bool) async throws {
     let (cluster, disks) = try await cluster()
     let (id, member) = try #require(cluster.members.first { $0.value.leadership.isLeader == leads })
     let other = try #require(cluster.members.first { $0.key != id }?.value)
@@ -191,7 +190,8 @@ struct DiskFaultTests {
   }
 
   /// The change is already queued for applying when the snapshot arrives, which is then stored or finds no space.
-  @Test(arguments: [true, false]) func anOlderConfigurationChangeIsNotAppliedOnTopOfASnapshot(hasRoom: Bool) async throws {
+  @Test(arguments: [true, false])
+  func anOlderConfigurationChangeIsNotAppliedOnTopOfASnapshot(hasRoom: Bool) async throws {
     let (cluster, disks) = try await cluster(of: [1], founders: [1, 2, 3])
     let (member, journal) = try (#require(cluster.members[1]), #require(cluster.journals[1]))
     let disk = disks.withLockedValue { $0[1] }
