@@ -26,8 +26,3 @@ package struct Identifier<Entity>: Hashable, Comparable, Sendable, CustomStringC
     return random(using: &generator)
   }
 }
-
-package typealias ClusterID = Identifier<Cluster>
-package typealias NodeID = Identifier<ClusterNode>
-package typealias ServiceID = Identifier<ClusterService>
-package typealias TaskID = Identifier<ClusterTask>

@@ -21,21 +21,6 @@ package struct ClusterNetwork: Hashable, Sendable, Identifiable {
   }
 }
 
-/// A service's membership in a network.
-package struct NetworkAttachment: Hashable, Sendable, Codable {
-  package var name: String
-  /// Further names of the service in this network.
-  package var aliases: [String]
-  /// A fixed address of the service's one task in this network.
-  package var address: IPv4Address?
-
-  package init(name: String, aliases: [String] = [], address: IPv4Address? = nil) {
-    self.name = name
-    self.aliases = aliases
-    self.address = address
-  }
-}
-
 extension TaskSpec {
   /// The networks that the tasks are in, with lower-case names, and each with all aliases that apply there.
   package var memberships: [NetworkAttachment] {

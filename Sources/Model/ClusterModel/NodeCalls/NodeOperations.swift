@@ -104,22 +104,6 @@ package enum ExecOutput: Sendable, Equatable {
   case exit(Int32)
 }
 
-package struct NodeImage: Sendable, Equatable {
-  package var reference: String
-  package var digest: String
-  package var sizeBytes: Int64
-  package var createdAt: Timestamp
-  package var inUse: Bool
-
-  package init(reference: String, digest: String, sizeBytes: Int64, createdAt: Timestamp, inUse: Bool = false) {
-    self.reference = reference
-    self.digest = digest
-    self.sizeBytes = sizeBytes
-    self.createdAt = createdAt
-    self.inUse = inUse
-  }
-}
-
 package struct PullProgress: Sendable, Equatable {
   package var message: String
   package var doneBytes: Int64

@@ -13,7 +13,3 @@ package struct LifecycleHook: Hashable, Sendable {
 
   var texts: [String] { command + env + [user, workingDirectory] }
 }
-
-extension ClusterTask {
-  package var awaitsPostStart: Bool { !spec.container.options.postStart.isEmpty && !status.isPostStartDone }
-}

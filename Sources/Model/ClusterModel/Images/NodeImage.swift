@@ -1,0 +1,15 @@
+package struct NodeImage: Sendable, Equatable {
+  package var reference: String
+  package var digest: String
+  package var sizeBytes: Int64
+  package var createdAt: Timestamp
+  package var inUse: Bool
+
+  package init(reference: String, digest: String, sizeBytes: Int64, createdAt: Timestamp, inUse: Bool = false) {
+    self.reference = reference
+    self.digest = digest
+    self.sizeBytes = sizeBytes
+    self.createdAt = createdAt
+    self.inUse = inUse
+  }
+}

@@ -1,0 +1,43 @@
+package struct PublishedPort: Hashable, Sendable {
+  package enum TransportProtocol: UInt8, Sendable { case tcp = 1, udp }
+
+  /// The node's address to listen on; empty means every address.
+  package var hostIP: String
+  package var hostPort: UInt16
+  package var containerPort: UInt16
+  package var transport: TransportProtocol
+  /// The port is open on every node (routing mesh), not only on the nodes that run a task.
+  package var isMesh = false
+  /// A manager chooses `hostPort`, which is 0 until then, and keeps it across updates.
+  package var isAssigned = false
+  /// Set by a manager only for newly published ports, so that an upgrade alone opens no port on IPv6.
+  package var servesIPv6 = false
+  package var unknown = UnknownFields()
+
+  package init(hostIP: String = "", hostPort: UInt16, containerPort: UInt16, transport: TransportProtocol = .tcp) {
+    self.hostIP = hostIP
+    self.hostPort = hostPort
+    self.containerPort = containerPort
+    self.transport = transport
+  }
+
+  /// Whether the two ports cannot be published on one node: they have the same protocol and host port, and overlapping
+  /// addresses.
+  package func conflicts(with other: Self) -> Bool {
+    hostPort != 0 && transport == other.transport && hostPort == other.hostPort
+      && (hostIP == other.hostIP || hostIP.isWildcard || other.hostIP.isWildcard || isIPv6Only && other.isIPv6Only)
+  }
+
+  /// Whether the port is published on one specific IPv6 address. The node's rules forward all such ports from a single
+  /// IPv4 address, so two of them conflict even if their IPv6 addresses differ.
+  package var isIPv6Only: Bool { hostIP.contains(":") && hostIP != "::" }
+}
+
+extension TaskSpec {
+  /// The ports that are published on one address of a node, such as 127.0.0.1.
+  package var addressBoundPorts: [PublishedPort] { ports.filter { !$0.hostIP.isWildcard } }
+}
+
+extension String {
+  fileprivate var isWildcard: Bool { isEmpty || self == "0.0.0.0" || self == "::" }
+}

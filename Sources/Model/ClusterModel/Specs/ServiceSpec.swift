@@ -1,0 +1,47 @@
+package struct ServiceSpec: Hashable, Sendable {
+  package enum Mode: Hashable, Sendable {
+    /// Slots 1…replicas, placed anywhere that fits.
+    case replicated(replicas: Int)
+    /// One task on every node that fits.
+    case global
+
+    /// Nil for a global service, whose number of tasks follows from the nodes.
+    package var replicas: Int? {
+      if case .replicated(let replicas) = self { replicas } else { nil }
+    }
+  }
+
+  /// Unique in the cluster, ignoring case. It is also the service's DNS name.
+  package var name: String
+  package var labels: [String: String] = [:]
+  package var mode: Mode
+  package var task: TaskSpec
+  package var update = UpdatePolicy()
+  package var rollback = UpdatePolicy()
+  /// The services that must be up before this one gets its first tasks. A service that does not exist is ignored.
+  package var startsAfter: [String] = []
+  /// The services in `startsAfter` that must complete successfully first, and again before each update of this one.
+  package var startsAfterCompletion: [String] = []
+  /// The services in `startsAfter` that only have to be running, whether or not they are healthy.
+  package var startsAfterStart: [String] = []
+  /// Makes the service a scheduled job, which has a task only during a run.
+  package var schedule: JobSchedule?
+  /// The host names under which the ingress publishes the service. Changing them restarts no task.
+  package var https: [HTTPSName] = []
+  /// The host names that the ingress serves on port 80, without a certificate.
+  package var http: [HTTPSName] = []
+  /// The ingress speaks HTTP/2 without TLS (h2c) to the service's containers.
+  package var usesGRPC = false
+  /// The backup policies of the data that the service writes, by mount target or `BackupPolicy.everyTarget`. Changing
+  /// them restarts no task.
+  package var backups: [String: BackupPolicy] = [:]
+  /// The standby policies of the service's data, by mount target. Changing them restarts no task.
+  package var standbys: [String: StandbyPolicy] = [:]
+  package var unknown = UnknownFields()
+
+  package init(name: String, mode: Mode = .replicated(replicas: 1), task: TaskSpec) {
+    self.name = name
+    self.mode = mode
+    self.task = task
+  }
+}

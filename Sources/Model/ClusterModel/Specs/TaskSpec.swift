@@ -1,0 +1,72 @@
+/// The template every task of a service is made from.
+package struct TaskSpec: Hashable, Sendable {
+  package enum NetworkMode: UInt8, Sendable {
+    /// The task has its own network namespace, with a link to its node.
+    case bridge = 1
+    case host
+    /// A namespace with only a loopback interface.
+    case none
+  }
+
+  package var container: ContainerSpec
+  package var limits = Resources()
+  package var reservations = Resources()
+  package var restart = RestartPolicy()
+  package var placement = Placement()
+  package var network = NetworkMode.bridge
+  /// Empty means the network `default`.
+  package var networks: [NetworkAttachment] = []
+  /// Further names of the service in all of its networks.
+  package var networkAliases: [String] = []
+  package var ports: [PublishedPort] = []
+  /// The most processes a task may have; 0 means the default, 4096.
+  package var pidsLimit = 0
+  /// Until this check succeeds, the task gets no traffic from published ports and does not count as up.
+  package var readiness: HealthCheck?
+  /// When this check fails, the container is restarted according to the restart policy.
+  package var liveness: HealthCheck?
+  /// Disables the image's own health check, which otherwise serves as both checks if neither is set.
+  package var ignoresImageHealth = false
+  package var imageCheckTimings: HealthTimings?
+  /// Each slot stays on the node where it first ran.
+  package var pin = false
+  /// The service's name resolves to its ready tasks, not to its virtual IP.
+  package var isRoundRobin = false
+  /// The service whose network namespace this task joins, on the node of that service's task. If it is set, `network`
+  /// is `none`.
+  package var networkOf = ""
+  package var unknown = UnknownFields()
+
+  package init(container: ContainerSpec) { self.container = container }
+
+  /// Whether the service has Compose's life cycle rather than Swarm's. Only then do its containers keep their files.
+  package var followsCompose: Bool { container.options.keepsFiles }
+}
+
+package struct Placement: Hashable, Sendable {
+  /// Conditions such as `node.labels.zone==a`, all of which must hold. See `Constraint`.
+  package var constraints: [String] = []
+  /// The most tasks of the service on one node; 0 means no limit.
+  package var maxPerNode = 0
+  /// Labels such as `node.labels.zone`. Tasks are spread evenly over the values of the first, then of the next.
+  package var spread: [String] = []
+  package var unknown = UnknownFields()
+
+  package init() {}
+}
+
+package struct RestartPolicy: Hashable, Sendable {
+  package enum Condition: UInt8, Sendable { case any = 1, onFailure, none }
+
+  package var condition = Condition.any
+  /// The first delay. It doubles with each attempt up to 60 s, and is reset once a container has run for 60 s.
+  package var delay: Duration = .seconds(1)
+  /// How many restarts are tried before the task is given up; 0 means no limit.
+  package var maxAttempts = 0
+  /// Restarts older than this no longer count towards `maxAttempts`. Restart delays are not part of their age. Zero
+  /// means that every restart counts.
+  package var window: Duration = .zero
+  package var unknown = UnknownFields()
+
+  package init() {}
+}

@@ -1,0 +1,3 @@
+extension ClusterTask {
+  package var awaitsPostStart: Bool { !spec.container.options.postStart.isEmpty && !status.isPostStartDone }
+}
