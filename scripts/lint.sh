@@ -26,6 +26,7 @@ python_files() {
 lint_swift() {
   local long
   scripts/swift-files.sh | xargs -0 swift format lint --strict --parallel || status=1
+  scripts/folder-cycles.py || status=1
   # SwiftPM's manifest cannot be split.
   long=$(scripts/swift-files.sh | grep -zvx Package.swift | xargs -0 wc -l |
     awk '$2 != "total" && $1 > 400 { print $2 ": " $1 " lines" }')
