@@ -12,16 +12,17 @@ package struct DeployProgress {
 
   package private(set) var wire = Warren_V1_DeployProgress()
 
+  /// - Parameter showsLogs: whether a task's setback comes with the last lines of its log.
   init(
     of service: ClusterService, _ outcome: RolloutOutcome?, settled: [ClusterTask], hasSucceeded: Bool,
-    in view: StoreView
+    showsLogs: Bool, in view: StoreView
   ) {
     let name = service.spec.name
     let wanted = view.wantedTasks(of: service)
     wire.name = name
     wire.succeeded = hasSucceeded
     wire.total = UInt32(clamping: service.spec.mode.replicas ?? Set(wanted.map(\.nodeID)).count)
-    wire.done = UInt32(clamping: settled.count { outcome == nil || $0.provenAt != nil })
+    wire.done = UInt32(clamping: Set(settled.filter { outcome == nil || $0.provenAt != nil }.map(\.displayName)).count)
     let hasEnded = !settled.isEmpty && wanted.allSatisfy(\.status.state.isTerminal)
     wire.verb = outcome.map { $0.isUndone ? "rolled back" : "updated" } ?? (hasEnded ? "ended" : "running")
     if hasSucceeded { return }
@@ -34,18 +35,18 @@ package struct DeployProgress {
       if wire.steps.count + wire.setbacks.count >= Self.mostLines { break }
       if let image = task.nextImage {
         wire.steps.append("\(task.displayName): runs on while its node pulls \(image.reference)")
-      } else if task.revision == service.revision, !task.status.isStopped {
-        describe(task)
+      } else if outcome == nil || task.revision == service.revision, !task.status.isStopped {
+        describe(task, lastLines: showsLogs ? task.lastLines : [])
       }
     }
   }
 
-  private mutating func describe(_ task: ClusterTask) {
+  private mutating func describe(_ task: ClusterTask, lastLines: [String]) {
     let name = task.displayName
     if let health = task.status.health, health.state == .unhealthy {
-      addSetback("\(name) fails its health check: \(health.output)", of: name, task.lastLines)
+      addSetback("\(name) fails its health check: \(health.output)", of: name, lastLines)
     } else if [.waiting, .failed, .rejected].contains(task.status.state), !task.status.wasStoppedOnRequest {
-      addSetback("\(name): \(task.status.wire.words)", of: name, task.lastLines)
+      addSetback("\(name): \(task.status.wire.words)", of: name, lastLines)
     } else if !task.status.isUp {
       wire.steps.append("\(name): \(task.status.wire.words)")
     }

@@ -21,6 +21,8 @@ package struct DeployVerdict {
     package var jobs: [String] = []
     package var wayBack: String?
     package var isLenient = false
+    /// Narrows a lenient watch to whether each replica is up, which is what `service create` and `scale` ask.
+    package var awaitsOnlyReplicas = false
 
     package init() {}
   }
@@ -41,6 +43,7 @@ package struct DeployVerdict {
 
   private let watch: Watch?
   private let isLenient: Bool
+  private let awaitsOnlyReplicas: Bool
   private let untilStarted: Bool
   private let services: [ClusterService]
   private let jobs: Set<String>
@@ -62,6 +65,7 @@ package struct DeployVerdict {
     services = ids.compactMap(view.service)
     jobs = Set(services.flatMap(\.spec.startsAfterCompletion) + (watch?.jobs ?? []))
     isLenient = watch?.isLenient == true
+    awaitsOnlyReplicas = watch?.awaitsOnlyReplicas == true
     self.watch = watch
     self.untilStarted = untilStarted
     self.view = view
@@ -77,12 +81,21 @@ package struct DeployVerdict {
     for service in services + others {
       let before = (failures: failures.count, waiting: waiting.count)
       let outcome = rolloutOutcome(of: service, awaiting: watch?.rollouts[service.id])
-      judge(service, outcome, isDeclared: ids.contains(service.id))
+      if awaitsOnlyReplicas {
+        judgeReplicas(of: service)
+      } else {
+        judge(service, outcome, isDeclared: ids.contains(service.id))
+      }
       if failures.count > before.failures { failed.insert(service.spec.name) }
       guard watch != nil, !untilStarted || outcome != nil else { continue }
-      let settled = currentTasks(of: service).filter { settledAt($0, of: service) != nil }
+      let tasks = awaitsOnlyReplicas ? replicaTasks(of: service) : currentTasks(of: service)
+      let settled = tasks.filter { settledAt($0, of: service) != nil }
       let hasSucceeded = before == (failures.count, waiting.count)
-      progress.append(DeployProgress(of: service, outcome, settled: settled, hasSucceeded: hasSucceeded, in: view))
+      // A lenient rollout ends at its first failure, and that failure brings the task's log.
+      let showsLogs = !isLenient || outcome == nil
+      progress.append(
+        DeployProgress(
+          of: service, outcome, settled: settled, hasSucceeded: hasSucceeded, showsLogs: showsLogs, in: view))
     }
     let blockers = (services + others).flatMap { StartGate.blockers(of: $0, in: view) }
     keepsWaiting = isLenient && !waiting.isEmpty && failed.isDisjoint(with: blockers)
@@ -104,8 +117,10 @@ package struct DeployVerdict {
     if let text = relevant.failure {
       failures.append(
         Problem(name: rollout.failedTaskName, message: text, lastLines: rollout.lastLines, isComplete: true))
-    } else if rollout.state == .promoted, let task = tasks.first(where: { $0.isStandby != $0.status.isStandby }) {
+    } else if rollout.state == .promoted, let task = tasks.first(where: { $0.isStandby || $0.status.isStandby }) {
       waiting.append(Problem(name: task.displayName, message: "has not taken over yet"))
+    } else if rollout.state == .promoted, !isDeclared, let task = tasks.first(where: { !$0.status.isUp }) {
+      waiting.append(Problem(name: task.displayName, message: task.delayText))
     } else if outcome == nil || isDeclared && (!isLenient || jobs.contains(name)) {
       judgeTasks(of: service)
     } else if rollout.state == .running {
@@ -124,7 +139,7 @@ package struct DeployVerdict {
     let tasks = currentTasks(of: service)
     let unsettled = tasks.filter { settledAt($0, of: service) == nil }
     if service.deleting {
-      failures.append(Problem(name: name, message: "was deleted meanwhile; see 'warren events'"))
+      failures.append(Problem(name: name, message: Self.deleted))
     } else if service.control.isStopped {
       judgeControl(of: service)
     } else if let problem = unsettled.compactMap({ failure(of: $0, of: service) }).first {
@@ -156,6 +171,46 @@ package struct DeployVerdict {
     }
   }
 
+  /// Asks only whether each slot has a task that is up. The command has changed no template, so a rollout, a hook or a
+  /// health check that cannot pass is not its concern. It fails when a restart policy has given up.
+  private mutating func judgeReplicas(of service: ClusterService) {
+    let name = service.spec.name
+    let replicas = service.spec.mode.replicas
+    let tasks = replicaTasks(of: service)
+    let unsettled = tasks.filter { settledAt($0, of: service) == nil }
+    let slots = Set(tasks.map(\.displayName)).count
+    // A failed task may be in a slot that the planner is about to remove.
+    let isScalingDown = replicas.map { slots > $0 } ?? false
+    if service.deleting {
+      failures.append(Problem(name: name, message: Self.deleted))
+    } else if service.control.isStopped || service.scheduleState.nextRunAt != nil {
+      return
+    } else if !isScalingDown, let task = unsettled.first(where: { $0.status.state == .failed }) {
+      failures.append(Problem(name: task.displayName, message: task.givenUpText, lastLines: task.lastLines))
+    } else if let task = unsettled.first {
+      waiting.append(Problem(name: task.displayName, message: task.delayText, lastLines: task.lastLines))
+    } else if slots < replicas ?? 1 {
+      waiting.append(Problem(name: name, message: reasonForMissingTasks(of: service)))
+    } else if hasSurplus(service) {
+      waiting.append(Problem(name: name, message: "has not stopped its surplus tasks yet"))
+    }
+  }
+
+  private func reasonForMissingTasks(of service: ClusterService) -> String {
+    let blockers = StartGate.blockers(of: service, in: view)
+    if !blockers.isEmpty { return "starts after \(blockers.joined(separator: ", "))" }
+    return service.spec.mode == .global ? "fits no node yet" : "has not started all of its tasks yet"
+  }
+
+  /// The wanted tasks of all revisions, except one that is not up while a task of another revision serves its slot.
+  private func replicaTasks(of service: ClusterService) -> [ClusterTask] {
+    let wanted = view.wantedTasks(of: service).sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
+    if wanted.allSatisfy({ $0.revision == service.revision }) { return wanted }
+    let serving = wanted.filter { !$0.isStandby && settledAt($0, of: service) != nil }
+    let revisions = Dictionary(serving.map { ($0.displayName, $0.revision) }) { $1 }
+    return wanted.filter { revisions[$0.displayName, default: $0.revision] == $0.revision }
+  }
+
   private mutating func judgeControl(of service: ClusterService) {
     let behind = ControlOrder.tasksBehindControl(of: service, in: view)
     if let task = behind.first(where: { !isAway($0) }) {
@@ -181,7 +236,9 @@ package struct DeployVerdict {
   private func settledAt(_ task: ClusterTask, of service: ClusterService) -> Timestamp? {
     if task.status.state == .complete { return task.meta.updatedAt }
     if onlyStarting.contains(service.spec.name), task.hasRun, !isAway(task) { return task.meta.updatedAt }
-    guard task.status.isUp, !task.awaitsPostStart, !isAway(task), !jobs.contains(service.spec.name) else { return nil }
+    guard task.status.isUp, !jobs.contains(service.spec.name) else { return nil }
+    // A replica whose data keeps it on a node that is down must not hold up the scaling or failover of the others.
+    if !awaitsOnlyReplicas, task.awaitsPostStart || isAway(task) { return nil }
     // A container that crashes again and again may pass its check in between.
     if task.readinessCheck != nil, task.status.lastExit?.isOwnFault != true { return task.meta.updatedAt }
     // What cannot run mostly ends in its first moment.
@@ -191,6 +248,7 @@ package struct DeployVerdict {
   }
 
   private static let waitHint = "or wait for a node with --timeout"
+  private static let deleted = "was deleted meanwhile; see 'warren events'"
 
   private func failure(of task: ClusterTask, of service: ClusterService) -> Problem? {
     let message = placementFailure(of: task) ?? containerFailure(of: task, of: service)
@@ -213,21 +271,19 @@ package struct DeployVerdict {
 
   private func containerFailure(of task: ClusterTask, of service: ClusterService) -> String? {
     let status = task.status
-    let logs = "see 'warren service logs \(task.serviceName)'"
-    let retry = "run it again with 'warren service update \(task.serviceName) --force'"
     if let health = status.health, health.state == .unhealthy, health.lacksProgram {
       return "has a health check that cannot run; \(health.output); correct the check and deploy again"
     }
     // The rollout's policy decides what a failure means.
     if service.isRolling, task.provenAt == nil { return nil }
-    if status.state == .failed {
-      return "failed and its restart policy allows no further attempt; \(status.message); \(logs), \(retry)"
+    if status.state == .failed { return task.givenUpText }
+    if !status.postStartFailure.isEmpty {
+      return "runs, but \(status.postStartFailure); correct the hook, or \(task.retryHint)"
     }
-    if !status.postStartFailure.isEmpty { return "runs, but \(status.postStartFailure); correct the hook, or \(retry)" }
     guard !isLenient, task.keepsFailing, task.meta.updatedAt > since else { return nil }
     if task.couldNotStart { return "cannot start; \(status.message.withoutFullStop); correct that and deploy again" }
     if mayHaveLackedAnother(task, of: service) { return nil }
-    return "keeps exiting; \(status.message), after \(status.attempt) attempts; \(logs)"
+    return "keeps exiting; \(status.message), after \(status.attempt) attempts; \(task.logsHint)"
   }
 
   /// Whether it failed before a service that it may need was up: one that it starts after, or any that still pulls.
@@ -268,6 +324,13 @@ extension StoreView {
 }
 
 extension ClusterTask {
+  fileprivate var logsHint: String { "see 'warren service logs \(serviceName)'" }
+  fileprivate var retryHint: String { "run it again with 'warren service update \(serviceName) --force'" }
+
+  fileprivate var givenUpText: String {
+    "failed and its restart policy allows no further attempt; \(status.message); \(logsHint), \(retryHint)"
+  }
+
   fileprivate var delayText: String {
     guard status.state == .running else {
       return "is \(status.state)" + (status.message.isEmpty ? "" : ": \(status.message)")
