@@ -100,13 +100,33 @@ watched_tasks() {
 remember_tasks() { containers >"$log/containers" && tasks_before=$(watched_tasks); }
 nothing_restarted() { lacks_nothing "$log/containers" <(containers) && equal "$(watched_tasks)" "$tasks_before"; }
 
-# runs_new_task CLI HOST NODE: a service is created on the node, reached through exec and logs, and deleted.
-runs_new_task() {
-  "$1" "$2" service create probe --image web:demo --constraint "node.id==$3" --stop-timeout 0s --timeout 2m \
-    -- sh -c 'echo started; exec sleep 1000000' &&
-    equal "$("$1" "$2" service exec probe -- echo reached </dev/null)" reached &&
-    "$1" "$2" service logs probe | grep started &&
-    "$1" "$2" service delete probe
+# creates_probe CLI HOST NODE [OPTION]
+creates_probe() {
+  "$1" "$2" service create probe --image web:demo --constraint "node.id==$3" --stop-timeout 0s --timeout 2m "${@:4}" \
+    -- sh -c 'echo started; exec sleep 1000000'
+}
+
+# uses_probe CLI HOST: the service is reached through exec and logs, and deleted.
+uses_probe() {
+  equal "$("$@" service exec probe -- echo reached </dev/null)" reached &&
+    "$@" service logs probe | grep started &&
+    "$@" service delete probe
+}
+
+# runs_new_task CLI HOST NODE
+runs_new_task() { creates_probe "$@" && uses_probe "$1" "$2"; }
+
+# runs_detached_task CLI HOST NODE: the same without the verdict, which managers before 0.4.0 cannot give.
+runs_detached_task() {
+  creates_probe "$@" --detach &&
+    eventually 120 holds 'any(.status.state == "TASK_STATE_RUNNING")' "$1" "$2" service ps probe &&
+    uses_probe "$1" "$2"
+}
+
+updates_probe() {
+  creates_probe new_cli h1 w4 &&
+    says 'Service updated' new_cli h1 service update probe --env-add A=1 --update-monitor 0s --timeout 2m &&
+    uses_probe new_cli h1
 }
 
 # is_refused_for_old_managers COMMAND...: exit status 1, and the error names exactly the managers that are not upgraded.
@@ -143,7 +163,13 @@ check_deploys_need_new_managers() {
   check "$1: the new CLI refuses apply, naming the old managers" "${refused[@]}" apply -f "$file"
   check "$1: and stack deploy" "${refused[@]}" stack deploy -c "$file" idle
   check "$1: and compose up" "${refused[@]}" compose -f "$file" -p idle up -d
+  check "$1: and a service create that would wait" "${refused[@]}" service create app --image web:demo --replicas 0
+  check "$1: and such an update" "${refused[@]}" service update web --force
+  check "$1: and scale" "${refused[@]}" service scale load-1 --replicas 1
+  check "$1: and rollback" "${refused[@]}" service rollback web
   check "$1: nothing was stored" holds 'all(.spec.name | endswith("app") | not)' new_cli h1 service list
+  check "$1: nor updated" holds '.revision == "1"' new_cli h1 service inspect web
+  check "$1: nor scaled" holds '(.spec.replicated.replicas // 0) == 0' new_cli h1 service inspect load-1
   check "$1: the old CLI deploys" applies_file old_cli
 }
 
@@ -196,7 +222,12 @@ require "writes are acknowledged" writes_continue
 section "a new worker with old managers"
 upgrade_worker w4
 check "it runs a new task" runs_new_task old_cli h1 w4
-check "the new CLI works against an old daemon" runs_new_task new_cli h1 w4
+if $limits_features; then
+  check "the new CLI works against an old daemon, with --detach" runs_detached_task new_cli h1 w4
+else
+  check "the new CLI works against an old daemon" runs_new_task new_cli h1 w4
+  check "it waits for an update there" updates_probe
+fi
 check_deploys_with_old_managers "old managers"
 with_old_managers
 
@@ -216,10 +247,10 @@ check "no container was restarted" eventually 30 nothing_restarted
 require "$last is upgraded" upgrade "$last"
 
 section "an old worker with new managers"
-check "it runs a new task" runs_new_task new_cli h1 w5
-check "the old CLI works against a new daemon" runs_new_task old_cli h1 w4
 check "the new CLI deploys" eventually 10 applies_file new_cli
 check "and so does the old one" applies_file old_cli
+check "the old worker runs a new task" runs_new_task new_cli h1 w5
+check "the old CLI works against a new daemon" runs_new_task old_cli h1 w4
 with_old_worker
 if $limits_features; then check_old_managers_are_refused; else check_old_manager_is_admitted; fi
 check "no old node is a manager" \

@@ -19,6 +19,8 @@ extension [ClusterNode] {
   var localNode: NodeID? { first(where: \.runsTasksOnThisMachine)?.id }
   var readyWorkers: [ClusterNode] { filter { $0.isWorker && $0.state == .ready } }
 
+  func managersSupport(_ level: FeatureLevel) -> Bool { (try? level.require(ofManagersAmong: self)) != nil }
+
   /// Where an image goes when no node is named: this machine's, if it has one.
   func imageNode() throws(WarrenError) -> ClusterNode {
     if let node = readyWorkers.first(where: \.runsTasksOnThisMachine) ?? readyWorkers.first { return node }

@@ -64,13 +64,7 @@ struct DeployReport {
     try await wait.wait {
       if isText { Terminal.line($0.line(isOver: true)) } else if notesRollouts { Terminal.note($0.line(isOver: true)) }
     }
-    for service in all.map(\.service) where !untilStarted {
-      if service.control.stopped {
-        Terminal.note(service.stoppedNote)
-      } else if let next = service.nextRunWords {
-        Terminal.note("\(service.spec.name): \(next)")
-      }
-    }
+    for result in all where !untilStarted { result.service.printWhyIdle() }
   }
 
   /// A port on one address answers only on the node where its task runs.
@@ -110,6 +104,15 @@ extension Warren_V1_ApplyServicesResponse {
 }
 
 extension Warren_V1_Service {
+  /// Explains a wait that has succeeded with nothing running: the service is stopped, or waits for its scheduled time.
+  func printWhyIdle() {
+    if control.stopped {
+      Terminal.note(stoppedNote)
+    } else if let next = nextRunWords {
+      Terminal.note("\(spec.name): \(next)")
+    }
+  }
+
   var assignedPortLines: [String] {
     spec.task.ports.filter(\.assigned).map {
       "  Port \($0.containerPort) of \(spec.name) is published as \($0.hostPort)"

@@ -1,12 +1,16 @@
 import ClusterModel
 import CommandKit
+import GRPCCore
 import NIOConcurrencyHelpers
 import WarrenAPI
 import WarrenProto
 
 /// Asks the leader for its verdict until that is final, and shows the progress that comes with it.
 struct VerdictWait {
-  private typealias Verdict = Warren_V1_CheckDeployResponse
+  typealias Verdict = Warren_V1_CheckDeployResponse
+
+  private static let firstPause = Duration.milliseconds(30)
+  private static let longestPause = Duration.milliseconds(250)
 
   private let client: WarrenClient
   private let options: GlobalOptions
@@ -15,6 +19,7 @@ struct VerdictWait {
   var request = Warren_V1_CheckDeployRequest()
   /// False for a caller that handles SIGINT and SIGTERM itself.
   var endsOnSignal = true
+  var subject = VerdictSubject.deploy
 
   init(
     for services: [Warren_V1_Service] = [], rolling: [ApplyResult] = [], _ client: WarrenClient,
@@ -37,89 +42,119 @@ struct VerdictWait {
 
   /// - Parameter rolledOut: called at the end for each rollout that has succeeded, also when another service has not.
   func wait(rolledOut: (ApplyResult) -> Void = { _ in }) async throws {
-    let verdict = try await finalVerdict()
+    _ = try await successfulVerdict(rolledOut: rolledOut)
+  }
+
+  /// Waits as `wait` does, and returns the last verdict.
+  func successfulVerdict(rolledOut: (ApplyResult) -> Void = { _ in }) async throws -> Verdict {
+    let seen = try await finalVerdict()
+    let verdict = seen.verdict
     let succeeded = Set(verdict.progress.filter(\.succeeded).map(\.name))
     for var result in rolling where succeeded.contains(result.service.spec.name) {
       result.service = try await client.service(result.service.id, options.callOptions)
       rolledOut(result)
     }
-    guard let first = verdict.failures.first else { return Terminal.notes(verdict.notes) }
-    verdict.failures.flatMap(\.logLines).forEach(Terminal.note)
+    guard let first = verdict.failures.first else {
+      Terminal.notes(verdict.notes)
+      return verdict
+    }
+    printLogs(of: verdict.failures, after: seen)
     for failure in verdict.failures.dropFirst() { Terminal.safeNote("error: \(failure.text)") }
     let wayBack = first.complete || request.watch.wayBack.isEmpty ? "" : ", or go back with '\(request.watch.wayBack)'"
     throw WarrenError(.failedPrecondition, first.text + wayBack)
   }
 
-  private func finalVerdict() async throws -> Verdict {
-    let stopped = "stopped waiting; all services stay as declared and keep converging; see 'warren service list'"
-    let latest = NIOLockedValueBox(Verdict())
-    let wait: @Sendable () async throws -> Verdict = {
+  private struct Seen {
+    var verdict = Verdict()
+    var printedLogs: Set<[String]> = []
+  }
+
+  /// A deploy repeats a log that it has printed, because the lines of other services have come in between.
+  private func printLogs(of problems: [Warren_V1_DeployProblem], after seen: Seen) {
+    for log in problems.map(\.logLines) where subject.service == nil || !seen.printedLogs.contains(log) {
+      log.forEach(Terminal.note)
+    }
+  }
+
+  private func finalVerdict() async throws -> Seen {
+    let latest = NIOLockedValueBox(Seen())
+    let wait: @Sendable () async throws -> Void = {
       try await withDeadline(options.convergenceTimeout) {
         try await poll { new in latest.withLockedValue { $0 = new } }
       }
     }
     do {
-      guard endsOnSignal else { return try await wait() }
-      return try await untilInterrupted(with: WarrenError(.cancelled, stopped), reportsSignal: false, wait)
+      if endsOnSignal {
+        try await untilInterrupted(with: subject.interruption, reportsSignal: false, wait)
+      } else {
+        try await wait()
+      }
+      return latest.withLockedValue { $0 }
     } catch is DeadlineExceeded {
-      let verdict = latest.withLockedValue { $0 }
-      if !verdict.failures.isEmpty { return verdict }
-      verdict.waiting.flatMap(\.logLines).forEach(Terminal.note)
-      let reasons = verdict.waiting.isEmpty ? ["the managers sent no result"] : verdict.waiting.prefix(3).map(\.text)
-      throw WarrenError(
-        .deadlineExceeded,
-        "the deploy did not finish within \(DurationText.format(options.convergenceTimeout)); "
-          + "\(reasons.joined(separator: ", ")); it continues; see 'warren service list'")
+      let seen = latest.withLockedValue { $0 }
+      if !seen.verdict.failures.isEmpty { return seen }
+      printLogs(of: seen.verdict.waiting, after: seen)
+      throw subject.timeout(after: options.convergenceTimeout, seen.verdict)
     }
   }
 
-  private func poll(_ observe: (Verdict) -> Void) async throws -> Verdict {
+  /// Asks after pauses that grow. A change of the subject's tasks cuts the pause short, and the next one is then just
+  /// long enough for a container that has started to count as running.
+  private func poll(_ observe: (Seen) -> Void) async throws {
     var request = request
-    var display = Display()
+    var display = VerdictDisplay(isForOneService: subject.service != nil)
     var pause = Duration.zero
-    while true {
-      do {
-        let verdict = try await client.call { [request] in try await $0.checkDeploy(request) }
+    var timer: Task<Void, any Error>?
+    defer { timer?.cancel() }
+    let (wakes, waker) = AsyncStream.makeStream(of: Wake.self, bufferingPolicy: .bufferingNewest(1))
+    async let _ = reportChanges(to: waker)
+    waker.yield(.timer)
+    for await wake in wakes {
+      timer?.cancel()
+      if let verdict = try await ask(request) {
         if !request.hasSince { request.since = verdict.checkedAt }
-        observe(verdict)
-        display.show(verdict.progress)
-        if verdict.waiting.isEmpty || !verdict.failures.isEmpty && !verdict.keepWaiting { return verdict }
-      } catch  where ErrorKind(error) == .unavailable {}
-      pause = min(pause + .milliseconds(25), .milliseconds(250))
-      try await Task.sleep(for: pause)
+        display.show(verdict)
+        observe(Seen(verdict: verdict, printedLogs: display.printedLogs))
+        if verdict.waiting.isEmpty || !verdict.failures.isEmpty && !verdict.keepWaiting { return }
+      }
+      pause = wake == .change ? Self.firstPause : min(pause + Self.firstPause, Self.longestPause)
+      timer = Task { [pause] in
+        try await Task.sleep(for: pause)
+        waker.yield(.timer)
+      }
+    }
+    throw CancellationError()
+  }
+
+  /// Returns nil while the leader cannot be reached.
+  private func ask(_ request: Warren_V1_CheckDeployRequest) async throws -> Verdict? {
+    do {
+      return try await client.call { try await $0.checkDeploy(request) }
+    } catch  where ErrorKind(error) == .unavailable {
+      // Scripts rely on exit code 5 from a service's rollout when no manager answers at all.
+      if case .rollout(let service) = subject { _ = try await client.service(service.id, .defaults) }
+      return nil
     }
   }
 
-  /// A bar for each service that had to be waited for.
-  private struct Display {
-    private var printers: [String: ProgressPrinter] = [:]
-    /// The lines that were shown, and the names of the tasks whose logs were.
-    private var shown: Set<String> = []
+  private enum Wake {
+    case timer
+    case change
+  }
 
-    mutating func show(_ services: [Warren_V1_DeployProgress]) {
-      if printers.isEmpty {
-        let names = services.filter { !$0.succeeded }.map(\.name)
-        let board = ProgressBoard.standardError(count: names.count)
-        for (index, name) in names.enumerated() { printers[name] = ProgressPrinter(on: board, at: index) }
-      }
-      for service in services {
-        guard var printer = printers[service.name] else { continue }
-        for step in service.steps where shown.insert(step).inserted { printer.change(step) }
-        for setback in service.setbacks where shown.insert(setback.text).inserted {
-          let log = !setback.lastLines.isEmpty && shown.insert(setback.name).inserted ? setback.logLines : []
-          for line in [setback.text] + log { printer.change(line, matters: true) }
-        }
-        printer.show(
-          name: service.name, done: Int(service.done), of: Int(service.total),
-          count: "\(service.done)/\(service.total) \(service.verb)",
-          reason: service.setbacks.first?.text ?? service.steps.first)
-        printers[service.name] = printer
-      }
+  /// A watch that fails costs only time, so its error is dropped: the next verdict reports the cause.
+  private func reportChanges(to waker: AsyncStream<Wake>.Continuation) async {
+    guard let service = subject.service else { return }
+    try? await client.followTasks(ofService: service.id) { change in
+      // No verdict becomes final because a task is on its way up.
+      let isStarting = [.pending, .assigned, .preparing, .starting].contains(change.task.status.state)
+      if change.kind == .removed || !isStarting { waker.yield(.change) }
+      return true
     }
   }
 }
 
 extension Warren_V1_DeployProblem {
   var text: String { complete ? message : "\(name) \(message)" }
-  fileprivate var logLines: [String] { lastLines.map { "  " + TextTable.singleLine("\(name) | \($0)") } }
+  var logLines: [String] { lastLines.map { "  " + TextTable.singleLine("\(name) | \($0)") } }
 }

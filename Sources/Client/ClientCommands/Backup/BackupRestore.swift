@@ -49,10 +49,11 @@ struct BackupRestore: AsyncParsableCommand {
   func run() async throws {
     try request.validate()
     try await options.withClient { client in
+      let serviceWait = try await waiting.serviceWait(client, options)
       let confirmed = lost ? request : try await confirm(with: client)
       let start = { try await client.startRestore(confirmed, isDryRun: false, options.streamOptions).operation }
       let wait = OperationWait(client: client, timeout: options.timeout)
-      if waiting.detach {
+      guard let serviceWait else {
         let started = try await start()
         return try format.print(started, id: started.id, text: "Restore of \(confirmed.subject) has begun\n")
       }
@@ -67,7 +68,7 @@ struct BackupRestore: AsyncParsableCommand {
       }.joined()
       try format.print(operation.wire, id: operation.id.rawValue, text: text.isEmpty ? "✓ No data is missing\n" : text)
       try operation.requireSuccess()
-      try await client.awaitUsers(of: restored.map(\.object.name), options)
+      try await serviceWait.forUsers(ofVolumes: restored.map(\.object.name))
       if incomplete.isEmpty { return }
       throw WarrenError(
         .failedPrecondition,

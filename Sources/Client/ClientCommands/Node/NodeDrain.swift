@@ -27,6 +27,7 @@ struct NodeDrain: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
+      let serviceWait = moveVolumes ? try await waiting.serviceWait(client, options) : nil
       var findings: [Finding] = []
       if moveVolumes {
         guard let moved = try await drainWithVolumes(client) else {
@@ -36,7 +37,9 @@ struct NodeDrain: AsyncParsableCommand {
         findings = moved
       }
       let node = moveVolumes ? try await client.node(id, options.callOptions) : try await setDraining(client)
-      if !waiting.detach { try await wait(for: node.id, moved: findings.filter { $0.kind == .moved }, client) }
+      let movedVolumes = findings.filter { $0.kind == .moved }.map(\.object.name)
+      if !movedVolumes.isEmpty { try await serviceWait?.forUsers(ofVolumes: movedVolumes) }
+      if !waiting.detach { try await wait(for: node.id, client) }
       let reasons = Dictionary(findings.filter { $0.kind == .kept }.map { ($0.object.name, $0.text) }) { $1 }
       try await sayWhatStays(on: node.id, reasons, client)
       let text = waiting.detach ? "✓ Node is draining: \(node.id)\n" : "✓ Node drained: \(node.id)\n"
@@ -76,8 +79,7 @@ struct NodeDrain: AsyncParsableCommand {
     return try await client.call { try await $0.updateNode(request, options: options.callOptions) }.node
   }
 
-  private func wait(for node: String, moved: [Finding], _ client: WarrenClient) async throws {
-    if !moved.isEmpty { try await client.awaitUsers(of: moved.map(\.object.name), options) }
+  private func wait(for node: String, _ client: WarrenClient) async throws {
     let tasks = try await client.allTasks(service: "", node: node, currentOnly: false, options.callOptions)
     let timeout = options.timeout ?? Self.patience(grace, tasks)
     let stopped = WarrenError(.cancelled, "stopped waiting; \(node) is still draining; see: warren task list")

@@ -12,8 +12,9 @@ struct RolloutOptions: ParsableArguments {
 
   func run(_ action: Warren_V1_ChangeRolloutRequest.OneOf_Action, result: String) async throws {
     try await options.withClient { client in
+      let wait = try await waiting.serviceWait(client, options)
       var service = try await client.changeRollout(name, action, options.callOptions).service
-      if !waiting.detach { service = try await RolloutWait(client: client, options: options).wait(for: service) }
+      if let wait { service = try await wait.forRollout(of: service) }
       let head = "✓ Rollout \(waiting.detach ? result : service.rollout.progressWord): \(service.spec.name)\n"
       try format.print(service, id: service.id, text: head + service.whatNext)
     }

@@ -54,7 +54,8 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
     let spec = try spec(fileVariables: try envFile.flatMap(DocumentReader.system.variables(inRawFile:)))
     try spec.validate(checkingImage: ImageText.check)
     try await options.withClient { client in
-      let prepared = try await client.prepared(spec, options.callOptions)
+      let wait = try await waiting.serviceWait(client, options)
+      let prepared = try await client.prepared(spec, knownNodes: wait?.nodes, options.callOptions)
       var request = Warren_V1_CreateServiceRequest()
       request.spec = spec.wire
       request.localNodeID = prepared.localNodeID
@@ -65,8 +66,8 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
       findings.printAboutData()
       let ports = service.assignedPortLines.map { $0 + "\n" }.joined()
       try format.print(service, id: service.id, text: Self.text(service) + ports)
-      guard !waiting.detach else { return }
-      try await client.wait(for: service, until: .running(replicas: spec.mode.replicas), options)
+      guard let wait else { return }
+      try await wait.forReplicas(of: service)
       try await client.reportStartedTasks(ofNew: service, options.callOptions)
       await client.noteHTTPS(of: [service], after: findings, options.callOptions)
     }

@@ -48,19 +48,3 @@ struct ServiceDelete: AsyncParsableCommand {
     try format.print(answer, id: service.id, text: "✓ Service deleted: \(service.spec.name)\n")
   }
 }
-
-extension WarrenClient {
-  /// The tasks go first, the service's record with the last of them; only then is its name free again.
-  func waitUntilGone(_ service: Warren_V1_Service, _ options: GlobalOptions) async throws {
-    let deadline = ContinuousClock.now + options.convergenceTimeout
-    try await wait(for: service, until: .gone, options)
-    while ContinuousClock.now < deadline {
-      do { _ = try await self.service(service.id, options.callOptions) } catch let error
-        where ErrorKind(error) == .notFound
-      { return }
-      try await Task.sleep(for: .milliseconds(30))
-    }
-    throw WarrenError(
-      .deadlineExceeded, "\(service.spec.name) was not deleted in time; deletion continues, see 'warren service list'")
-  }
-}

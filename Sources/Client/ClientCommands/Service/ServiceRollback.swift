@@ -26,14 +26,15 @@ struct ServiceRollback: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
+      let wait = try await waiting.serviceWait(client, options)
       let old = try await client.service(name, options.callOptions)
       let answer = try await client.changeRollout(name, .rollBackTo(to ?? 0), options.callOptions)
       let service = answer.service
       let findings = try [Finding](wire: answer.findings)
       findings.printAboutData()
       try await noteHeldDependants(of: service, client)
-      if !waiting.detach {
-        try await RolloutWait(client: client, options: options).wait(for: service)
+      if let wait {
+        try await wait.forRollout(of: service)
         try await client.reportStartedTasks(of: [service], after: findings, options.callOptions)
       }
       let head =

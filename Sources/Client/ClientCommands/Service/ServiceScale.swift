@@ -36,13 +36,12 @@ struct ServiceScale: AsyncParsableCommand {
   func run() async throws {
     let targets = try targets()
     try await options.withClient { client in
+      let wait = try await waiting.serviceWait(client, options)
       // A wrong name is reported before anything is scaled.
       for target in targets.dropFirst() { _ = try await client.service(target.name, options.callOptions) }
       var services: [Warren_V1_Service] = []
       for target in targets { services.append(try await scale(target.name, to: target.replicas, client)) }
-      for (service, target) in zip(services, targets) where !waiting.detach {
-        try await client.wait(for: service, until: .running(replicas: target.replicas), options)
-      }
+      for service in services { try await wait?.forReplicas(of: service) }
     }
   }
 

@@ -42,16 +42,17 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
   func run() async throws {
     try await options.withClient { client in
       if now { try await client.require(.dataRecords, options.callOptions) }
+      let wait = plan ? nil : try await waiting.serviceWait(client, options)
       for attempt in 1... {
         let old = try ClusterService(wire: try await client.service(name, options.callOptions))
         let spec = try changed(old.spec)
-        let prepared = try await client.prepared(spec, options.callOptions)
+        let prepared = try await client.prepared(spec, knownNodes: wait?.nodes, options.callOptions)
         let force = try force || renewAnonymousVolumes || resolvesAgain(old)
         if plan {
           return try await show(RolloutPlan(of: old, to: prepared.spec, force: force, at: .now), of: old, client)
         }
         do {
-          return try await update(old, to: spec, force: force, from: prepared.localNodeID, client)
+          return try await update(old, to: spec, force: force, from: prepared.localNodeID, wait, client)
         } catch let error where ErrorKind(error) == .conflict && attempt < Self.tries {}
       }
     }
@@ -80,7 +81,8 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
   }
 
   private func update(
-    _ old: ClusterService, to spec: ServiceSpec, force: Bool, from localNodeID: String, _ client: WarrenClient
+    _ old: ClusterService, to spec: ServiceSpec, force: Bool, from localNodeID: String, _ wait: ServiceWait?,
+    _ client: WarrenClient
   ) async throws {
     var request = Warren_V1_UpdateServiceRequest()
     request.id = old.id.rawValue
@@ -97,12 +99,12 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     let findings = try [Finding](wire: answer.findings)
     findings.printAboutData()
     let isRollout = service.hasRollout && service.rollout.startedAt != old.rollout?.startedAt.wire
-    if !waiting.detach {
+    if let wait {
       // One that is paused has not succeeded because it is asked for again.
       if isRollout || old.rollout?.state == .running || old.rollout?.state == .paused && spec == old.spec {
-        service = try await RolloutWait(client: client, options: options).wait(for: service)
+        service = try await wait.forRollout(of: service)
       } else if spec.mode != old.spec.mode || releasePins {
-        try await client.wait(for: service, until: .running(replicas: spec.mode.replicas), options)
+        try await wait.forReplicas(of: service)
       }
       if isRollout || spec != old.spec {
         try await client.reportStartedTasks(of: [service], after: findings, options.callOptions)

@@ -15,12 +15,15 @@ extension WarrenClient {
   ///
   /// Call it before a spec is sent: it fails on a manager that is too old for the spec, which would store it and start
   /// its containers without the fields that it does not know.
-  func prepared(_ spec: ServiceSpec, _ options: CallOptions) async throws -> PreparedSpec {
-    var nodes: [ClusterNode] = []
+  /// - Parameter knownNodes: the cluster's nodes, if the caller has read them already.
+  func prepared(
+    _ spec: ServiceSpec, knownNodes: [ClusterNode]? = nil, _ options: CallOptions
+  ) async throws -> PreparedSpec {
+    var nodes = knownNodes ?? []
     let hasPaths = spec.task.container.mounts.contains { $0.kind == .bind }
     // Managers without records do not notice that a new volume hides data that a node has under its name.
     let level = max(spec.requiredFeatureLevel, spec.task.namedVolumes.isEmpty ? .base : .dataRecords)
-    if level > .secrets || hasPaths { nodes = try await clusterNodes(options) }
+    if knownNodes == nil, level > .secrets || hasPaths { nodes = try await clusterNodes(options) }
     try level.require(ofManagersAmong: nodes)
     spec.printWarnings()
     let pinned = try await pinningSecrets(of: spec, options)

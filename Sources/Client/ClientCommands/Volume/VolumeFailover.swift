@@ -27,13 +27,14 @@ struct VolumeFailover: AsyncParsableCommand {
       let plan = try await client.startFailover(ofVolume: name, confirmed: nil, options.callOptions)
       let lines = Self.describe(plan).map(TextTable.singleLine)
       if dryRun { return try format.print(plan, id: name, text: lines.map { "\($0)\n" }.joined()) }
+      let serviceWait = try await waiting.serviceWait(client, options)
       for line in lines { Terminal.note(line) }
       if plan.hasAge { try confirmation.require("Fail over, and lose those writes?") }
       let start = { () async throws -> Warren_V1_Operation in
         if plan.hasOperation { return plan.operation }
         return try await client.startFailover(ofVolume: name, confirmed: plan.failover, options.callOptions).operation
       }
-      if waiting.detach {
+      guard let serviceWait else {
         let started = try await start()
         return try format.print(started, id: started.id, text: "Failover of \(name) to \(plan.toNodeID) has begun\n")
       }
@@ -44,7 +45,7 @@ struct VolumeFailover: AsyncParsableCommand {
       try operation.requireSuccess()
       let text = operation.findings.filter { $0.kind == .moved }.map { "✓ Volume \($0.text)\n" }.joined()
       try format.print(operation.wire, id: operation.id.rawValue, text: text)
-      try await client.awaitUsers(of: operation.volumes, options)
+      try await serviceWait.forUsers(ofVolumes: operation.volumes)
     }
   }
 

@@ -24,6 +24,7 @@ struct VolumeMove: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
+      let serviceWait = try await waiting.serviceWait(client, options)
       let start = { try await client.startMove(ofVolume: name, to: to, options.callOptions) }
       let wait = OperationWait(client: client, timeout: options.timeout)
       let operation = try await waiting.detach ? ClusterOperation(wire: start()) : wait.run(start)
@@ -33,7 +34,7 @@ struct VolumeMove: AsyncParsableCommand {
       if !operation.isFinished {
         return try format.print(moved, id: name, text: "Move of \(name) to \(moved.nodeID) has begun\n")
       }
-      if !waiting.detach { try await client.awaitUsers(of: moved.names, options) }
+      try await serviceWait?.forUsers(ofVolumes: moved.names)
       let text = moved.names.map { "✓ Volume moved to \(moved.nodeID): \($0)\n" }.joined()
       let unmoved = "✓ Volume is on \(moved.nodeID) already: \(name)\n"
       try format.print(moved, id: name, text: text.isEmpty ? unmoved : text)
@@ -48,17 +49,5 @@ extension Warren_V1_MoveVolumeProgress {
     names = operation.volumes
     nodeID = operation.targetNode?.rawValue ?? ""
     step = operation.isFinished ? "done" : "\(operation.step)"
-  }
-}
-
-extension WarrenClient {
-  /// Waits until the services that use these volumes run again.
-  func awaitUsers(of volumes: [String], _ options: GlobalOptions) async throws {
-    let names = try await allVolumes(options.callOptions).volumes.filter { volumes.contains($0.name) }.flatMap(
-      \.services)
-    for name in Set(names).sorted() {
-      let service = try await service(name, options.callOptions)
-      try await wait(for: service, until: .running(replicas: ServiceSpec(wire: service.spec).mode.replicas), options)
-    }
   }
 }

@@ -1,0 +1,45 @@
+import CommandKit
+import WarrenProto
+
+/// Draws the progress that comes with the leader's verdicts: a bar for each service that had to be waited for.
+struct VerdictDisplay {
+  /// A single service has its bar even if the first verdict is final, and the verdict's reason is about that service.
+  private let isForOneService: Bool
+  private let makeBoard: (_ count: Int) -> ProgressBoard
+  private var printers: [String: ProgressPrinter] = [:]
+  /// The lines that were shown, and the names of the tasks whose logs were.
+  private var shown: Set<String> = []
+  private(set) var printedLogs: Set<[String]> = []
+
+  init(isForOneService: Bool, makeBoard: @escaping (_ count: Int) -> ProgressBoard = ProgressBoard.standardError) {
+    self.isForOneService = isForOneService
+    self.makeBoard = makeBoard
+  }
+
+  mutating func show(_ verdict: Warren_V1_CheckDeployResponse) {
+    if printers.isEmpty {
+      let names = verdict.progress.filter { isForOneService || !$0.succeeded }.map(\.name)
+      let board = makeBoard(names.count)
+      for (index, name) in names.enumerated() { printers[name] = ProgressPrinter(on: board, at: index) }
+    }
+    for service in verdict.progress {
+      guard var printer = printers[service.name] else { continue }
+      for step in service.steps where shown.insert(step).inserted { printer.change(step) }
+      for setback in service.setbacks where shown.insert(setback.text).inserted {
+        let log = !setback.lastLines.isEmpty && shown.insert(setback.name).inserted ? setback.logLines : []
+        for line in [setback.text] + log { printer.change(line, matters: true) }
+        printedLogs.insert(log)
+      }
+      let delay = isForOneService ? verdict.waiting.first?.text : nil
+      printer.show(
+        name: service.name, done: Int(service.done), of: Int(service.total), count: service.countText,
+        reason: service.setbacks.first?.text ?? service.steps.first ?? delay)
+      printers[service.name] = printer
+    }
+  }
+}
+
+extension Warren_V1_DeployProgress {
+  /// For example `2/3 running`.
+  var countText: String { "\(done)/\(total) \(verb)" }
+}

@@ -1,0 +1,48 @@
+import ClusterModel
+import WarrenProto
+
+/// The change that a `VerdictWait` waits for. Each kind has its own errors for a wait that ends without a verdict.
+enum VerdictSubject {
+  case deploy
+  case replicas(Warren_V1_Service)
+  case rollout(Warren_V1_Service)
+
+  /// Nil for a deploy, which may have many.
+  var service: Warren_V1_Service? {
+    switch self {
+    case .deploy: nil
+    case .replicas(let service), .rollout(let service): service
+    }
+  }
+
+  var interruption: WarrenError {
+    let name = service?.spec.name ?? ""
+    let message =
+      switch self {
+      case .deploy: "stopped waiting; all services stay as declared and keep converging; see 'warren service list'"
+      case .replicas:
+        "stopped waiting for \(name); the service stays as declared and keeps converging; "
+          + "see 'warren service ps \(name)'"
+      case .rollout: "stopped waiting for \(name); rollout continues; see 'warren service history \(name)'"
+      }
+    return WarrenError(.cancelled, message)
+  }
+
+  /// - Parameter verdict: the last one; empty if none has arrived.
+  func timeout(after limit: Duration, _ verdict: Warren_V1_CheckDeployResponse) -> WarrenError {
+    let name = service?.spec.name ?? ""
+    let time = DurationText.format(limit)
+    let count = verdict.progress.first.map { " (\($0.countText))" } ?? ""
+    let reasons = verdict.waiting.prefix(3).map(\.text)
+    let why = reasons.isEmpty ? "the managers sent no result" : reasons.joined(separator: ", ")
+    let message =
+      switch self {
+      case .deploy: "the deploy did not finish within \(time); \(why); it continues; see 'warren service list'"
+      case .replicas:
+        "\(name) did not converge in \(time)\(count); \(why); it continues; see 'warren service ps \(name)'"
+      case .rollout:
+        "\(name) did not converge within \(time); \(why); rollout continues; see 'warren service ps \(name)'"
+      }
+    return WarrenError(.deadlineExceeded, message)
+  }
+}

@@ -1,0 +1,35 @@
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+/// The tasks that a deleted service still has, folded from the task watch.
+struct DeletionProgress {
+  private var tasks: [String: Warren_V1_Task] = [:]
+  /// Whether the watch has sent all tasks that there were at its start.
+  private(set) var isSynced = false
+
+  var count: Int { tasks.count }
+  var countText: String { "\(counted(count, "task")) left" }
+  var isDone: Bool { isSynced && tasks.isEmpty }
+
+  /// The state of the first task that is left.
+  var reason: String? {
+    tasks.values.min { ($0.slot, $0.id) < ($1.slot, $1.id) }.map { "\($0.displayName) \($0.status.words)" }
+  }
+
+  /// - Returns: a line about the task, if it has come a step closer to its end.
+  mutating func apply(_ change: Warren_V1_WatchTasksResponse) -> String? {
+    let task = change.task
+    switch change.kind {
+    case .synced: isSynced = true
+    case .removed: tasks[task.id] = nil
+    case .updated:
+      let old = tasks.updateValue(task, forKey: task.id)
+      let isNews = isSynced && !task.status.isUp && old?.status.words != task.status.words
+      if isNews { return "\(task.displayName): \(task.status.words)" }
+    default: break
+    }
+    return nil
+  }
+}

@@ -1,0 +1,80 @@
+import ClusterModel
+import CommandKit
+import GRPCCore
+import WarrenAPI
+import WarrenProto
+
+/// Waits for the leader's verdict on a change of one service. A command makes it before the change, so that managers
+/// which cannot give a verdict are refused while nothing has been stored.
+///
+/// A wait throws `failedPrecondition` with the verdict's failure, `notFound` if someone deletes the service,
+/// `deadlineExceeded`, or `cancelled` after Ctrl-C.
+struct ServiceWait {
+  private let client: WarrenClient
+  private let options: GlobalOptions
+  let nodes: [ClusterNode]
+
+  /// - Throws: `failedPrecondition` naming the managers to upgrade.
+  init(_ client: WarrenClient, _ options: GlobalOptions) async throws {
+    self.client = client
+    self.options = options
+    nodes = try await client.clusterNodes(options.callOptions)
+    do {
+      try FeatureLevel.verification.require(ofManagersAmong: nodes)
+    } catch {
+      throw WarrenError(error.code, "\(error.message), or add --detach to go on without waiting", reason: error.reason)
+    }
+  }
+
+  /// Waits until each replica is up, and the surplus ones have stopped.
+  func forReplicas(of service: Warren_V1_Service) async throws {
+    if service.control.stopped { return Terminal.note(service.stoppedNote) }
+    var wait = VerdictWait(for: [service], client, options)
+    wait.subject = .replicas(service)
+    wait.request.watch.lenient = true
+    // Together with `lenient` this asks only about the replicas. A leader of 0.4.0 would take it to mean that health
+    // does not matter, so that one is asked as `apply` asks it.
+    wait.request.untilStarted = nodes.managersSupport(.resilience)
+    let verdict = try await noticingDeletion(of: service) { try await wait.successfulVerdict() }
+    guard verdict.progress.contains(where: { $0.done < $0.total }) else { return }
+    try await client.service(service.id, options.callOptions).printWhyIdle()
+  }
+
+  /// Waits until the service's rollout has ended, or waits to be promoted.
+  /// - Returns: the service as it is then.
+  @discardableResult
+  func forRollout(of service: Warren_V1_Service) async throws -> Warren_V1_Service {
+    var latest = service
+    if !service.control.stopped {
+      var wait = VerdictWait(rolling: [ApplyResult(service: service)], client, options)
+      wait.subject = .rollout(service)
+      try await noticingDeletion(of: service) { try await wait.wait { latest = $0.service } }
+    }
+    if latest.control.stopped { Terminal.note(latest.stoppedNote) }
+    return latest
+  }
+
+  /// Waits until the services that use these volumes run again.
+  func forUsers(ofVolumes names: [String]) async throws {
+    let volumes = try await client.allVolumes(options.callOptions).volumes.filter { names.contains($0.name) }
+    for name in Set(volumes.flatMap(\.services)).sorted() {
+      try await forReplicas(of: try await client.service(name, options.callOptions))
+    }
+  }
+
+  /// The leader reports a deletion as a failure while it lasts, and as an unknown id afterwards. Both become one error.
+  private func noticingDeletion<Value>(
+    of service: Warren_V1_Service, _ wait: () async throws -> Value
+  ) async throws -> Value {
+    do {
+      return try await wait()
+    } catch let error as WarrenError where [.failedPrecondition, .notFound].contains(error.code) {
+      guard (try? await isDeleted(service)) == true else { throw error }
+      throw WarrenError(.notFound, "\(service.spec.name) was deleted meanwhile; see 'warren events'")
+    }
+  }
+
+  private func isDeleted(_ service: Warren_V1_Service) async throws -> Bool {
+    try await unlessMissing { try await client.service(service.id, options.callOptions) }?.deleting ?? true
+  }
+}
