@@ -15,15 +15,16 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_ApplyServicesResponse {
     let deploy = try Deploy(request, newID: ServiceID.random)
     if request.dryRun { return try await preview(deploy) }
-    let outcome = try await commit("ApplyServices", requestID: request.requestID) { try deploy.decided(in: $0) }
-    let view = store.view
-    return .with {
-      $0.services = outcome.services.map { Self.answer(view.service($0.id) ?? $0, in: view, isListed: true) }
-      $0.findings = outcome.findings.map(\.wire)
-      $0.operationID = outcome.operation?.rawValue ?? ""
-      if request.hasIntent { $0.effects = outcome.effects }
-      $0.previousDeploy = deploy.stack.flatMap(view.stack).flatMap(view.currentDeploy)?.previous ?? 0
+    // Clients before 0.4.0 send no intent, and fail on the kinds of findings that they do not know.
+    let outcome = try await commit("ApplyServices", requestID: request.requestID, reportsInFull: request.hasIntent) {
+      try deploy.decided(in: $0)
     }
+    let view = store.view
+    var answer = outcome.report
+    answer.services = outcome.services.map { Self.answer(view.service($0.id) ?? $0, in: view, isListed: true) }
+    answer.operationID = outcome.operation?.rawValue ?? ""
+    answer.previousDeploy = deploy.stack.flatMap(view.stack).flatMap(view.currentDeploy)?.previous ?? 0
+    return answer
   }
 
   package func rollBackStack(
@@ -37,7 +38,7 @@ extension ManagerAPI {
     let view = store.view
     return .with {
       $0.services = outcome.services.map { Self.answer(view.service($0.id) ?? $0, in: view, isListed: true) }
-      $0.findings = outcome.findings.map(\.wire)
+      $0.findings = outcome.report.findings
       $0.operationID = outcome.operation?.rawValue ?? ""
       if let deploy = view.stack(request.name).flatMap(view.currentDeploy) { $0.deploy = Self.answer(deploy) }
     }
@@ -75,13 +76,24 @@ extension ManagerAPI {
     let outcome = try deploy.apply(to: &transaction, context)
     try AuthorizedCall.current?.deployer?.review(transaction)
     try AuthorizedCall.current?.deployer?.requireShipped(outcome.paths)
+    var answer = try report(on: deploy, outcome, yields: yields, in: transaction)
+    let view = transaction.view
+    answer.services = outcome.services.compactMap(view.service).map { Self.answer($0, in: view, isListed: true) }
+    return answer
+  }
+
+  /// The part of an answer that is the same for a dry run and a commit: all but the services and the stack's state.
+  private func report(
+    on deploy: Deploy, _ outcome: Deploy.Outcome, yields: [Finding], in transaction: StoreTransaction
+  ) throws -> Warren_V1_ApplyServicesResponse {
     let placement = try deploy.previewPlacement(of: outcome, in: transaction, now: store.now())
     let findings = outcome.findings + placement.findings + yields
     let view = transaction.view
     return .with {
-      $0.services = outcome.services.compactMap(view.service).map { Self.answer($0, in: view, isListed: true) }
       $0.findings = findings.map(\.wire)
-      $0.effects = Self.effects(of: outcome, in: transaction)
+      $0.effects = outcome.services.compactMap(view.service).map {
+        .init(old: transaction.base.service($0.id), new: $0)
+      }
       $0.changes = findings.filter(\.isChange).map(\.text)
       $0.warnings = findings.filter { $0.isServiceWarning || $0.isAboutData && $0.severity == .warning }.map(\.text)
       $0.volumes = placement.volumes.map { Self.answer($0) }
@@ -99,20 +111,15 @@ extension ManagerAPI {
 
   private struct Committed {
     var services: [ClusterService]
-    var findings: [Finding] = []
     var operation: OperationID?
-    var effects: [Warren_V1_ServiceEffect] = []
-  }
-
-  private static func effects(
-    of outcome: Deploy.Outcome, in transaction: StoreTransaction
-  ) -> [Warren_V1_ServiceEffect] {
-    outcome.services.compactMap(transaction.view.service).map { .init(old: transaction.base.service($0.id), new: $0) }
+    var report: Warren_V1_ApplyServicesResponse
   }
 
   /// Its request record holds the ids of the services, and after a semicolon that of the operation.
+  /// - Parameter reportsInFull: the report has all that a dry run's would, also for a repeated request, so that the
+  ///   client needs no dry run. Otherwise it has only the findings, and only the first time.
   private func commit(
-    _ method: String, requestID: String, _ makeDeploy: (StoreView) throws -> Deploy
+    _ method: String, requestID: String, reportsInFull: Bool = false, _ makeDeploy: (StoreView) throws -> Deploy
   ) async throws -> Committed {
     // A refusal comes from the transaction, which first looks whether the request is a repeated one.
     let view = try await currentView()
@@ -123,18 +130,26 @@ extension ManagerAPI {
       if let record = try transaction.outcome(of: method, requestID: requestID) {
         let parts = record.objectID.split(separator: ";")
         let services = try (parts.first ?? "").split(separator: ",").map { try transaction.service(of: record, id: $0) }
-        return Committed(services: services, operation: parts.dropFirst().first.map { OperationID(String($0)) })
+        return Committed(
+          services: services, operation: parts.dropFirst().first.map { OperationID(String($0)) },
+          report: transaction.deployReport(requestID: requestID) ?? .init())
       }
       let context = Deploy.Context(sealer: sealer, now: store.now(), survey: survey)
-      let outcome = try makeDeploy(transaction.view).apply(to: &transaction, context)
+      let deploy = try makeDeploy(transaction.view)
+      let outcome = try deploy.apply(to: &transaction, context)
       try AuthorizedCall.current?.deployer?.requireShipped(outcome.paths)
+      let report: Warren_V1_ApplyServicesResponse =
+        reportsInFull
+        ? try self.report(on: deploy, outcome, yields: yields, in: transaction)
+        : .with { $0.findings = (outcome.findings + yields).map(\.wire) }
       let ids = outcome.services.map(\.rawValue).joined(separator: ",") + (outcome.operation.map { ";\($0)" } ?? "")
       // A deploy that changes nothing writes nothing.
-      if transaction.view != transaction.base { try transaction.remember(method, requestID: requestID, object: ids) }
+      if transaction.view != transaction.base {
+        try transaction.remember(method, requestID: requestID, object: ids)
+        if reportsInFull { try transaction.remember(deployReport: report, requestID: requestID) }
+      }
       let services = outcome.services.compactMap(transaction.view.service)
-      return Committed(
-        services: services, findings: outcome.findings + yields, operation: outcome.operation,
-        effects: Self.effects(of: outcome, in: transaction))
+      return Committed(services: services, operation: outcome.operation, report: report)
     }
   }
 

@@ -3,7 +3,7 @@ import Manifests
 import WarrenAPI
 import WarrenProto
 
-/// A request with the leader's answer to its dry run. Pure.
+/// A request with the leader's report on it: the answer to its dry run or, if it needs none, to its commit. Pure.
 struct ApplyPlan {
   let request: Warren_V1_ApplyServicesRequest
   /// The relative paths that the leader decides on.

@@ -4,7 +4,8 @@ import Manifests
 import WarrenAPI
 import WarrenProto
 
-/// Sends a `DeployRequest`: a dry run, which says where this machine's files go; those files; and then the one write.
+/// Sends a `DeployRequest` as one write. If it mounts paths of this machine, a dry run first says where their files go,
+/// and those are sent before the write.
 struct Deployment {
   private let client: WarrenClient
   private let options: GlobalOptions
@@ -34,14 +35,20 @@ struct Deployment {
         let builder = ImageBuilder(client: client, options: options)
         request.images = try await builder.build(request.documents.services, deployment.nodes)
       }
-      let plan = try await deployment.plan(request)
-      let response = request.isDryRun ? plan.preview : try await deployment.commit(plan)
-      if stack != nil, format.output != .table {
-        try format.print(response, id: "", text: "")
-      } else if !isText {
-        try format.print(response.services, rows: response.services.map(ServiceRow.init))
+      func printData(of response: Warren_V1_ApplyServicesResponse) throws {
+        if stack != nil, format.output != .table {
+          try format.print(response, id: "", text: "")
+        } else if !isText {
+          try format.print(response.services, rows: response.services.map(ServiceRow.init))
+        }
       }
-      if request.isDryRun { return try await deployment.show(plan, isText: isText) }
+      if request.isDryRun {
+        let plan = try await deployment.plan(request)
+        try printData(of: plan.preview)
+        return try await deployment.show(plan, isText: isText)
+      }
+      let response = try await deployment.deploy(request)
+      try printData(of: response)
       var report = DeployReport(client: client, options: options, waits: waits, isText: isText)
       if response.previousDeploy != 0 { report.wayBack = stack.map { "warren stack rollback \($0)" } }
       if isText { DeployReport.printChanges(response.changes) }
@@ -66,12 +73,32 @@ struct Deployment {
     }
   }
 
+  /// Has the effect and the output of `plan` and `commit`, with a dry run only where one is needed.
+  func deploy(_ request: DeployRequest) async throws -> Warren_V1_ApplyServicesResponse {
+    let paths = try await readAndNotePaths(of: request.documents)
+    // A leader before 0.5.0 reports the changes and warnings only in its answer to a dry run.
+    guard paths.mounted.isEmpty, nodes.managersSupport(.resilience) else {
+      return try await commit(submit(request, paths, isDryRun: true))
+    }
+    let committed = try await submit(request, paths, isDryRun: false)
+    return try finish(committed, with: committed.preview)
+  }
+
   func plan(_ request: DeployRequest) async throws -> ApplyPlan {
-    let paths = try await readPaths(of: request.documents)
-    DeployRequest.print(paths.set.notes.dropFirst(request.documents.notes.count), as: "note: ")
-    DeployRequest.print(paths.set.warnings.dropFirst(request.documents.warnings.count), as: "warning: ")
+    try await submit(request, readAndNotePaths(of: request.documents), isDryRun: true)
+  }
+
+  private func readAndNotePaths(of documents: DocumentSet) async throws -> LocalPaths {
+    let paths = try await readPaths(of: documents)
+    DeployRequest.print(paths.set.notes.dropFirst(documents.notes.count), as: "note: ")
+    DeployRequest.print(paths.set.warnings.dropFirst(documents.warnings.count), as: "warning: ")
+    return paths
+  }
+
+  /// Sends the request, and prints the warnings about its files once the leader has accepted it.
+  private func submit(_ request: DeployRequest, _ paths: LocalPaths, isDryRun: Bool) async throws -> ApplyPlan {
     let wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
-    let plan = try ApplyPlan(wire, paths: paths.mounted, preview: await send(wire, isDryRun: true))
+    let plan = try ApplyPlan(wire, paths: paths.mounted, preview: await send(wire, isDryRun: isDryRun))
     for spec in paths.set.services.map(\.spec)
     where !wire.intent.hasScope || wire.intent.scope.names.contains(spec.name) {
       spec.printWarnings()
@@ -132,10 +159,17 @@ struct Deployment {
     try await LocalFileSender(client: client, options: options).preview(plan, isText: isText)
   }
 
-  /// - Returns: the answer, completed with what only a dry run has, or what a repeated request lacks.
+  /// Sends this machine's files, and then the one write.
   func commit(_ plan: ApplyPlan) async throws -> Warren_V1_ApplyServicesResponse {
     try await LocalFileSender(client: client, options: options).send(plan)
-    let committed = try await send(plan.commit, isDryRun: false)
+    return try finish(plan, with: await send(plan.commit, isDryRun: false))
+  }
+
+  /// Prints the findings.
+  /// - Returns: the plan's answer, with what the commit knows better.
+  private func finish(
+    _ plan: ApplyPlan, with committed: Warren_V1_ApplyServicesResponse
+  ) throws -> Warren_V1_ApplyServicesResponse {
     var response = plan.preview
     response.services = committed.services
     response.operationID = committed.operationID

@@ -59,7 +59,9 @@ struct ProjectDeploy {
     return request
   }
 
-  func show(_ scope: Warren_V1_DeployScope) async throws { try await deployment.show(plan(scope), isText: true) }
+  func show(_ scope: Warren_V1_DeployScope) async throws {
+    try await deployment.show(deployment.plan(request(in: scope)), isText: true)
+  }
 
   /// Sends the files that a service needs, and returns the request that would deploy it.
   /// - Parameter mounts: of `run --volume`, which may name any volume of the file.
@@ -79,7 +81,7 @@ struct ProjectDeploy {
   }
 
   func commit(_ scope: Warren_V1_DeployScope) async throws -> Warren_V1_ApplyServicesResponse {
-    let response = try await deployment.commit(plan(scope))
+    let response = try await deployment.deploy(request(in: scope))
     response.printNotes()
     return response
   }
@@ -104,9 +106,9 @@ struct ProjectDeploy {
     try await wait.wait()
   }
 
-  private func plan(_ scope: Warren_V1_DeployScope) async throws -> ApplyPlan {
+  private func request(in scope: Warren_V1_DeployScope) -> DeployRequest {
     var request = request
     request.intent.scope = scope
-    return try await deployment.plan(request)
+    return request
   }
 }

@@ -1,0 +1,35 @@
+import ClusterModel
+import ClusterStore
+import FoundationEssentials
+import SwiftProtobuf
+import WarrenProto
+
+/// Keeps the report on a deploy for a client that has lost the answer, as when the leader changes. The report cannot be
+/// worked out again, because it compares the deploy with the state before it.
+///
+/// The report has a request record of its own, because a manager of 0.4.0 would misread more text in the deploy's.
+extension StoreTransaction {
+  private static let reportMethod = "DeployReport"
+  /// Every manager holds thousands of request records in memory.
+  private static let largestReport = 8 * 1024
+
+  private static func reportID(_ requestID: String) -> String { "\(requestID)/report" }
+
+  /// Of a report that is too large it keeps only the effects, which tell the client what to wait for.
+  mutating func remember(deployReport report: Warren_V1_ApplyServicesResponse, requestID: String) throws {
+    if requestID.isEmpty { return }
+    var bytes: [UInt8] = try report.serializedBytes()
+    if bytes.count > Self.largestReport {
+      bytes = try Warren_V1_ApplyServicesResponse.with { $0.effects = report.effects }.serializedBytes()
+    }
+    try remember(Self.reportMethod, requestID: Self.reportID(requestID), object: Data(bytes).base64EncodedString())
+  }
+
+  /// Returns nil if the deploy had no intent, or an older leader has committed it.
+  func deployReport(requestID: String) -> Warren_V1_ApplyServicesResponse? {
+    guard let record = view.request(Identifier(Self.reportID(requestID))), record.method == Self.reportMethod,
+      let data = Data(base64Encoded: record.objectID)
+    else { return nil }
+    return try? Warren_V1_ApplyServicesResponse(serializedBytes: [UInt8](data))
+  }
+}

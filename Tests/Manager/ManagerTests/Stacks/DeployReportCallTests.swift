@@ -1,0 +1,58 @@
+import ClusterModel
+import ClusterStore
+import GRPCCore
+import TestKit
+import Testing
+import WarrenAPI
+import WarrenProto
+
+/// The answer to a committed intent has to replace that of a dry run.
+@Suite(.timeLimit(.minutes(10))) struct DeployReportCallTests {
+  /// A service with a volume, and one that fits no node.
+  private static func request(volumes: [String], _ fixture: VolumeFixture) -> Warren_V1_ApplyServicesRequest {
+    let db = StackFixture.service("db") {
+      $0.task.container.mounts = [Mount(kind: .volume, source: "files", target: "/data")]
+    }
+    let web = StackFixture.service("web") { $0.task.placement.constraints = ["node.labels.zone==a"] }
+    var request = StackFixture.request(.init(services: [db, web], volumes: volumes), prunes: false, in: fixture.view)
+    request.intent.services = request.changes
+    request.changes = []
+    request.requestID = "r1"
+    return request
+  }
+
+  private static func send(
+    _ request: Warren_V1_ApplyServicesRequest, _ fixture: VolumeFixture
+  ) async throws -> Warren_V1_ApplyServicesResponse {
+    try await fixture.client.call { try await $0.applyServices(request) }
+  }
+
+  @Test func aCommitAndItsRetryReportWhatTheDryRunDid() async throws {
+    try await VolumeFixture.run { fixture in
+      var request = Self.request(volumes: ["files"], fixture)
+      request.dryRun = true
+      let preview = try await Self.send(request, fixture)
+      #expect(preview.changes == ["volume files is created"] && preview.volumes.map(\.name) == ["files"])
+      #expect(preview.warnings.contains { $0.hasPrefix("web.1 cannot be placed") })
+
+      request.dryRun = false
+      let first = try await Self.send(request, fixture)
+      #expect(first.changes == preview.changes && first.warnings == preview.warnings)
+      #expect(first.findings == preview.findings && first.effects == [.created, .created])
+      #expect(first.volumes.map(\.nodeID) == preview.volumes.map(\.nodeID))
+
+      let index = fixture.view.index
+      #expect(try await Self.send(request, fixture) == first && fixture.view.index == index)
+    }
+  }
+
+  @Test func theRetryOfALargeDeployStillHasItsEffects() async throws {
+    try await VolumeFixture.run { fixture in
+      let request = Self.request(volumes: ["files"] + (1...200).map { "spare-volume-\($0)" }, fixture)
+      let first = try await Self.send(request, fixture)
+      let again = try await Self.send(request, fixture)
+      #expect(first.changes.count == 201 && again.changes.isEmpty)
+      #expect(again.effects == [.created, .created] && again.services == first.services)
+    }
+  }
+}
