@@ -3,6 +3,7 @@ import ClusterStore
 import Testing
 import WarrenProto
 
+@testable import ManagerTestKit
 @testable import Stacks
 
 /// The verdicts that `service create`, `scale`, `update` and `promote` wait for, on one node, in virtual time.

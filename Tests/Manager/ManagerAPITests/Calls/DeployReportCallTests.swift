@@ -6,6 +6,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerTestKit
+
 /// The answer to a committed intent has to replace that of a dry run.
 @Suite(.timeLimit(.minutes(10))) struct DeployReportCallTests {
   /// A service with a volume, and one that fits no node.
