@@ -28,14 +28,16 @@ package struct ContainerMonitor: Sendable {
   }
 
   /// A stream ends with the container.
-  func body(of request: StatisticsRequest, for task: ClusterTask, on node: ClusterNode?) -> ResponseBody {
+  func body(of request: StatisticsRequest, for task: ClusterTask, named name: String, on node: ClusterNode?)
+    -> ResponseBody
+  {
     ResponseBody { writer in
       var earlier: ResourceUsage?
       while true {
         let current = await usage(task.id)
         let isLast = current == nil || !request.isStream && (request.isOneShot || earlier != nil)
         if request.isStream || isLast {
-          let document = StatisticsRequest.document(of: task, current, after: earlier, on: node)
+          let document = StatisticsRequest.document(of: task, named: name, current, after: earlier, on: node)
           try await writer.write(ByteBuffer(string: DockerServer.json(document)))
         }
         if isLast { return try await writer.finish(nil) }

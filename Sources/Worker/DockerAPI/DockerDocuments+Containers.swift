@@ -2,6 +2,14 @@ import ClusterModel
 
 /// Each task of the cluster as a container, whichever node it is on.
 extension DockerDocuments {
+  /// The container's `container_name` or `--name`, or else the name that Swarm would give it. Only the first replica
+  /// has the stated name, and a replaced task gives it up when it ends.
+  func name(of task: ClusterTask) -> String {
+    if task.isOneOff { return task.spec.container.labels[ServiceSpec.containerNameLabel] ?? task.swarmName }
+    guard task.slot == 1, task.isMeantToRun || !task.status.state.isTerminal else { return task.swarmName }
+    return catalog.service(task.serviceID)?.spec.containerName ?? task.swarmName
+  }
+
   func containers(onlyRunning: Bool) -> [DockerDocument] {
     let networks = networksByName
     return catalog.tasks.filter { onlyRunning ? isRunning($0) : $0.nodeID != nil }.map { task in
@@ -11,7 +19,7 @@ extension DockerDocuments {
         "network": task.spec.memberships.compactMap { networks[$0.name] }.flatMap { [$0.name, $0.id.rawValue] },
       ]
       return DockerDocument(
-        id: task.id.rawValue, name: task.containerName, labels: labels(of: task), attributes: attributes
+        id: task.id.rawValue, name: name(of: task), labels: labels(of: task), attributes: attributes
       ) {
         let ports = ports(of: task).map { port, published in
           var entry: [String: Any] = ["PrivatePort": Int(port.number), "Type": port.transport]
@@ -23,7 +31,7 @@ extension DockerDocuments {
           return entry
         }
         return [
-          "Id": task.id.rawValue, "Names": ["/" + task.containerName], "Image": task.spec.container.image,
+          "Id": task.id.rawValue, "Names": ["/" + name(of: task)], "Image": task.spec.container.image,
           "Created": task.meta.createdAt.seconds,
           "State": status, "Status": status == "running" ? "Up" : status.prefix(1).uppercased() + status.dropFirst(),
           "Labels": labels(of: task),
@@ -35,7 +43,7 @@ extension DockerDocuments {
   }
 
   func inspection(of task: ClusterTask) -> DockerDocument {
-    DockerDocument(id: task.id.rawValue, name: task.containerName, labels: [:]) {
+    DockerDocument(id: task.id.rawValue, name: name(of: task), labels: [:]) {
       let (networks, ports) = (networksByName, ports(of: task))
       let bindings = ports.map { port, published in
         (
@@ -60,7 +68,7 @@ extension DockerDocuments {
       }
       let settings: [String: Any] = ["Networks": attached, "Ports": Dictionary(bindings) { $1 }]
       return [
-        "Id": task.id.rawValue, "Name": "/" + task.containerName, "Created": task.meta.createdAt.rfc3339,
+        "Id": task.id.rawValue, "Name": "/" + name(of: task), "Created": task.meta.createdAt.rfc3339,
         "Image": task.spec.container.image,
         "RestartCount": task.status.attempt, "State": state, "Config": config,
         "HostConfig": hostConfig(of: task, networks),

@@ -105,7 +105,7 @@ struct DockerDocuments {
         "node": [node, task.nodeID.flatMap(catalog.node)?.description.hostname ?? node],
       ]
       return DockerDocument(
-        id: task.id.rawValue, name: task.containerName, labels: labels(of: task), attributes: attributes
+        id: task.id.rawValue, name: task.swarmName, labels: labels(of: task), attributes: attributes
       ) {
         let own = task.spec.memberships.compactMap { networks[$0.name] }
         let address = isRunning(task) ? task.address : nil
@@ -174,8 +174,8 @@ struct DockerDocuments {
 }
 
 extension ClusterTask {
-  /// As Swarm names it.
-  var containerName: String { "\(displayName).\(id)" }
+  /// The name that Swarm gives a task and its container.
+  var swarmName: String { "\(displayName).\(id)" }
 }
 
 extension Timestamp {

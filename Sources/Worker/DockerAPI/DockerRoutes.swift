@@ -10,7 +10,7 @@ package struct DockerRoutes: Sendable {
     case json(Any)
     case events(Filters)
     case logs(TaskID, LogRequest)
-    case statistics(ClusterTask, StatisticsRequest)
+    case statistics(ClusterTask, name: String, StatisticsRequest)
     case failure(status: Int, message: String)
   }
 
@@ -82,7 +82,9 @@ package struct DockerRoutes: Sendable {
       let request = try LogRequest(query)
       return container(parts[1], in: catalog) { .logs($0.id, request) }
     case ("containers", 3) where parts[2] == "stats":
-      return container(parts[1], in: catalog) { .statistics($0, StatisticsRequest(query)) }
+      return container(parts[1], in: catalog) {
+        .statistics($0, name: documents.name(of: $0), StatisticsRequest(query))
+      }
     default:
       return .failure(
         status: 403,
@@ -102,11 +104,14 @@ package struct DockerRoutes: Sendable {
   /// By id, name or host name. In Docker a container's host name is its short id, and programs find themselves by it.
   private func task(named name: String, in catalog: Catalog) -> ClusterTask? {
     let id = TaskID(String(name.split(separator: ".").last ?? ""))
-    if let task = catalog.task(id), name == id.rawValue || name == task.containerName { return task }
+    if let task = catalog.task(id), name == id.rawValue || name == task.swarmName { return task }
     // Tasks can share a host name. A program asks as it starts, so it is the newest one on this node.
     let live = catalog.tasks(withHostname: name).filter { !$0.status.state.isTerminal }
     let local = live.filter { $0.nodeID == node }
-    return (local.isEmpty ? live : local).max { ($0.meta.createdAt, $0.id) < ($1.meta.createdAt, $1.id) }
+    // A search by `container_name` reads the whole catalog, so it comes last.
+    let documents = DockerDocuments(catalog: catalog)
+    let found = [local, live].first { !$0.isEmpty } ?? catalog.tasks.filter { documents.name(of: $0) == name }
+    return found.max { ($0.meta.createdAt, $0.id) < ($1.meta.createdAt, $1.id) }
   }
 
   private func versionDocument(_ catalog: Catalog) -> [String: Any] {

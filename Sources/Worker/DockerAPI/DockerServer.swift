@@ -52,8 +52,10 @@ package struct DockerServer: Sendable {
           status: .ok, headers: [.contentType: "application/json"], body: events(after: catalog ?? Catalog(), filters))
       case .logs(let task, let request):
         monitored(type: "application/vnd.docker.multiplexed-stream") { $0.body(of: request, for: task) }
-      case .statistics(let task, let request):
-        monitored(type: "application/json") { $0.body(of: request, for: task, on: catalog?.node(routes.node)) }
+      case .statistics(let task, let name, let request):
+        monitored(type: "application/json") {
+          $0.body(of: request, for: task, named: name, on: catalog?.node(routes.node))
+        }
       }
     if response.status == .forbidden, let pid = await HTTPServer.clientProcess() {
       onRefusal(Self.summary(method: request.method.rawValue, path: request.uri.path), pid)

@@ -16,7 +16,8 @@ struct StatisticsRequest: Sendable {
 
   /// - Parameter usage: nil for a container that does not run, whose figures are zero.
   static func document(
-    of task: ClusterTask, _ usage: ResourceUsage?, after earlier: ResourceUsage?, on node: ClusterNode?
+    of task: ClusterTask, named name: String, _ usage: ResourceUsage?, after earlier: ResourceUsage?,
+    on node: ClusterNode?
   ) -> [String: Any] {
     let now = usage ?? ResourceUsage()
     let limit = now.memoryLimitBytes > 0 ? now.memoryLimitBytes : node?.description.resources.memoryBytes ?? 0
@@ -24,7 +25,7 @@ struct StatisticsRequest: Sendable {
       ["major": 0, "minor": 0, "op": operation, "value": bytes]
     }
     return [
-      "id": task.id.rawValue, "name": "/" + task.containerName, "read": now.at.rfc3339Nano,
+      "id": task.id.rawValue, "name": "/" + name, "read": now.at.rfc3339Nano,
       "preread": (earlier?.at ?? .epoch).rfc3339Nano, "cpu_stats": cpu(now), "precpu_stats": cpu(earlier ?? .init()),
       "memory_stats": ["usage": now.memoryBytes, "limit": limit], "pids_stats": ["current": now.processes],
       "networks": ["eth0": ["rx_bytes": now.networkReceivedBytes, "tx_bytes": now.networkSentBytes]],

@@ -181,6 +181,14 @@ import Testing
     #expect(answer(path, in: both).status == 404)
   }
 
+  @Test mutating func `A container has its container_name, and a one-off command does not take it`() {
+    service.spec.labels[ServiceSpec.containerNameLabel] = "front"
+    #expect(value("/containers/json", "0.Names.0") == "/front")
+    for name in ["front", "t1", "shop_web.1.t1"] { #expect(value("/containers/\(name)/json", "Name") == "/front") }
+    task.run = TaskRun()
+    #expect(answer("/containers/front/json", in: catalog).status == 404)
+  }
+
   @Test(arguments: ["t1", "shop_web.1.t1"]) func `An inspection does not read the whole catalog`(name: String) {
     // The fastest of many runs does not depend on the machine's load.
     func cost(in catalog: Catalog) -> Duration {
