@@ -136,6 +136,7 @@ package final class LeaderDuties: Service {
       group.addTask { await alerts.run() }
       group.addTask { await failovers.run() }
       group.addTask { await StackAdoption.run(in: loops) }
+      group.addTask { await AutoRemoval.run(in: loops) }
       group.addTask { await AuthorityRotation.run(in: loops) }
       group.addTask { await credentials.run() }
       group.addTask { await images.run() }

@@ -6,7 +6,7 @@ extension ServiceSpec {
   /// The label with a service's `container_name`, or with the `--name` of a run's container.
   package static let containerNameLabel = "io.warren.container-name"
   /// The service labels that Warren itself sets.
-  package static let ownLabels: Set = [stackLabel, projectLabel, containerNameLabel]
+  package static let ownLabels: Set = [stackLabel, projectLabel, containerNameLabel, autoRemoveLabel]
 
   package var containerName: String? { labels[Self.containerNameLabel] }
 

@@ -1,0 +1,43 @@
+import ClusterModel
+import ClusterStore
+import DataRules
+package import ManagerCore
+
+/// The leader's loop that deletes a service of `docker run --rm -d` once its container has exited.
+package enum AutoRemoval {
+  /// A client that waits for the container to start or stop needs this time to read the result.
+  private static let delay = Duration.seconds(5)
+
+  /// Runs until it is cancelled.
+  package static func run(in loops: LoopContext) async {
+    var due: Set<ServiceID> = []
+    await LeaderLoop("remove-exited", in: loops).run(wakingOn: .matching(\.mayEndDockerContainer)) {
+      for id in due { try await loops.store.update(in: loops.term) { try removeIfExited(id, in: &$0) } }
+      let view = loops.store.view
+      due = Set(view.services.filter { hasExited($0, in: view) }.map(\.id))
+      return due.isEmpty ? .done : .again(after: delay)
+    }
+  }
+
+  /// The anonymous volumes go to the trash, so that the next container of this name starts empty, as in Docker.
+  static func removeIfExited(_ id: ServiceID, in transaction: inout StoreTransaction) throws {
+    guard var service = transaction.view.service(id), hasExited(service, in: transaction.view) else { return }
+    try VolumeRecords.renewAnonymousVolumes(of: service, disposal: .trash, in: &transaction)
+    service.deleting = true
+    try transaction.put(service)
+  }
+
+  private static func hasExited(_ service: ClusterService, in view: StoreView) -> Bool {
+    guard service.spec.isRemovedOnExit, !service.deleting else { return false }
+    let statuses = view.wantedTasks(of: service).map(\.status)
+    // A restart also stops the container for a moment, but not its service.
+    return !statuses.isEmpty && statuses.allSatisfy { $0.state.isTerminal || $0.isStopped && service.control.isStopped }
+  }
+}
+
+extension StoreChange {
+  fileprivate var mayEndDockerContainer: Bool {
+    guard case .task(_, let task?) = self, task.spec.followsCompose else { return false }
+    return task.status.state.isTerminal || task.status.isStopped
+  }
+}
