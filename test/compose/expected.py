@@ -166,7 +166,20 @@ def hostname(service: Json, config: Json) -> str | None:
     return config["services"].get(network_owner(service, config), {}).get("hostname")
 
 
+def volumes(service: Json, config: Json) -> list[Json]:
+    """Returns the service's mounts with those of its volumes_from. Of mounts at one target the last counts."""
+    shared = []
+    for item in service.get("volumes_from", []):
+        name, _, mode = item.removeprefix("container:").partition(":")
+        sources = [other for key, other in config["services"].items() if name in (key, other.get("container_name"))]
+        for mount in (mount for source in sources for mount in volumes(source, config) if mount["type"] != "tmpfs"):
+            options = mount.get("volume", {}) | {"nocopy": mount["type"] == "volume"}
+            shared.append(mount | {"read_only": mount.get("read_only") or mode == "ro", "volume": options})
+    return shared + service.get("volumes", [])
+
+
 def container(key: str, service: Json, config: Json) -> Json:
+    service = service | {"volumes": volumes(service, config)}
     added = capabilities(service, "cap_add")
     restriction = security_options(service).get("no-new-privileges")
     signal = service.get("stop_signal", "").upper()

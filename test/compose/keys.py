@@ -48,7 +48,7 @@ REFUSED = {
     "networks.*.enable_ipv6",
     *below("services.*", "blkio_config cgroup_parent cpu_rt_period cpu_rt_runtime cpuset credential_spec gpus"),
     *below("services.*", "mac_address models oom_kill_disable provider storage_opt"),
-    *below("services.*", "use_api_socket uts volumes_from"),
+    *below("services.*", "use_api_socket uts"),
     *below("services.*.build", "additional_contexts entitlements extra_hosts privileged secrets ssh ulimits"),
     *below("services.*.deploy.resources.limits", "devices generic_resources"),
     *below("services.*.deploy.resources.reservations", "devices generic_resources"),
@@ -147,5 +147,5 @@ def file_with(key: str) -> Json:
     for name in path:
         parent = parent.setdefault(name, {})
         parent = parent[0] if isinstance(parent, list) else parent
-    parent[last] = ["a"] if last == "volumes_from" else True
+    parent[last] = True
     return file

@@ -78,6 +78,7 @@ struct ComposeFile {
     if services.isEmpty {
       throw root.error("every service has a profile, and none is selected; select one with --profile")
     }
+    services = try ComposeVolumeSharing.resolve(services, project: project.name)
     let siblings = ComposeSiblings(services, allKeys: Set(all.map(\.key)))
     let entries = Dictionary(all.map { ($0.key, $0.value) }) { $1 }
     for service in services {

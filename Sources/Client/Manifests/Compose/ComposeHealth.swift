@@ -1,4 +1,4 @@
-import ClusterModel
+package import ClusterModel
 
 /// `healthcheck`: both readiness and liveness, as the image's own check is, with Docker's times.
 enum ComposeHealth {
@@ -28,12 +28,7 @@ enum ComposeHealth {
       if timings != HealthTimings() { task.imageCheckTimings = timings }
       return
     }
-    var defaults = HealthCheck(.exec(command))
-    defaults.interval = .seconds(30)
-    defaults.timeout = .seconds(30)
-    defaults.retries = 3
-    defaults.startInterval = .seconds(5)
-    task.readiness = timings.applied(to: defaults)
+    task.readiness = timings.applied(to: .withDockerTimings(command))
     task.liveness = task.readiness
     task.liveness?.waitsForFirstSuccess = reading.isStack
   }
@@ -56,5 +51,17 @@ enum ComposeHealth {
       throw value.error(
         "'\(value.name)' is invalid; use [CMD, program, argument…], [CMD-SHELL, line], [NONE], or a line for the shell")
     }
+  }
+}
+
+extension HealthCheck {
+  /// A check that runs this command with Docker's default timings.
+  package static func withDockerTimings(_ command: [String]) -> HealthCheck {
+    var check = HealthCheck(.exec(command))
+    check.interval = .seconds(30)
+    check.timeout = .seconds(30)
+    check.retries = 3
+    check.startInterval = .seconds(5)
+    return check
   }
 }

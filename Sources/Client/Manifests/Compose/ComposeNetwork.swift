@@ -51,22 +51,10 @@ struct ComposeNetwork {
   }
 
   private mutating func read(_ option: DocumentValue.Entry, _ reading: ComposeReading) throws {
-    let text = try option.value.text()
-    let isOff = ["false", "f", "0"].contains(text.lowercased())
-    func warn(_ reason: String) { reading.warn(option.value, "has no effect: \(reason)") }
-    switch option.key.trimmingPrefix("com.docker.network.") {
-    case "bridge.host_binding_ipv4":
-      guard IPAddressText.isValid(text) else {
-        throw option.value.error("host_binding_ipv4 '\(text)' is not an IP address; use for example 127.0.0.1")
-      }
-      hostAddress = ["0.0.0.0", "::"].contains(text) ? "" : text
-    case "bridge.enable_icc":
-      if isOff { warn("the services of a network reach each other; give each a network of its own") }
-    case "bridge.enable_ip_masquerade":
-      if isOff { warn("tasks reach the outside with their node's address; internal: true prevents that") }
-    case "bridge.name": warn("there is no interface of that name, so firewall rules for it do not apply")
-    case "encrypted": break
-    default: warn("all networks share one encrypted mesh")
+    switch try option.value.text({ try NetworkDriverOption(key: option.key, value: $0) }) {
+    case .hostAddress(let address): hostAddress = address
+    case .ignored(let reason): reading.warn(option.value, "has no effect: \(reason)")
+    case .satisfied: break
     }
   }
 }

@@ -7,7 +7,7 @@ package struct ComposeOutline: Sendable {
     package let containerName: String?
     /// Whether `up` shows its log.
     package let isAttached: Bool
-    /// The keys in `depends_on`, `links` and `network_mode`.
+    /// The keys in `depends_on`, `links`, `network_mode` and `volumes_from`.
     package private(set) var dependencies: [String] = []
     /// Those of them whose restart also restarts this one.
     package private(set) var restartsWith: [String] = []
@@ -24,6 +24,8 @@ package struct ComposeOutline: Sendable {
         dependencies.append(String(mode.trimmingPrefix("service:")))
       }
       restartsWith = dependencies
+      let sources = try value.field("volumes_from")?.list().map(ComposeVolumeSharing.Item.init) ?? []
+      dependencies += sources.filter { !$0.namesContainer }.map(\.source.name)
       guard let stated = try value.field("depends_on") else { return }
       for other in try ComposeMerge.longForm(of: stated, "depends_on").entries() {
         dependencies.append(other.key)

@@ -29,11 +29,7 @@ extension ComposeService {
       service.volumes += try value.list().map { [resources = service.resources] in try ComposeVolume($0, resources) }
     },
     "tmpfs": { $0.volumes += try $1.listOrOne().map(ComposeVolume.init(tmpfs:)) },
-    "volumes_from": { _, value in
-      if try !value.list().isEmpty {
-        throw value.error("'\(value.name)' has no counterpart in Warren; mount a named volume in both services")
-      }
-    },
+    "volumes_from": { $0.volumesFrom = try $1.list().map(ComposeVolumeSharing.Item.init) },
     "secrets": { $0.spec.task.container.secrets = try $0.references($1, .secret, directory: "/run/secrets/") },
     "configs": { $0.spec.task.container.configs = try $0.references($1, .config, directory: "/") },
     "deploy": { try $0.setDeploy($1) },

@@ -33,6 +33,8 @@ struct ComposeService {
   var networkOwner: (name: String, place: Place)?
   var dependencies: [Dependency] = []
   var volumes: [ComposeVolume] = []
+  /// The items that `ComposeVolumeSharing` has yet to add to `volumes`.
+  var volumesFrom: [ComposeVolumeSharing.Item] = []
   var build: ImageBuild?
 
   var reading: ComposeReading { resources.reading }

@@ -49,6 +49,13 @@ struct ComposeVolume {
     }
   }
 
+  /// This volume as another service gets it through `volumes_from`.
+  func shared(by request: VolumesFrom) -> ComposeVolume {
+    var volume = self
+    volume.mount = request.shared(mount)
+    return volume
+  }
+
   private mutating func readShort(_ value: DocumentValue) throws {
     let text = try value.text()
     if text.prefixMatch(of: /[A-Za-z]:\\|[A-Za-z]:\/[^:]*:\/|\\\\/) != nil {

@@ -281,7 +281,7 @@ import Testing
     ("env_file: {required: true}", "has no path"),
     ("healthcheck: {tset: x}", "did you mean test?"),
     ("volumes: ['data:/d']", "the volume 'data' is not declared"), ("volumes: ['C:\\a:/a']", "a path of Windows"),
-    ("volumes_from: [a]", "named volume"),
+    ("volumes_from: [a]", "is not a service of this file"),
     ("volumes: [{type: nfs}]", "'nfs' is invalid for"), ("tmpfs: relative", "must be an absolute path"),
     ("privileged: true\nimage: nginx", "given twice"),
   ]) func `What is wrong is named with where it is`(_ lines: String, _ words: String) throws {

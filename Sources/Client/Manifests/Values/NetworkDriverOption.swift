@@ -1,0 +1,29 @@
+import ClusterModel
+
+/// The effect in Warren of an option of Docker's network drivers, from `driver_opts` or `docker network create --opt`.
+package enum NetworkDriverOption: Equatable {
+  /// The address of published ports that name none. Empty for all addresses.
+  case hostAddress(String)
+  /// Warren's networks already behave as the option asks.
+  case satisfied
+  case ignored(reason: String)
+
+  package init(key: String, value: String) throws(ValueError) {
+    let isOff = ["false", "f", "0"].contains(value.lowercased())
+    switch key.trimmingPrefix("com.docker.network.") {
+    case "bridge.host_binding_ipv4":
+      guard IPAddressText.isValid(value) else {
+        throw ValueError("host_binding_ipv4 '\(value)' is not an IP address; use for example 127.0.0.1")
+      }
+      self = .hostAddress(["0.0.0.0", "::"].contains(value) ? "" : value)
+    case "bridge.enable_icc" where isOff:
+      self = .ignored(reason: "the services of a network reach each other; give each a network of its own")
+    case "bridge.enable_ip_masquerade" where isOff:
+      self = .ignored(reason: "tasks reach the outside with their node's address; internal: true prevents that")
+    case "bridge.name":
+      self = .ignored(reason: "there is no interface of that name, so firewall rules for it do not apply")
+    case "bridge.enable_icc", "bridge.enable_ip_masquerade", "encrypted": self = .satisfied
+    default: self = .ignored(reason: "all networks share one encrypted mesh")
+    }
+  }
+}
