@@ -66,3 +66,11 @@ package struct TarMember: Equatable, Sendable {
     return [0x80] + shifts.map { UInt8(truncatingIfNeeded: number >> $0) }
   }
 }
+
+extension TarMember {
+  package init(file name: String, size: Int) { self.init(name: Array(name.utf8), kind: .file, size: size) }
+
+  package init(hardLink name: String, to target: String) {
+    self.init(name: Array(name.utf8), kind: .hardLink, link: Array(target.utf8))
+  }
+}

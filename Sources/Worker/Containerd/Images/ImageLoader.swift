@@ -20,7 +20,8 @@ struct ImageLoader: Sendable {
       // All that can be wrong with any of them shows before the first one is named.
       var ready: [(name: String, target: Descriptor, parts: ImageInstaller.Parts)] = []
       for image in try stored.images(for: installer.platform) {
-        let (target, newManifest) = try image.source.target()
+        var (target, newManifest) = try image.source.target()
+        if target.size < 0, stored.omitted.contains(target.digest) { target = try await storedTarget(target.digest) }
         if let newManifest { try await content.store(newManifest, as: target, lease: lease) }
         ready.append(("\(image.name)", target, try await checkedParts(of: target, name: image.name)))
       }
@@ -30,6 +31,13 @@ struct ImageLoader: Sendable {
       }
       return ready.map(\.name).sorted()
     }
+  }
+
+  /// The archive of `docker tag` gives only the digest of an image that this node has, not its type and size.
+  private func storedTarget(_ digest: Digest) async throws -> Descriptor {
+    let targets = try await ImageNames(client: installer.client).all().map(\.target)
+    if let target = targets.first(where: { $0.digest == digest }) { return target }
+    throw WarrenError(.notFound, "there is no image \(digest) on this node: see warren image list.")
   }
 
   /// Streams one file into the content store. A blob of a layout is checked against the digest that is its name.
