@@ -1,4 +1,5 @@
 import ClusterModel
+import CommandKit
 import WarrenAPI
 import WarrenProto
 
@@ -27,7 +28,7 @@ struct ContainerIndex {
   }
 
   static func connected<Result: Sendable>(_ body: (ContainerIndex) async throws -> Result) async throws -> Result {
-    let options = try GlobalOptions.parse([])
+    let options = try GlobalOptions.defaults()
     return try await options.withClient { try await body(try await ContainerIndex($0, options)) }
   }
 
@@ -50,6 +51,15 @@ struct ContainerIndex {
   func find(_ text: String) throws(WarrenError) -> ProjectContainer {
     if let container = try lookUp(text) { return container }
     throw WarrenError(.notFound, "No such container: \(text); see 'warren docker ps -a'")
+  }
+
+  /// An exited container of `run --rm -d` gives up its name at once, before the leader would remove it.
+  func freeName(_ name: String) async throws {
+    let isAlive = containers.contains { $0.name == name && $0.state != .exited }
+    if !isAlive, let service = services.first(where: { $0.spec.name == name && $0.isRemovedOnExit }) {
+      return try await removeAfterExit([service])
+    }
+    try requireFree(name)
   }
 
   func requireFree(_ name: String) throws(WarrenError) {
@@ -86,8 +96,33 @@ struct ContainerIndex {
     }
   }
 
+  /// Removes these containers, and the services that exist only for them.
+  func remove(_ named: [ProjectContainer], withAnonymousVolumes: Bool = false) async throws {
+    let ofRuns = services.filter { service in
+      service.spec.labels[DockerRun.oneOffLabel] != nil && named.contains { $0.task.serviceID.rawValue == service.id }
+    }
+    let leaving = (try services(of: named) + ofRuns).distinct(by: \.id)
+    try await endRuns(among: named, removing: true)
+    try await removeAfterExit(leaving)
+    try await project.delete(leaving.filter { !$0.isRemovedOnExit }, withAnonymousVolumes: withAnonymousVolumes, client)
+  }
+
+  /// Deletes those of the services that `run --rm -d` made, with their anonymous volumes.
+  func removeAfterExit(_ services: [Warren_V1_Service]) async throws {
+    for service in services where service.isRemovedOnExit {
+      do { try await project.delete([service], withAnonymousVolumes: true, client) } catch {
+        // The leader may have been faster.
+        if ErrorKind(error) != .notFound { throw error }
+      }
+    }
+  }
+
   func requireNoRun(among named: [ProjectContainer]) throws(WarrenError) {
     guard let run = named.first(where: { $0.task.run != nil }) else { return }
     throw WarrenError(.failedPrecondition, "\(run.name) is a one-off command, which starts only once; run a new one")
   }
+}
+
+extension Warren_V1_Service {
+  fileprivate var isRemovedOnExit: Bool { (try? ServiceSpec(wire: spec))?.isRemovedOnExit == true }
 }

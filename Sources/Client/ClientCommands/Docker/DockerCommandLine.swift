@@ -9,10 +9,13 @@ package enum DockerCommandLine {
   private static let synonyms = [
     ["container", "ls"]: ["ps"], ["container", "list"]: ["ps"], ["image", "ls"]: ["images"],
     ["image", "list"]: ["images"], ["image", "rm"]: ["rmi"], ["image", "pull"]: ["pull"],
-    ["image", "build"]: ["build"],
+    ["image", "build"]: ["build"], ["image", "tag"]: ["tag"],
     ["image", "inspect"]: ["inspect", "--type=image"], ["container", "inspect"]: ["inspect", "--type=container"],
     ["system", "info"]: ["info"],
   ]
+
+  /// Docker's further spellings of the options of `run`. Elsewhere `-h` asks for help.
+  private static let runSpellings = ["-h": "--hostname", "--net": "--network", "--net-alias": "--network-alias"]
 
   /// The arguments of a program that may have been started through a link.
   package static func arguments(of commandLine: [String]) -> [String] {
@@ -30,7 +33,9 @@ package enum DockerCommandLine {
     }
     var words = arguments.dropFirst()
     if let short = synonyms[Array(words.prefix(2))] { words = short + words.dropFirst(2) }
-    if words.first == "container" { words.removeFirst() }
+    if words.first == "container", let verb = words.dropFirst().first, DockerGroup.subcommand(named: verb) != nil {
+      words.removeFirst()
+    }
     if words == ["-v"] || words == ["--version"] { return ["docker", "version", "--one-line"] }
     if words.first == "compose" { return try compose(Array(words)) }
     var command: any ParsableCommand.Type = DockerGroup.self
@@ -45,7 +50,8 @@ package enum DockerCommandLine {
       command = child
       path.append(word)
     }
-    let table = try FlagTable(command, path: "warren \(path.joined(separator: " "))")
+    var table = try FlagTable(command, path: "warren \(path.joined(separator: " "))")
+    for (spelling, name) in runSpellings where path.last == "run" { table.add(spelling, for: name) }
     return try path + table.normalized(words, endsAtArgument: path.last == "exec" || path.last == "run")
   }
 

@@ -92,9 +92,10 @@ extension ContainerIndex {
   fileprivate func control(
     _ action: Warren_V1_ControlServicesRequest.Action, _ named: [ProjectContainer], seconds: Int32? = nil
   ) async throws {
-    let names = try services(of: named).map(\.spec.name)
-    if names.isEmpty { return }
+    let services = try services(of: named)
+    if services.isEmpty { return }
     try await ServiceControlCall(client: client, options: options, untilStarted: true)
-      .run(action, on: names, grace: seconds.map(StopTimeout.grace))
+      .run(action, on: services.map(\.spec.name), grace: seconds.map(StopTimeout.grace))
+    if action == .stop || action == .kill { try await removeAfterExit(services) }
   }
 }

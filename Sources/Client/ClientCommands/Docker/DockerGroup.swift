@@ -11,7 +11,8 @@ struct DockerGroup: AsyncParsableCommand {
     subcommands: [
       DockerPs.self, DockerLogs.self, DockerExec.self, DockerInspect.self, DockerCp.self, DockerStart.self,
       DockerStop.self, DockerRestart.self, DockerKill.self, DockerRm.self, DockerStats.self, DockerRun.self,
-      DockerImages.self, DockerPull.self, DockerBuild.self, DockerRmi.self, RegistryLoginCommand.self,
-      DockerVolumeGroup.self, DockerNetworkGroup.self, DockerInfo.self, DockerVersion.self,
+      DockerPort.self, DockerTop.self, DockerImages.self, DockerPull.self, DockerBuild.self, DockerTag.self,
+      DockerRmi.self, RegistryLoginCommand.self, DockerContainerGroup.self, DockerImageGroup.self,
+      DockerVolumeGroup.self, DockerNetworkGroup.self, DockerSystemGroup.self, DockerInfo.self, DockerVersion.self,
     ])
 }

@@ -29,10 +29,9 @@ struct DockerImages: AsyncParsableCommand {
 
   private func row(_ image: Warren_V1_Image) -> ListOptions.Row {
     let name = image.shortName.prefix { $0 != "@" }
-    let tagged = name.wholeMatch(of: /(.*):([^\/:]*)/)
-    let repository = String(tagged?.1 ?? name)
+    let (repository, tag) = image.shortNameParts
     let record = Google_Protobuf_Struct(texts: [
-      "Repository": repository, "Tag": String(tagged?.2 ?? "<none>"), "Digest": image.digest,
+      "Repository": repository, "Tag": tag ?? "<none>", "Digest": image.digest,
       "ID": list.noTrunc ? image.digest : String(image.digest.trimmingPrefix("sha256:").prefix(12)),
       "CreatedSince": "\(TimeText.age(of: image.createdAt)) ago", "CreatedAt": image.createdAt.rfc3339,
       "Size": ByteCount.text(image.sizeBytes),
@@ -44,6 +43,12 @@ struct DockerImages: AsyncParsableCommand {
 extension Warren_V1_Image {
   /// Without the default registry, as Docker prints it.
   var shortName: String { String(reference.trimmingPrefix("docker.io/library/").trimmingPrefix("docker.io/")) }
+
+  var shortNameParts: (repository: String, tag: String?) {
+    let name = shortName.prefix { $0 != "@" }
+    guard let tagged = name.wholeMatch(of: /(.*):([^\/:]*)/) else { return (String(name), nil) }
+    return (String(tagged.1), String(tagged.2))
+  }
 }
 
 extension ImageInventory {

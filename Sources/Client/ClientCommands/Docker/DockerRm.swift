@@ -1,7 +1,6 @@
 import ArgumentParser
 import ClusterModel
 import CommandKit
-import WarrenProto
 
 struct DockerRm: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -19,13 +18,7 @@ struct DockerRm: AsyncParsableCommand {
       if !force, let running = named.first(where: { [.running, .restarting].contains($0.state) }) {
         throw WarrenError(.failedPrecondition, "container \(running.name) is running; stop it first, or use --force")
       }
-      let services = try index.services(of: named)
-      try await index.endRuns(among: named, removing: true)
-      let ofRuns = index.services.filter { service in
-        service.spec.labels[DockerRun.oneOffLabel] != nil && named.contains { $0.task.serviceID.rawValue == service.id }
-      }
-      try await index.project.delete(
-        (services + ofRuns).distinct(by: \.id), withAnonymousVolumes: volumes, index.client)
+      try await index.remove(named, withAnonymousVolumes: volumes)
       present.forEach(Terminal.safeLine)
     }
   }

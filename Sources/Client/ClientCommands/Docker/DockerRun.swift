@@ -24,13 +24,17 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
   @Argument(help: "The command and its arguments (default: the image's).") var command: [String] = []
   @Option(help: "Name of the container and its service.") var name: String?
   @Flag(name: .shortAndLong, help: "Run in the background, and print the task's id.") var detach = false
-  @Flag(help: "Remove the container when it exits; not with --detach.") var rm = false
+  @Flag(help: "Remove the container and its anonymous volumes when it exits.") var rm = false
   @Flag(name: .shortAndLong, help: "Pass standard input on.") var interactive = false
   @Flag(name: .shortAndLong, help: "Give the command a terminal.") var tty = false
   @Option(name: .shortAndLong, help: ArgumentHelp("Set a variable, or pass on this shell's.", valueName: "key[=value]"))
   var env: [String] = []
   @Option(help: ArgumentHelp("Set the variables of a file (repeatable).", valueName: "file")) var envFile: [String] = []
   @Option(name: .shortAndLong, help: ArgumentHelp("Add a mount.", valueName: "source:target")) var volume: [String] = []
+  @Option(
+    help: ArgumentHelp("Mount the volumes and paths of another container (repeatable).", valueName: "container[:ro]"),
+    transform: VolumesFrom.init)
+  var volumesFrom: [VolumesFrom] = []
   @Option(name: .shortAndLong, help: ArgumentHelp("Add a label.", valueName: "key=value")) var label: [String] = []
   @Option(name: .shortAndLong, help: "Run as this user.") var user = ""
   @Option(name: .shortAndLong, help: "Directory to run in.") var workdir = ""
@@ -38,6 +42,9 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
   @Option(help: ArgumentHelp("Add a name to /etc/hosts.", valueName: "name:address")) var addHost: [String] = []
   @Option(help: "With --detach: no, on-failure[:N], always or unless-stopped.") var restart = "no"
   @Option(help: "When to pull the image.") var pull = ContainerOptions.PullPolicy.missing
+  @Flag(inversion: .prefixedNo, help: .hidden) var sigProxy = true
+  @OptionGroup var health: DockerHealthOptions
+  @OptionGroup var logging: DockerLogOptions
   @OptionGroup var fields: FieldOptions<AllFields<Self>>
 
   static func options(for field: ServiceField) -> [FieldOption] {
@@ -45,9 +52,7 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
   }
 
   func validate() throws {
-    if rm, detach {
-      throw ValidationError("--rm cannot be combined with --detach; remove the container with 'docker rm'")
-    }
+    if rm, restart != "no" { throw ValidationError("--rm contradicts --restart; leave one of the two out") }
   }
 
   func spec() throws -> ServiceSpec {
@@ -69,12 +74,17 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
       container.env += try ProcessOptions.assignments(env).map(KeyValue.parseEnvironment)
       for label in try label.map(KeyValue.parseLabel) { container.labels[label.key] = label.value }
       container.mounts = try volume.map { try RunText.mount($0) { URL(filePath: $0).standardizedFileURL.path } }
+      try logging.apply(to: &container.options)
     } catch let error as ValueError { throw WarrenError(.invalidArgument, "\(error)") }
     var spec = ServiceSpec(
       name: name ?? "run-\(ServiceID.random().rawValue.prefix(8))", task: TaskSpec(container: container))
     try applyFields(to: &spec)
     spec.task.restart = try restartPolicy()
-    if !detach {
+    if detach {
+      health.apply(to: &spec.task)
+      spec.labels[ServiceSpec.containerNameLabel] = name
+      if rm { spec.labels[ServiceSpec.autoRemoveLabel] = "true" }
+    } else {
       spec.mode = .replicated(replicas: 0)
       spec.labels[Self.oneOffLabel] = "true"
     }
@@ -96,10 +106,19 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
   }
 
   func run() async throws {
-    let spec = try spec()
+    var spec = try spec()
+    if !detach, health.asksForCheck { Terminal.warn("the --health options have no effect without --detach") }
+    if !detach, !sigProxy { Terminal.warn("--sig-proxy=false has no effect: the container ends with this command") }
     let status = try await ContainerIndex.connected { index in
-      try index.requireFree(spec.name)
+      // The last container that has a target provides it.
+      for source in volumesFrom.reversed() {
+        try VolumeSharing.share(from: try index.find(source.name), as: source, with: &spec.task)
+      }
+      if !spec.task.networks.isEmpty {
+        Self.resolveNetworks(of: &spec.task, among: try await index.client.allNetworks(index.options.callOptions))
+      }
       try await DockerGuard.check(spec, index)
+      try await index.freeName(spec.name)
       var request = Warren_V1_CreateServiceRequest()
       request.spec = spec.wire
       request.localNodeID = try await index.client.prepared(spec, index.options.callOptions).localNodeID
@@ -113,10 +132,24 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
     throw ExitCode(status)
   }
 
+  /// Replaces ids by names, and applies the `host_binding_ipv4` of the network through which Docker would publish.
+  static func resolveNetworks(of task: inout TaskSpec, among networks: [Warren_V1_Network]) {
+    for (index, attachment) in task.networks.enumerated() {
+      task.networks[index].name = networks.find(attachment.name)?.name ?? attachment.name
+    }
+    let routed = task.networks.compactMap { networks.find($0.name) }.filter { !$0.internal }
+    if let address = routed.sorted(on: \.name).first?.labels[ClusterNetwork.hostAddressLabel] {
+      task.bindPorts(to: address)
+    }
+  }
+
   private func waitForStart(of service: Warren_V1_Service, _ index: ContainerIndex) async throws -> Int32 {
     var wait = VerdictWait(for: [service], index.client, index.options)
     wait.request.untilStarted = true
-    try await wait.wait()
+    do { try await wait.wait() } catch let error as WarrenError where error.code == .failedPrecondition {
+      try? await index.removeAfterExit([service])
+      throw error
+    }
     let tasks = try await index.client.allTasks(service: service.id, currentOnly: false, index.options.callOptions)
     Terminal.line(tasks.first?.id ?? service.spec.name)
     return 0

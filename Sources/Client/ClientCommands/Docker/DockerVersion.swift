@@ -21,7 +21,7 @@ struct DockerVersion: AsyncParsableCommand {
 
   func run() async throws {
     if oneLine { return Terminal.line("Docker version \(Self.engine), build warren-\(WarrenVersion.current)") }
-    let options = try GlobalOptions.parse([])
+    let options = try GlobalOptions.defaults()
     // Scripts ask for the server's version to learn whether it runs.
     let machine = try await options.withClient { try await $0.clusterNodes(options.callOptions) }.imageNode()
       .description

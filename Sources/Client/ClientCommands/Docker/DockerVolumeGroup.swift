@@ -8,7 +8,10 @@ import WarrenProto
 struct DockerVolumeGroup: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "volume", abstract: "Manage volumes.", discussion: example("warren docker volume ls"),
-    subcommands: [DockerVolumeCreate.self, DockerVolumeLs.self, DockerVolumeInspect.self, DockerVolumeRm.self])
+    subcommands: [
+      DockerVolumeCreate.self, DockerVolumeLs.self, DockerVolumeInspect.self, DockerVolumeRm.self,
+      DockerVolumePrune.self,
+    ])
 }
 
 struct DockerVolumeCreate: AsyncParsableCommand {
@@ -32,7 +35,7 @@ struct DockerVolumeCreate: AsyncParsableCommand {
     request.options = Dictionary(opt.map(\.keyAndValue)) { $1 }
     request.requestID = newRequestID()
     do {
-      _ = try await GlobalOptions.parse([]).call { [request] in try await $0.createVolume(request, options: $1) }
+      _ = try await GlobalOptions.defaults().call { [request] in try await $0.createVolume(request, options: $1) }
     } catch let error as WarrenError where error.code == .alreadyExists {
       // Install scripts create their volumes at every run.
     }
@@ -88,7 +91,7 @@ struct DockerVolumeRm: AsyncParsableCommand {
   @Flag(name: .shortAndLong, help: "A volume that does not exist is ignored.") var force = false
 
   func run() async throws {
-    let options = try GlobalOptions.parse([])
+    let options = try GlobalOptions.defaults()
     try await options.withClient { client in
       for name in names {
         do {

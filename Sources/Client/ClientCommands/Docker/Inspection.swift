@@ -95,7 +95,7 @@ struct Inspection {
   }
 
   private func mounts(of task: ClusterTask) -> [Value] {
-    let volumes = task.volumes.map { volume in
+    let volumes = task.allVolumes(imageVolumes: task.status.anonymousVolumes).map { volume in
       Value(fields: [
         "Type": "volume", "Name": Value(volume.name), "Destination": Value(volume.target),
         "Source": Value(volume.options.boundPath ?? mountpoint(ofData: volume.dataID, on: task.nodeID?.rawValue)),
@@ -126,6 +126,7 @@ struct Inspection {
     Value(fields: [
       "Id": Value(image.digest), "RepoTags": Value(texts: [image.shortName]), "Size": Value(image.sizeBytes),
       "Created": Value(image.createdAt.rfc3339),
+      "RepoDigests": Value(texts: ["\(image.shortNameParts.repository)@\(image.digest)"]),
     ])
   }
 

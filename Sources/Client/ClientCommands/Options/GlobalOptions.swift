@@ -28,6 +28,9 @@ struct GlobalOptions: ParsableArguments {
     durationHelp: "Give up after this long, for example 30s or 5m (default: 10m when waiting for a service, else 1m).")
   var timeout: Duration?
 
+  /// The options of a command that takes none of these flags. ArgumentParser sets defaults only while it parses.
+  static func defaults() throws -> GlobalOptions { try parse([]) }
+
   func validate() throws {
     if socket?.isEmpty == true {
       throw ValidationError("--socket names no path; leave it out for \(DaemonSocket.defaultPath)")

@@ -28,9 +28,16 @@ enum ProcessListing {
     of services: [String], format: OutputOptions? = nil, client: WarrenClient, options: GlobalOptions
   ) async throws {
     try await client.require(.commands, options.callOptions)
+    let tasks = try await TaskChoice.running(of: services, client: client, options: options)
+    try await show(tasks: tasks, format: format, client: client, options: options)
+  }
+
+  static func show(
+    tasks: [Warren_V1_Task], format: OutputOptions? = nil, client: WarrenClient, options: GlobalOptions
+  ) async throws {
     var rows: [Row] = []
     var failure: WarrenError?
-    for task in try await TaskChoice.running(of: services, client: client, options: options) {
+    for task in tasks {
       do {
         let request = Warren_V1_ListProcessesRequest.with { $0.task = task.id }
         let answer = try await client.call { try await $0.listProcesses(request, options: options.callOptions) }

@@ -17,8 +17,10 @@ struct VolumePrune: AsyncParsableCommand {
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
-  func takes(_ volume: Warren_V1_Volume) -> Bool {
-    volume.services.isEmpty && volume.path.isEmpty && !volume.hasOrigin && (all || volume.hasOwner)
+  func takes(_ volume: Warren_V1_Volume) -> Bool { Self.takes(volume, includingNamed: all) }
+
+  static func takes(_ volume: Warren_V1_Volume, includingNamed: Bool) -> Bool {
+    volume.services.isEmpty && volume.path.isEmpty && !volume.hasOrigin && (includingNamed || volume.hasOwner)
       && !volume.hasSuperseded && volume.labels[ClusterVolume.promotedLabel] == nil
   }
 

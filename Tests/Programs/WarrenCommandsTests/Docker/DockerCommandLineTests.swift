@@ -27,6 +27,30 @@ struct DockerCommandLineTests {
     #expect(try #require(await parse("docker run --rm busybox") as? DockerRun).spec().mode.replicas == 0)
   }
 
+  @Test func `Run takes Docker's other spellings`() async throws {
+    let line = "docker run --rm -d --name db -h inner --net back --net-alias sql --sig-proxy=false box -h"
+    let run = try #require(await parse(line) as? DockerRun)
+    let spec = try run.spec()
+    #expect(spec.task.container.hostname == "inner" && spec.task.container.args == ["-h"] && !run.sigProxy)
+    #expect(spec.task.memberships == [NetworkAttachment(name: "back", aliases: ["sql"])])
+    #expect(spec.isRemovedOnExit && spec.mode.replicas == 1 && spec.containerName == "db")
+  }
+
+  @Test func `A health command never ends the container`() async throws {
+    let line = "docker run -d --health-cmd true --health-interval 2s --health-retries 0 --log-opt max-size=1m box"
+    let task = try #require(await parse(line) as? DockerRun).spec().task
+    #expect(task.readiness?.interval == .seconds(2) && task.readiness?.retries == 3 && task.liveness == nil)
+    #expect(task.container.options.logMaxBytes == 1 << 20)
+  }
+
+  @Test func `The groups have prune, and their other verbs are synonyms`() async throws {
+    #expect(try await parse("docker container prune -f") is DockerContainerPrune)
+    #expect(try await parse("docker container port web") is DockerPort)
+    #expect(try await parse("docker image tag a b") is DockerTag)
+    let prune = try #require(await parse("docker system prune -af --filter until=24h") as? DockerSystemPrune)
+    #expect(prune.all && prune.options.confirmation.yes && prune.options.filter == ["until=24h"])
+  }
+
   @Test(arguments: [("docker run --gpus all x", "--gpus"), ("docker swarm init", "swarm"), ("docker -H=x ps", "-H")])
   func `What is not supported is refused by name`(line: String, name: String) async {
     let error = await #expect(throws: WarrenError.self) { _ = try await parse(line) }
@@ -40,6 +64,12 @@ struct DockerCommandLineTests {
     let list = try ListOptions.parse(["name=^a", "name=b", "label=x", "label=y"].map { "--filter=\($0)" })
     #expect(try list.select(rows, ["name", "label"]).map(\.attributes["name"]) == [["a"]])
     #expect(throws: WarrenError.self) { try list.select(rows, ["name"]) }
+  }
+
+  @Test func `Templates index lists`() throws {
+    let record = try Google_Protobuf_Struct(jsonString: #"{"RepoDigests": ["a"]}"#)
+    #expect(try RecordFormat.render([record], template: "{{index .RepoDigests 0}}") == "a\n")
+    #expect(throws: WarrenError.self) { try RecordFormat.render([record], template: "{{index .RepoDigests 1}}") }
   }
 
   @Test func `Templates reach nested fields`() throws {

@@ -42,6 +42,9 @@ struct FlagTable {
     }
   }
 
+  /// Makes `spelling` stand for the option `name`, also if it had another meaning.
+  mutating func add(_ spelling: String, for name: String) { entries[spelling] = entries[name] }
+
   /// The options under their long names, then `--` and the arguments.
   /// - Parameter endsAtArgument: all that follows the first argument is a container's command.
   func normalized(_ words: ArraySlice<String>, endsAtArgument: Bool) throws(WarrenError) -> [String] {

@@ -27,7 +27,7 @@ struct ProjectOptions: ParsableArguments {
   @Flag(help: .hidden) var noAnsi = false
 
   func globalOptions() throws -> GlobalOptions {
-    var options = try GlobalOptions.parse([])
+    var options = try GlobalOptions.defaults()
     options.socket = socket
     options.manager = manager
     options.context = context

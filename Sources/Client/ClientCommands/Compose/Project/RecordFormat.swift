@@ -3,7 +3,7 @@ import CommandKit
 import SwiftProtobuf
 
 /// The `--format` of Compose and Docker. Of Go's templates it knows `{{.Field.Field}}`, `{{index .Field "key"}}`,
-/// `{{.Label "key"}}` and `{{.}}`, each also after `json`.
+/// `{{index .Field 0}}`, `{{.Label "key"}}` and `{{.}}`, each also after `json`.
 enum RecordFormat {
   /// For the commands that take no template.
   enum Plain: String, Choice { case table, pretty, json }
@@ -56,6 +56,9 @@ enum RecordFormat {
     }
     if let index = expression.wholeMatch(of: /index\s+(\S+)\s+"([^"]*)"/) {
       return value(of: index.1, in: record).map { $0.structValue[String(index.2)] ?? "" }
+    }
+    if let index = expression.wholeMatch(of: /index\s+(\S+)\s+(\d+)/), let position = Int(index.2) {
+      return value(of: index.1, in: record)?.listValue.values.dropFirst(position).first
     }
     guard expression.wholeMatch(of: /\.[\w.]*/) != nil else { return nil }
     return expression.split(separator: ".").reduce(.init(structValue: record)) { $0?.structValue[String($1)] }

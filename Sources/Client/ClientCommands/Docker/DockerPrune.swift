@@ -1,0 +1,101 @@
+import ArgumentParser
+import CommandKit
+
+struct DockerContainerGroup: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "container", abstract: "Manage containers.",
+    discussion: example(
+      "warren docker container prune", note: "'container ls', 'container rm' and so on run ps, rm and the like."),
+    subcommands: [DockerContainerPrune.self])
+}
+
+struct DockerImageGroup: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "image", abstract: "Manage images.",
+    discussion: example(
+      "warren docker image prune -a", note: "'image ls', 'image rm' and so on run images, rmi and the like."),
+    subcommands: [DockerImagePrune.self])
+}
+
+struct DockerSystemGroup: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "system", abstract: "Remove what the cluster no longer uses.",
+    discussion: example("warren docker system prune"), subcommands: [DockerSystemPrune.self])
+}
+
+struct PruneOptions: ParsableArguments {
+  @Option(help: ArgumentHelp("until=24h, label=KEY[=VALUE] or label!=KEY[=VALUE] (repeatable).", valueName: "filter"))
+  var filter: [String] = []
+  @OptionGroup var confirmation: Confirmation
+
+  func prune(_ kinds: [Pruning.Kind]) async throws {
+    let filter = try PruneFilter(filter, for: kinds)
+    if !kinds.isEmpty {
+      try confirmation.require("Remove from the whole cluster: \(kinds.map(\.summary).joined(separator: "; "))?")
+    }
+    try await ContainerIndex.connected { try await Pruning(index: $0, filter: filter).run(kinds) }
+  }
+}
+
+struct DockerContainerPrune: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "prune", abstract: "Remove the exited containers of 'docker run' and of one-off commands.",
+    discussion: example(
+      "warren docker container prune -f", note: "The services of stacks and of 'service create' are always kept."))
+
+  @OptionGroup var options: PruneOptions
+
+  func run() async throws { try await options.prune([.containers]) }
+}
+
+struct DockerImagePrune: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "prune", abstract: "Remove the images that no service, job or rollback needs.",
+    discussion: example("warren docker image prune -af --filter until=168h"))
+
+  @Flag(name: .shortAndLong, help: "Without it nothing is removed, because Warren keeps no dangling images.")
+  var all = false
+  @OptionGroup var options: PruneOptions
+
+  func run() async throws { try await options.prune(all ? [.images] : []) }
+}
+
+struct DockerNetworkPrune: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "prune", abstract: "Delete the networks that no service is in.",
+    discussion: example("warren docker network prune -f"))
+
+  @OptionGroup var options: PruneOptions
+
+  func run() async throws { try await options.prune([.networks]) }
+}
+
+struct DockerVolumePrune: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "prune", abstract: "Move the anonymous volumes that no service uses to the trash.",
+    discussion: example("warren docker volume prune -f"))
+
+  @Flag(name: .shortAndLong, help: "Named volumes, too.") var all = false
+  @OptionGroup var options: PruneOptions
+
+  func run() async throws { try await options.prune([.volumes(includingNamed: all)]) }
+}
+
+struct DockerSystemPrune: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "prune", abstract: "Prune containers and networks, and on request images and anonymous volumes.",
+    discussion: example(
+      "warren docker system prune -af",
+      note: "A stopped service of a stack is kept, and so are its image, networks and volumes."))
+
+  @Flag(name: .shortAndLong, help: "Also remove the images that no service, job or rollback needs.") var all = false
+  @Flag(help: "Also move the anonymous volumes that no service uses to the trash.") var volumes = false
+  @OptionGroup var options: PruneOptions
+
+  /// Containers go first, because removing them leaves other objects unused.
+  var kinds: [Pruning.Kind] {
+    [.containers, .networks] + (volumes ? [.volumes(includingNamed: false)] : []) + (all ? [.images] : [])
+  }
+
+  func run() async throws { try await options.prune(kinds) }
+}

@@ -1,0 +1,147 @@
+import ClusterModel
+import CommandKit
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+/// Removes unused objects for Docker's `prune` commands. It keeps all that Docker would keep, and also the stopped
+/// services that `docker run` did not make: the cluster holds their history, and often their only definition.
+struct Pruning {
+  enum Kind: Equatable {
+    case containers, networks, images
+    case volumes(includingNamed: Bool)
+
+    var noun: String {
+      switch self {
+      case .containers: "Containers"
+      case .networks: "Networks"
+      case .images: "Images"
+      case .volumes: "Volumes"
+      }
+    }
+
+    var summary: String {
+      switch self {
+      case .containers: "exited containers of 'docker run' and of one-off commands"
+      case .networks: "unused networks"
+      case .images: "images that no service, job or rollback needs"
+      case .volumes(let includingNamed): "unused \(includingNamed ? "" : "anonymous ")volumes, to the trash"
+      }
+    }
+
+    /// The nodes do not report the labels of images, and Docker has no `until` for volumes.
+    var filters: [String] {
+      switch self {
+      case .containers, .networks: ["until", "label", "label!"]
+      case .images: ["until"]
+      case .volumes: ["label", "label!"]
+      }
+    }
+  }
+
+  let index: ContainerIndex
+  let filter: PruneFilter
+
+  func run(_ kinds: [Kind]) async throws {
+    var freedBytes: Int64 = 0
+    for kind in kinds {
+      let names: [String]
+      switch kind {
+      case .containers: names = try await pruneContainers()
+      case .networks: names = try await pruneNetworks()
+      case .volumes(let includingNamed): names = try await pruneVolumes(includingNamed: includingNamed)
+      case .images: names = try await pruneImages(freedBytes: &freedBytes)
+      }
+      if !names.isEmpty { (["Deleted \(kind.noun):"] + names + [""]).forEach(Terminal.safeLine) }
+    }
+    if kinds != [.networks] { Terminal.line("Total reclaimed space: \(ByteCount.text(freedBytes))") }
+  }
+
+  /// The containers that a prune removes. A service goes only with all of its containers.
+  static func exited(
+    among containers: [ProjectContainer], of services: [Warren_V1_Service], _ filter: PruneFilter
+  ) -> [ProjectContainer] {
+    func isRemovable(_ container: ProjectContainer) -> Bool {
+      // A drill, or the client of `run --rm`, has yet to read the result, and then removes the run itself.
+      if container.labels[Drill.label] != nil || container.task.run?.isRemovedAfterwards == true { return false }
+      // An orphaned task may still run on its lost node.
+      return container.state == .exited && container.task.status.state != .orphaned
+        && filter.passes(createdAt: container.task.meta.createdAt.wire, labels: container.labels)
+    }
+    let byService = Dictionary(grouping: containers, by: \.task.serviceID.rawValue)
+    return services.filter { !$0.deleting }.flatMap { service in
+      let own = byService[service.id, default: []]
+      // Only `docker run` makes services that keep their files outside a stack.
+      let isOfDockerRun = service.stack == nil && service.spec.task.container.options.keepFiles
+      let willRestart = !service.control.stopped && own.contains { $0.task.spec.restart.condition == .any }
+      if isOfDockerRun { return !willRestart && own.allSatisfy(isRemovable) ? own : [] }
+      return own.filter { $0.task.isOneOff && isRemovable($0) }
+    }
+  }
+
+  private func pruneContainers() async throws -> [String] {
+    let containers = Self.exited(among: index.containers, of: index.services, filter)
+    let byService = Dictionary(grouping: containers, by: \.task.serviceID).sorted(on: \.key).map(\.value)
+    return try await remove(byService) { try await index.remove($0) }.joined().map(\.task.id.rawValue)
+  }
+
+  private func pruneNetworks() async throws -> [String] {
+    let unused = try await index.client.allNetworks(index.options.callOptions).filter {
+      $0.services.isEmpty && $0.name != ClusterNetwork.default.name
+        && filter.passes(createdAt: $0.meta.createdAt, labels: $0.composeLabels)
+    }
+    return try await remove(unused) { _ = try await index.client.deleteNetwork($0, index.options.callOptions) }
+      .map(\.name)
+  }
+
+  private func pruneVolumes(includingNamed: Bool) async throws -> [String] {
+    // Docker never prunes a volume with options, such as an NFS mount.
+    let unused = try await index.client.volumesIfAny(index.options.callOptions).filter {
+      VolumePrune.takes($0, includingNamed: includingNamed) && $0.options.isEmpty
+        && filter.passes(createdAt: $0.meta.createdAt, labels: $0.composeLabels)
+    }
+    return try await remove(unused) {
+      try await index.client.deleteVolume($0, index.options.callOptions).printNotes(about: $0)
+    }.map(\.name)
+  }
+
+  private func pruneImages(freedBytes: inout Int64) async throws -> [String] {
+    func prune(_ request: Warren_V1_PruneImagesRequest) async throws -> Warren_V1_PruneImagesResponse {
+      try await index.client.call { try await $0.pruneImages(request, options: index.options.streamOptions) }
+    }
+    // An older manager would remove what a rollback needs, also in a dry run.
+    try await index.client.require(.verification, index.options.callOptions)
+    let unused = try await prune(
+      .with {
+        $0.allNodes = true
+        $0.dryRun = true
+      })
+    Terminal.warnings(unused.notes)
+    var names: Set<String> = []
+    let chosen = unused.images.filter { filter.passes(createdAt: $0.createdAt) }
+    for (node, images) in Dictionary(grouping: chosen, by: \.nodeID) {
+      let answer = try await prune(
+        .with {
+          $0.nodeID = node
+          $0.references = images.map(\.reference)
+        })
+      names.formUnion(answer.images.map { "untagged: \($0.shortName)" })
+      freedBytes += answer.freedBytes
+    }
+    return names.sorted()
+  }
+
+  /// - Returns: the objects that were removed. One that is gone or in use by now is skipped with a note.
+  private func remove<Object>(_ objects: [Object], _ delete: (Object) async throws -> Void) async throws -> [Object] {
+    var removed: [Object] = []
+    for object in objects {
+      do {
+        try await delete(object)
+        removed.append(object)
+      } catch let error as WarrenError where [.notFound, .failedPrecondition].contains(error.code) {
+        Terminal.notes([error.message])
+      }
+    }
+    return removed
+  }
+}
