@@ -2,6 +2,7 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 @testable import Stacks
 
 /// The removal of the services of `docker run --rm -d`.
