@@ -18,12 +18,11 @@ extension ManagerAPI {
     watch.jobs = request.watch.jobs
     watch.wayBack = request.watch.wayBack.isEmpty ? nil : request.watch.wayBack
     watch.isLenient = request.watch.lenient
-    // No deploy combines these two flags, so together they are the question of `service create` and `scale`.
-    watch.awaitsOnlyReplicas = request.watch.lenient && request.untilStarted
+    watch.awaitsOnlyReplicas = request.watch.lenient && request.watch.onlyReplicas
     let verdict = DeployVerdict(
       of: try Set(request.serviceIds).map(view.findService).sorted(on: \.spec.name).map(\.id), in: view,
       since: request.hasSince ? Timestamp(wire: request.since) : now, now: now, waitsForNodes: request.waitForNodes,
-      untilStarted: request.untilStarted && !watch.awaitsOnlyReplicas, watch: request.hasWatch ? watch : nil)
+      untilStarted: request.untilStarted, watch: request.hasWatch ? watch : nil)
     return .with {
       $0.checkedAt = now.wire
       $0.failures = verdict.failures.map(\.wire)

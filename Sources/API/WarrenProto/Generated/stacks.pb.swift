@@ -595,7 +595,7 @@ package nonisolated struct Warren_V1_ApplyServicesResponse: Sendable {
   /// in the order of the changes
   package var services: [Warren_V1_Service] = []
 
-  /// Of a dry run only.
+  /// Below feature level 12, only the answer to a dry run has these four.
   package var changes: [String] = []
 
   /// what is missing, and what could not be placed
@@ -606,7 +606,7 @@ package nonisolated struct Warren_V1_ApplyServicesResponse: Sendable {
 
   package var resolvedPaths: [Warren_V1_ResolvedPath] = []
 
-  /// absent in the answer to a repeated request
+  /// may be absent in the answer to a repeated request
   package var findings: [Warren_V1_Finding] = []
 
   /// that prunes
@@ -615,7 +615,7 @@ package nonisolated struct Warren_V1_ApplyServicesResponse: Sendable {
   /// of the stack: where a rollback would lead; 0 = nowhere
   package var previousDeploy: UInt64 = 0
 
-  /// Of an intent: one for each service. Absent in the answer to a repeated request.
+  /// Of an intent: one for each service.
   package var effects: [Warren_V1_ServiceEffect] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -681,6 +681,9 @@ package nonisolated struct Warren_V1_DeployWatch: Sendable {
   /// For services outside a stack: no monitor time, a task that may still start is waited for, and so are the other
   /// services after a failure.
   package var lenient: Bool = false
+
+  /// With `lenient`: only whether each replica is up. A leader below feature level 12 ignores it.
+  package var onlyReplicas: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1990,7 +1993,7 @@ nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeployWatch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}rollouts\0\u{1}jobs\0\u{3}way_back\0\u{1}lenient\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}rollouts\0\u{1}jobs\0\u{3}way_back\0\u{1}lenient\0\u{3}only_replicas\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2002,6 +2005,7 @@ nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobu
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.jobs) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.wayBack) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.lenient) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.onlyReplicas) }()
       default: break
       }
     }
@@ -2020,6 +2024,9 @@ nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobu
     if self.lenient != false {
       try visitor.visitSingularBoolField(value: self.lenient, fieldNumber: 4)
     }
+    if self.onlyReplicas != false {
+      try visitor.visitSingularBoolField(value: self.onlyReplicas, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2028,6 +2035,7 @@ nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobu
     if lhs.jobs != rhs.jobs {return false}
     if lhs.wayBack != rhs.wayBack {return false}
     if lhs.lenient != rhs.lenient {return false}
+    if lhs.onlyReplicas != rhs.onlyReplicas {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

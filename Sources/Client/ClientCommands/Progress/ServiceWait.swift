@@ -32,9 +32,7 @@ struct ServiceWait {
     var wait = VerdictWait(for: [service], client, options)
     wait.subject = .replicas(service)
     wait.request.watch.lenient = true
-    // Together with `lenient` this asks only about the replicas. A leader of 0.4.0 would take it to mean that health
-    // does not matter, so that one is asked as `apply` asks it.
-    wait.request.untilStarted = nodes.managersSupport(.resilience)
+    wait.request.watch.onlyReplicas = true
     let verdict = try await noticingDeletion(of: service) { try await wait.successfulVerdict() }
     guard verdict.progress.contains(where: { $0.done < $0.total }) else { return }
     try await client.service(service.id, options.callOptions).printWhyIdle()

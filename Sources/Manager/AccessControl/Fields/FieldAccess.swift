@@ -82,7 +82,7 @@ enum FieldAccess {
     DeployProblem: name message last_lines complete
     DeployProgress: name succeeded done total verb steps setbacks
     DeployScope: names recreated no_start keep_templates skip_dependencies extra_volumes
-    DeployWatch: rollouts jobs way_back lenient
+    DeployWatch: rollouts jobs way_back lenient only_replicas
     Drill: destination restore_time start_time
     EndRunRequest: task remove
     Event: at kind action id name node_id message index caller
