@@ -34,7 +34,7 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var range: ClusterRange?
   /// The value of `--cluster-range`: the range to use when the cluster network is turned on.
   package var requestedRange: ClusterRange?
-  /// Set after a restore or a recovery, until the volume records have been compared with the nodes' disks.
+  /// Whether the volume records have yet to be compared with the nodes' disks after a restore or a recovery.
   package var verifiesData = false
   /// When each recently deleted or released volume was given up, by lower-case name. A directory of that name that has
   /// not been used since then is not mistaken for the volume's data.

@@ -12,7 +12,7 @@ struct NodeState: Equatable {
 
   struct SecretGrant: Equatable {
     var isMemoryOnly: Bool
-    /// For a volume's credentials: their sealed bytes, because they can change under the same id.
+    /// The sealed bytes of a volume's credentials, kept because they can change under the same id.
     var sealed: [UInt8] = []
   }
 

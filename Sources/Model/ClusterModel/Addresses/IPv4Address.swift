@@ -1,5 +1,5 @@
 package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConvertible, Codable {
-  /// In host byte order.
+  /// The address in host byte order.
   package let rawValue: UInt32
 
   package init(rawValue: UInt32) { self.rawValue = rawValue }
@@ -15,7 +15,7 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
   /// - Parameter bytes: four bytes in network order.
   package init(bytes: some Sequence<UInt8>) { rawValue = bytes.reduce(0) { $0 << 8 | UInt32($1) } }
 
-  /// In network order.
+  /// The address's bytes in network order.
   package var bytes: [UInt8] { withUnsafeBytes(of: rawValue.bigEndian, Array.init) }
 
   package var description: String {

@@ -6,7 +6,8 @@ package struct AlertNotice: Hashable, Sendable {
   package var isDelivered = false
   /// How long a flapping condition must stay away before its recovery is sent. Zero if the condition does not flap.
   package var flapHold = Duration.zero
-  /// When the message first became due, or was last repeated. Nil if Warren 0.3.0 stored the notice.
+  /// The time at which this notice was last raised: for a new condition, an escalation or a reminder. Nil in notices
+  /// stored by Warren 0.3.0.
   package var raisedAt: Timestamp?
   /// The condition has ended only because its subject is gone.
   package var isWithdrawn = false

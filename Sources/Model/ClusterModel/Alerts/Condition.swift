@@ -4,7 +4,8 @@ package struct Condition: Hashable, Sendable, Identifiable {
 
   /// Stays the same for the whole incident, even if `kind` changes.
   package var id: String
-  /// For example `crash-loop`. A string and not an enum, so that an older version can store and show newer kinds.
+  /// The kind of condition, such as `crash-loop`. A string and not an enum, so that an older version can store and show
+  /// newer kinds.
   package var kind: String
   package var severity: Severity
   package var subject: ConditionSubject

@@ -16,7 +16,7 @@ package struct BackupDestination: Hashable, Sendable, Identifiable {
   package var verifyEvery = defaultVerifyEvery
   /// When restore drills run, as a cron expression in the time zone of `schedule`. Empty means never.
   package var drillSchedule = ""
-  /// In bytes per second, for each node; 0 for no limit. Restores are not limited.
+  /// Each node's bandwidth limit in bytes per second; 0 for no limit. Restores are not limited.
   package var bandwidth: Int64 = 0
   /// Sealed with the cluster's key. Never sent to a worker or a client.
   package var sealedCredentials: [UInt8] = []

@@ -20,7 +20,7 @@ package struct IngressCertificate: Hashable, Sendable, Identifiable {
   package var issued: IssuedCertificate?
   /// Nil if the last order succeeded.
   package var failure: OrderFailure?
-  /// Set before an order starts, and cleared when its result is stored.
+  /// Whether an order is in progress. Set before it starts, and cleared when its result is stored.
   package var isOrdering = false
   /// A user has asked for an immediate order.
   package var isRequested = false

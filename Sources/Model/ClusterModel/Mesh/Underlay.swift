@@ -15,7 +15,8 @@ package struct Underlay: Hashable, Sendable {
   /// The DNS servers and connected peers that the node reaches through its default gateway. The cluster avoids handing
   /// out their addresses.
   package var remoteHosts: [IPv4Address] = []
-  /// Set when a firewall admits containers on the bridge but would drop those of the cluster network.
+  /// A message saying that a firewall admits containers on the bridge but would drop those of the cluster network;
+  /// empty otherwise.
   package var firewallProblem = ""
   package var unknown = UnknownFields()
 

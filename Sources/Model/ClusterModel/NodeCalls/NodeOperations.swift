@@ -31,8 +31,8 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations {
 
   /// How the node reaches the other nodes of the mesh.
   func listPeers() async throws -> [MeshPeerStatus]
-  /// Tries to reach the second ports (see `OwnPort`) of other nodes. A probe that names this node's own mesh port makes
-  /// the node answer there for a while.
+  /// Checks that this node can reach other nodes on their fallback ports (`OwnPort.secondPort`). A mesh probe addressed
+  /// to this node itself instead makes it answer the other nodes' probes on that port for a while.
   /// - Returns: the probes that failed.
   func probePorts(_ probes: [PortProbe]) async throws -> [PortProbe]
   /// Looks for the address on the node's LANs, which takes up to three seconds.

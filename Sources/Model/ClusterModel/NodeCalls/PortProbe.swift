@@ -1,4 +1,4 @@
-/// The second port of a node (see `OwnPort`), which another node is asked to try.
+/// A request to check that a node is reachable on a fallback port (`OwnPort.secondPort`).
 package struct PortProbe: Hashable, Sendable {
   package var node: NodeID
   /// The host that the node advertises. Empty for the mesh, where each node has its own endpoint for a peer.

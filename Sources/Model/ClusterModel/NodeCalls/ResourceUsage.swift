@@ -13,7 +13,7 @@ package struct ResourceUsage: Sendable, Equatable {
     }
   }
 
-  /// Nil for the machine.
+  /// The task that was measured; nil for the machine as a whole.
   package var owner: Owner?
   package var at = Timestamp.epoch
   package var cpuSeconds = 0.0

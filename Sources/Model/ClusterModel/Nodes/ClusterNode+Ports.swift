@@ -16,7 +16,8 @@ extension ClusterNode {
 }
 
 extension Sequence<ClusterNode> {
-  /// Whether some node is too old to try second ports. Such a node would lose contact with a peer that yields a port.
+  /// Whether some node is too old to dial fallback ports (`OwnPort.secondPort`). Such a node would lose contact with a
+  /// peer that yields a port.
   package var hasNodeWithoutSecondPorts: Bool { contains { $0.description.featureLevel < .compose } }
 
   /// The first worker on which Warren itself holds this port and would not yield it.

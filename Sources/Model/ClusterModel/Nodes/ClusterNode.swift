@@ -27,15 +27,17 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   /// Why the worker's container runtime is unusable now; empty if it works. While this is set, no new task is placed on
   /// the node, and running tasks continue.
   package var runtimeProblem = ""
-  /// Set while the disk that holds the node's images is nearly full.
+  /// A message saying that the disk with the node's images is nearly full; empty otherwise.
   package var diskPressure = ""
   /// In the store, nil means no faults. In a worker's report, nil means that the worker has not checked yet.
   package var faults: NodeFaults?
   /// The fingerprints of the public keys that identify this node: the key of its newest certificate, and the key with
   /// which it requested that renewal.
   package var keys: [String] = []
-  /// The time of the cluster's latest restore as of the last write of `keys`; nil if there had been none. A certificate
-  /// from before that time identifies the node only if its key is in `keys`.
+  /// The cutoff for certificates whose keys a restore has lost. A worker's certificate that was issued between the
+  /// backup and the restore is accepted without its key in `keys`, but only if it is newer than this time, or this is
+  /// nil. Writing `keys` sets it to the time of the latest restore, which ends that exception for the node.
+  /// `Refounding` moves it to the backup's time at the next restore.
   package var keysSince: Timestamp?
   /// A manager's Raft member id, which is never reused. 0 for other nodes.
   package var memberID: UInt64 = 0
@@ -68,7 +70,7 @@ package struct NodeDescription: Hashable, Sendable {
   /// The OCI name of the architecture, such as `amd64` or `arm64`.
   package var architecture: String
   package var resources: Resources
-  /// For example `containerd 1.6.20`.
+  /// The container runtime and its version, such as `containerd 1.6.20`.
   package var runtimeVersion: String
   package var warrenVersion: String
   package var kernel: String

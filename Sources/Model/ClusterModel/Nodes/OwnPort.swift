@@ -1,5 +1,5 @@
-/// One of Warren's own default ports. A node yields it to a task that publishes the same port, and listens on
-/// `secondPort` for as long as the task needs it.
+/// One of Warren's own default ports. A node yields it to a task that publishes the same port, and listens on a
+/// fallback, the second port, for as long as the task needs the default one.
 package struct OwnPort: Hashable, Sendable, Codable {
   package enum Use: UInt8, Sendable, CaseIterable, Codable {
     case api = 1

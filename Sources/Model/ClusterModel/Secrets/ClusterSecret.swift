@@ -31,7 +31,7 @@ package struct ClusterSecret: Hashable, Sendable, Identifiable {
   /// The highest version that the secret has had, once a stack's rollback has returned to a lower one. Otherwise 0.
   package var highestVersion: UInt64 = 0
   package var versionCreatedAt = Timestamp.epoch
-  /// Set by `--no-offline`: workers never write the value to disk.
+  /// Whether workers must never write the value to disk (`--no-offline`).
   package var isMemoryOnly = false
   /// The user name of a registry login.
   package var username = ""

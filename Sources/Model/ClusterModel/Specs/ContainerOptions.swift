@@ -84,7 +84,7 @@ package struct ContainerOptions: Hashable, Sendable {
 /// A parsed rule of the form `TYPE MAJOR:MINOR ACCESS`: https://docs.kernel.org/admin-guide/cgroup-v1/devices.html
 package struct DeviceCgroupRule {
   package let type: String
-  /// Nil means any.
+  /// The device's major number; nil matches any.
   package let major: Int64?
   package let minor: Int64?
   package let access: String

@@ -75,7 +75,7 @@ package struct Mount: Hashable, Sendable {
 }
 
 package struct Ulimit: Hashable, Sendable {
-  /// As in `setrlimit(2)`, lower case and without `RLIMIT_`: `nofile`.
+  /// The resource's name from `setrlimit(2)`, in lower case and without `RLIMIT_`, such as `nofile`.
   package var name: String
   package var soft: UInt64
   package var hard: UInt64

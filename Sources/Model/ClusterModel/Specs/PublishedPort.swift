@@ -10,7 +10,8 @@ package struct PublishedPort: Hashable, Sendable {
   package var isMesh = false
   /// A manager chooses `hostPort`, which is 0 until then, and keeps it across updates.
   package var isAssigned = false
-  /// Set by a manager only for newly published ports, so that an upgrade alone opens no port on IPv6.
+  /// Whether the port is also served on IPv6. A manager sets this only for newly published ports, so that an upgrade
+  /// alone opens no port on IPv6.
   package var servesIPv6 = false
   package var unknown = UnknownFields()
 

@@ -12,7 +12,7 @@ package struct StandbyPolicy: Hashable, Sendable {
   /// The maximum age of a standby copy that is promoted automatically.
   package var maxLoss = Duration.seconds(15 * 60)
   package var maxFreeze = Duration.seconds(5)
-  /// In bytes per second; nil for no limit.
+  /// The bandwidth limit in bytes per second; nil for no limit.
   package var bandwidth: Int64?
 
   package init() {}

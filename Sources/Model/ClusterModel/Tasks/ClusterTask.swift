@@ -17,7 +17,7 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var serviceName: String
   /// 1…replicas; 0 for the task of a global service.
   package var slot: Int
-  /// Set by the scheduler, once.
+  /// The task's node. The scheduler sets it once.
   package var nodeID: NodeID?
   package var revision: UInt64
   package var spec: TaskSpec

@@ -7,7 +7,7 @@ package enum LabelRules {
   /// Warren's own labels on containers begin with this.
   package static let reservedPrefix = "warren."
 
-  /// - Parameter owner: what carries the labels, for the message: `service`, `container`, `node`.
+  /// - Parameter owner: the kind of labelled object, for the message: `service`, `container`, `node`.
   package static func validate(_ labels: [String: String], of owner: String) throws(WarrenError) {
     if labels.count > mostLabels {
       throw .invalid("\(owner) has too many labels: \(labels.count)", "at most \(mostLabels) are allowed", "use fewer")

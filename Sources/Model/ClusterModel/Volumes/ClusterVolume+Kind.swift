@@ -39,8 +39,9 @@ extension ClusterVolume {
 }
 
 extension ClusterVolume {
-  /// Checks whether another project's relative path overlaps this record. That is the case if it overlaps the same
-  /// directory on the client's node, or if it is written as `../PROJECT/PATH`.
+  /// Checks whether a mount of another Compose project shares data with this record. Only a path that leaves its
+  /// project (`..` or `~`) can. It is compared with the record's host directory if that is on `node`, and then with the
+  /// record's path as a sibling project would write it: `../PROJECT/PATH`.
   /// - Returns: both paths in comparable form if one contains the other, and nil otherwise.
   package func overlap(with use: Origin, source: String, on node: NodeID?) -> (record: String, mount: String)? {
     guard let origin, origin.project != use.project, use.path.hasPrefix("..") || use.path.hasPrefix("~") else {

@@ -2,8 +2,9 @@ package import ClusterModel
 
 /// Computes from a schedule when a backup is due, and when it is overdue.
 package struct BackupTiming {
-  /// The delays before a failed backup is retried. After the last, it waits for the schedule, because each attempt may
-  /// freeze the service. Together they exceed the 30 minutes after which restic considers a lock stale.
+  /// The delays between retries of a failed backup. Retries are limited because each may freeze the service; after the
+  /// last, the backup waits for its next scheduled time. The delays add up to more than 30 minutes, so that a lock left
+  /// by a failed attempt becomes stale for restic.
   private static let retryDelays: [Duration] = [.seconds(120), .seconds(600), .seconds(1800), .seconds(7200)]
   private let timetable: Timetable
 

@@ -87,7 +87,8 @@ extension ServicePlanner {
         retire(task, as: .shutdown)
       } else {
         stand(task, by: hasSuccessor)
-        // A drain's deadline also ends the `keep` time.
+        // Plan again when the old task has to stop: at the end of `keep`, or at its node's drain deadline if that is
+        // earlier.
         let ends = [due, node(of: task)?.drainDeadline].compactMap(\.self).filter { $0 > now }
         if let end = ends.min() { wakeAt = min(wakeAt ?? end, end) }
       }

@@ -23,8 +23,9 @@ extension ServicePlanner {
     }
     let settled = Set(placed.filter(\.spec.pinsSlots).map(\.slot))
     for task in placed.sorted(by: { Self.isNewer($1, $0) }) where !settled.contains(task.slot) {
-      // A pin to a node that the new constraints exclude would keep the replacement from ever starting, so it is set
-      // only if the slot's data needs it. A volume that is still mounted holds the slot there without a pin.
+      // If the new constraints exclude the task's node, a pin there keeps the replacement from starting. Pin it anyway
+      // only to protect data: the old task has a writable bind mount, or it has volumes and the spec sets `pin`.
+      // Without `pin`, a volume that the new spec still mounts keeps the slot on its node by itself.
       let isExcluded = task.nodeID.flatMap { nodes[$0] }.map(rules.match) == false
       if isExcluded, task.spec.writableBinds.isEmpty, task.volumes.isEmpty || !service.spec.task.pin { continue }
       service.pins[task.slot] = task.nodeID

@@ -75,8 +75,8 @@ extension ServicePlanner {
     if wanted.isEmpty, let last = ended.first, isTaken(last, by: rollout) { return newTemplate }
     // If an earlier rollout left two tasks in the slot, the one that is up counts.
     let stays = wanted.first { isUp($0) && !isLeavingNode($0) }
-    // The new task that ran beside it is gone, and the policy is stop-first by now. The old task is not stopped before
-    // the slot gets another turn.
+    // Under stop-first, an old task that is up keeps its revision until the rollout selects its slot. This holds even
+    // if the slot had a start-first replacement earlier, which has since gone.
     if let stays, !isStartFirst(replacing: wanted) { return Template(number: stays.revision, spec: stays.spec) }
     // The slot has had its turn if this rollout created a task in it. Tasks from earlier rollouts do not count.
     if members.contains(where: { $0.revision == rollout.to && $0.meta.createdAt >= rollout.startedAt }) {
@@ -153,8 +153,8 @@ extension ServicePlanner {
   }
 
   mutating func complete() {
-    // If this plan retires an old task along with its slot or node, completion waits until that is stored. Otherwise a
-    // slot that came back could still have its old task, with no rollout left to replace it gracefully.
+    // An old task may be retired in this very plan, because its slot or node is going away. Complete only once that is
+    // stored. Otherwise the slot could return with its old task, and no rollout would be left to replace it gracefully.
     let isLettingGo = before.values.contains {
       $0.isMeantToRun && $0.revision != service.revision && tasks[$0.id]?.desiredState != .running
     }
@@ -285,9 +285,10 @@ extension ServicePlanner {
   /// Whether the slot belongs to a global service, on a node that is down.
   private func isAway(_ slot: Slot) -> Bool { slot.key.node.map { !nodes.isUp($0) } ?? false }
 
-  /// Whether the slot has nowhere to run: its node is down, or its task is pending. Such a slot goes last, because its
-  /// new task would probably wait too, and block the others. A pending task whose predecessor a rollout stopped is
-  /// exempt, so that its slot is restored first.
+  /// Whether the slot has nowhere to run: it is a global service's slot on a down node, or its wanted tasks, ignoring
+  /// those on down nodes, are all pending. Such a slot is updated last, because its new task would probably be pending
+  /// too and hold up the rollout. The exception is a pending slot whose last task was stopped for a change of revision:
+  /// the rollout caused that outage, so the slot goes first.
   private func isWithoutPlace(_ slot: Slot) -> Bool {
     if isAway(slot) { return true }
     let wanted = current(slot).filter { $0.nodeID.map(nodes.isUp) ?? true }

@@ -19,7 +19,7 @@ package struct Reconciler {
     package var failed: [ServiceID: any Error] = [:]
     /// When to retry the tasks that could not be placed.
     package var placeAgainAt: Timestamp?
-    /// Not everything fitted into this transaction.
+    /// Whether work remains that did not fit into this transaction.
     package var hasMore = false
   }
 

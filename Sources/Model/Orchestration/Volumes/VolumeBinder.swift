@@ -81,7 +81,7 @@ package struct VolumeBinder {
     self.newID = newID
   }
 
-  /// For a cluster without volumes.
+  /// Creates a binder for a cluster without volumes.
   package init() {
     makeGraph = { DataGraph(services: [], records: [], nodes: []) }
     makeWriters = { DepartingWriters([], nodes: NodeDirectory([])) { _ in nil } }
@@ -337,7 +337,8 @@ package struct VolumeBinder {
       }),
       task.spec.placement.constraints.isEmpty, let stack = service(task.serviceID)?.spec.stack
     else { return claims }
-    // A reader that Warren 0.2.0 deployed has no claim yet, so it follows its stack's writer.
+    // Warren 0.2.0 recorded no claims for read-only mounts. Use the overlapping paths that the same stack last used, so
+    // that the task runs on the node where its data is written.
     return paths.overlapping(path).filter { $0.lastUsers.contains { $0.stack == stack } }
   }
 

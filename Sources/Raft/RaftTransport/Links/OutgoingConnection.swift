@@ -126,7 +126,7 @@ final class OutgoingConnection: ChannelInboundHandler {
       fail()
     } else if case .welcome(let refusal) = frame {
       if let refusal {
-        // A former member is expected to refuse the connection, so that is not an incident.
+        // `toAnyManager` marks a connection to a former member, whose refusal is expected and so is not an incident.
         if !toAnyManager {
           incidents.report(
             .refusedByPeer, ["peer": "\(hello.to)", "reason": "\(refusal)", "purpose": "\(hello.purpose)"])

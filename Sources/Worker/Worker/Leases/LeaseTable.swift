@@ -18,7 +18,7 @@ struct LeaseTable {
   struct Verdict {
     /// A running container is stopped when this is `closed`.
     var fence = FenceGoal.absent
-    /// Nil when a container may start.
+    /// The reason why a container has to wait; nil when it may start.
     var reasonToWait: String?
   }
 

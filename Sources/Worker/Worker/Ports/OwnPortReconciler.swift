@@ -1,7 +1,8 @@
 package import ClusterModel
 package import Logging
 
-/// Moves Warren's own listeners to their second ports while tasks publish the default ones, and back afterwards.
+/// Moves Warren's own listeners to their fallback ports (`OwnPort.secondPort`) while tasks publish the default ones,
+/// and back afterwards.
 package actor OwnPortReconciler: NodeReconciler {
   /// Asks the leader whether the other nodes reach the second port. `failedPrecondition` is a refusal; any other error
   /// means that there is no answer yet.

@@ -2,7 +2,7 @@ package import ClusterModel
 package import HostNetwork
 import Listeners
 
-/// Checks, on the leader's request, whether this node can reach the second ports of other nodes.
+/// Checks, on the leader's request, whether this node can reach other nodes' fallback ports (`OwnPort.secondPort`).
 package struct PortProber: Sendable {
   private let node: NodeID
   private let mesh: Mesh?

@@ -2,7 +2,7 @@ import ClusterModel
 
 extension Assignment {
   /// Brings a reconciler's table of one kind of record up to date.
-  /// - Parameter value: what the table keeps of a record; nil for nothing.
+  /// - Parameter value: returns the value to store for a record, or nil to store none.
   func apply<Record, Value>(
     _ kind: (Assignment) -> Changes<Record>, to table: inout [Record.ID: Value], value: (Record) -> Value?
   ) {
