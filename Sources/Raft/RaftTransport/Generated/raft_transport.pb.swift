@@ -8,8 +8,8 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
-/// What managers tell one another for Raft. Each frame is: the length of the rest (4 bytes, big endian), the length of the `Frame`
-/// (4 bytes, big endian), the `Frame`, and then the bytes that it speaks of: the entries' payloads one after the other, or a chunk.
+/// Raft's messages between managers. A frame is: the length of the rest (4 bytes, big endian), the length of the `Frame`
+/// (4 bytes, big endian), the `Frame`, and then its data: the entries' payloads in order, or a chunk of a snapshot.
 
 #if canImport(FoundationEssentials)
 package import FoundationEssentials
@@ -32,7 +32,7 @@ package nonisolated enum Warren_Raft_V1_Purpose: SwiftProtobuf.Enum, Swift.CaseI
   package typealias RawValue = Int
   case unspecified // = 0
 
-  /// Everything that is small and must not wait.
+  /// Small messages that must not wait behind large ones.
   case control // = 1
 
   /// Appends and forwarded proposals.
@@ -85,14 +85,14 @@ package nonisolated enum Warren_Raft_V1_Refusal: SwiftProtobuf.Enum, Swift.CaseI
   /// The receiver is another member.
   case receiver // = 3
 
-  /// The sender is no member.
+  /// The sender is not a member.
   case sender // = 4
 
   /// The certificate is not the sender's.
   case certificate // = 5
   case purpose // = 6
 
-  /// The sender is of a group of managers that was given up.
+  /// The sender belongs to a group of managers that a recovery or restore has abandoned.
   case superseded // = 7
   case UNRECOGNIZED(Int)
 
@@ -325,7 +325,7 @@ package nonisolated struct Warren_Raft_V1_Frame: Sendable {
   package init() {}
 }
 
-/// The first frame of a connection, from whoever made it.
+/// The first frame of a connection, sent by the side that opened it.
 package nonisolated struct Warren_Raft_V1_Hello: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -344,7 +344,7 @@ package nonisolated struct Warren_Raft_V1_Hello: Sendable {
   /// host:port where others reach the sender; empty when it does not say.
   package var address: String = String()
 
-  /// The member that the sender's group began with, when the cluster was recovered or restored. A receiver with a lower number was given up.
+  /// The first member id of the sender's group after a recovery or restore. A receiver with a lower id was abandoned.
   package var founder: UInt64 = 0
 
   /// The sender understands `Status`.
@@ -394,7 +394,7 @@ package nonisolated struct Warren_Raft_V1_Message: Sendable {
 
   package var to: UInt64 = 0
 
-  /// The sender of the connection, but in what is forwarded for others: proposals, read requests and transfers.
+  /// The connection's sender, except in forwarded proposals, read requests and leadership transfers.
   package var from: UInt64 = 0
 
   package var term: UInt64 = 0
@@ -415,12 +415,12 @@ package nonisolated struct Warren_Raft_V1_Message: Sendable {
 
   package var context: Data = Data()
 
-  /// Of each entry, in order. The indexes of an append's entries count on from `index`; those of a proposal have none yet.
+  /// These lists have an item for each entry. An append's indexes count on from `index`; a proposal's are not set yet.
   package var entryTerms: [UInt64] = []
 
   package var entryKinds: [UInt32] = []
 
-  /// Bytes of its payload.
+  /// The size of the entry's payload in bytes.
   package var entrySizes: [UInt32] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -457,7 +457,7 @@ package nonisolated struct Warren_Raft_V1_SnapshotOffer: @unchecked Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Of kind KIND_SNAPSHOT.
+  /// The message's kind is KIND_SNAPSHOT.
   package var message: Warren_Raft_V1_Message {
     get {_storage._message ?? Warren_Raft_V1_Message()}
     set {_uniqueStorage()._message = newValue}
@@ -501,7 +501,7 @@ package nonisolated struct Warren_Raft_V1_SnapshotAnswer: Sendable {
 
   package var wanted: Bool = false
 
-  /// What is before it, the receiver has.
+  /// The receiver already has the snapshot up to here.
   package var firstChunk: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -509,7 +509,7 @@ package nonisolated struct Warren_Raft_V1_SnapshotAnswer: Sendable {
   package init() {}
 }
 
-/// Its bytes follow the frame.
+/// A part of a snapshot. The chunk's bytes follow the frame.
 package nonisolated struct Warren_Raft_V1_SnapshotChunk: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -534,7 +534,7 @@ package nonisolated struct Warren_Raft_V1_SnapshotChunkStored: Sendable {
   package init() {}
 }
 
-/// The receiver has all of it and took it.
+/// The receiver has the whole snapshot, and has accepted it.
 package nonisolated struct Warren_Raft_V1_SnapshotEnd: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
