@@ -18,11 +18,12 @@ install /dev/stdin "$MACHINE/site/cgi-bin/add" <<'END'
 psql -h db -U postgres -qc "insert into rows values ($QUERY_STRING)" >&2 && echo "$QUERY_STRING" >>/uploads/log &&
   printf 'Content-Type: text/plain\n\nstored\n'
 END
+# nginx exits if it starts before the applications, and nothing but the takeover starts it again.
 cat >"$MACHINE/proxy/compose.yaml" <<'END'
 services:
   nginx:
     image: nginx:debian
-    restart: unless-stopped
+    restart: "no"
     ports: ["8000:80"]
     volumes: [./site.conf:/etc/nginx/conf.d/site.conf:ro]
     networks: [web]
@@ -175,7 +176,7 @@ echo "  -- Docker's copy is started out of habit"
 check "the server moves again" says 'Taken over from Docker' takeover proxy
 check "Warren takes writes" client_writes
 docker_compose shop up -d db 2>/dev/null
-check "that is a condition" eventually 60 eval 'on_host "$WARREN" status -o json | grep docker-copy-running'
+check "that is a condition" eventually 60 refuses 1 '"docker-copy-running"' on_host "$WARREN" status -o json
 check "the way back asks whose data counts" refuses 1 'both sides may have new data' takeover --undo shop
 check "while Warren serves" has_every_row warren_docker
 check "and takes the answer" says 'the files that this replaced' takeover --undo shop --keep warren

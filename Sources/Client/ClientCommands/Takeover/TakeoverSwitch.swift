@@ -131,17 +131,36 @@ struct TakeoverSwitch {
     record.stage = .deploying
     record.hasDeployed = true
     try site.records.write(record)
-    var awaited: [ApplyResult] = []
+    var awaited: [[Warren_V1_Service]] = []
     for project in plan.projects {
       let response = try await deployment.commit(try await deployment.plan(project.request(after: record)))
       response.printNotes()
-      awaited += response.results.filter { project.isAwaited($0.service.spec.name) }
+      awaited.append(response.services.filter { project.isAwaited($0.spec.name) })
       try flag.check()
     }
-    var wait = VerdictWait(for: awaited.map(\.service), rolling: awaited.filter(\.isRolling), site.client, waitOptions)
-    wait.endsOnSignal = false
-    if !awaited.isEmpty { try await flag.run { [wait] in try await wait.wait() } }
+    try await waitForStacks(awaited.filter { !$0.isEmpty })
     try await requireDockerStopped()
+  }
+
+  /// No file says which stack needs which: a proxy exits until the application behind it has started. So a stack that
+  /// fails gets another try for as long as others still come up.
+  private func waitForStacks(_ stacks: [[Warren_V1_Service]]) async throws {
+    var failed: [[Warren_V1_Service]] = []
+    for services in stacks {
+      var wait = VerdictWait(for: services, site.client, waitOptions)
+      wait.endsOnSignal = false
+      do {
+        try await flag.run { [wait] in try await wait.wait() }
+      } catch let error as WarrenError where error.code == .failedPrecondition {
+        failed.append(services)
+        if failed.count == stacks.count { throw error }
+        Terminal.notes(["\(error.message); it gets another try when the other stacks are up"])
+      }
+    }
+    if failed.isEmpty { return }
+    try await ServiceControlCall(client: site.client, options: site.options, waits: false)
+      .run(.start, on: failed.joined().map(\.spec.name))
+    try await waitForStacks(failed)
   }
 
   private mutating func finish() async throws {

@@ -69,6 +69,12 @@ struct TakeoverUndo {
       guard record.isPartlyCopiedBack, restarted.isEmpty else { return [] }
       throw WarrenError(.dataLoss, "Docker's volumes were partly overwritten by an earlier try; use --keep warren")
     }
+    if let deleted = record.volumes.first(where: { name in !volumes.contains { $0.name == name } }), keeps == nil {
+      throw WarrenError(
+        .failedPrecondition,
+        "Warren no longer has volume \(deleted), so Docker would go on with its data from before the switch; nothing "
+          + "was changed; bring it back with 'warren volume undelete \(deleted)', or accept that with --keep docker")
+    }
     let syncs = try copies.map { try sync(from: $0, to: server, savesReplacedFiles: !restarted.isEmpty) }
     if let gone = record.containers.first(where: { known in !server.containers.contains { $0.id == known.id } }) {
       throw refusal("Docker no longer has the container \(gone.name)")
