@@ -295,14 +295,51 @@ let package = Package(
       ],
       small),
     library(
+      "Client/ClientKit",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "FileCopy", "Listeners", "Manifests", "OCI",
+        "ProgramSupport", "WarrenAPI", "WarrenProto",
+        .argumentParser, .crypto, .grpc, .lifecycle, .nioCore, .protobuf, .subprocess, .systemPackage,
+      ],
+      small),
+    library(
+      "Client/Deploying",
+      [
+        "ClientKit", "ClusterModel", "CommandKit", "Manifests", "OCI", "WarrenAPI", "WarrenProto",
+        .crypto, .grpc, .nioConcurrency, .protobuf, .subprocess,
+      ],
+      small),
+    library(
+      "Client/Machines",
+      [
+        "ClientKit", "ClusterModel", "ClusterSecurity", "CommandKit", "ProgramSupport", "WarrenAPI", "WarrenProto",
+        .grpc, .protobuf,
+      ],
+      small, resources: packaging.map { .embedInCode("Packaging/\($0)") }),
+    library(
+      "Client/Takeover",
+      [
+        "ClientKit", "ClusterModel", "ClusterSecurity", "CommandKit", "Deploying", "Manifests", "OCI", "ProgramSupport",
+        "WarrenAPI", "WarrenProto",
+        .lifecycle, .protobuf, .systemPackage, .yams,
+      ],
+      small),
+    library(
+      "Client/DockerCommands",
+      [
+        "ClientKit", "ClusterModel", "CommandKit", "Deploying", "FileCopy", "Manifests", "OCI", "ProgramSupport",
+        "Takeover", "WarrenAPI", "WarrenProto",
+        .argumentParser, .grpc, .lifecycle, .protobuf,
+      ],
+      small),
+    library(
       "Client/ClientCommands",
       [
-        "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "Dashboard", "HTTPServing", "Listeners",
-        "FileCopy", "Manifests", "OCI", "ProgramSupport", "WarrenAPI", "WarrenProto",
-        .argumentParser, .crypto, .grpc, .hummingbird, .lifecycle, .logging, .nioConcurrency, .nioCore, .protobuf,
-        .subprocess, .systemPackage, .yams,
+        "ClientKit", "ClusterModel", "ClusterSecurity", "CommandKit", "Dashboard", "Deploying", "DockerCommands",
+        "HTTPServing", "Listeners", "Machines", "Manifests", "ProgramSupport", "Takeover", "WarrenAPI", "WarrenProto",
+        .argumentParser, .crypto, .grpc, .hummingbird, .logging, .protobuf,
       ],
-      small, resources: packaging.map { .embedInCode("Machines/Packaging/\($0)") }),
+      small),
 
     library(
       "Programs/Observability",
@@ -331,7 +368,11 @@ let package = Package(
       ],
       small),
     library(
-      "Programs/WarrenCommands", ["ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", .argumentParser],
+      "Programs/WarrenCommands",
+      [
+        "ClientCommands", "ClientKit", "CommandKit", "DockerCommands", "NodeCommands", "ProgramSupport",
+        .argumentParser,
+      ],
       small),
     .executableTarget(
       name: "warren", dependencies: ["ClusterDNS", "Containerd", "HostNetwork", "WarrenCommands"],
@@ -518,6 +559,7 @@ let package = Package(
       "Programs/WarrenCommandsTests",
       [
         "WarrenCommands", "ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", "WarrenAPI", "Manifests",
+        "ClientKit", "Deploying", "DockerCommands", "Machines", "Takeover",
         "NodeDaemon", "Observability", "HTTPServing", "ClusterModel", "HostNetwork", "Raft", "RaftStorage",
         "ClusterSecurity", "TestKit", "Conditions", "Ingress", "NodeMembership", "Dispatching", "ClusterStore",
         "ClusterTLS", "Consensus", "FileCopy", "OCI", "WarrenProto", "Worker", .hummingbird, .coreMetrics, .logging,

@@ -1,4 +1,5 @@
 package import ArgumentParser
+import DockerCommands
 
 /// The commands that talk to a cluster, in the order in which the help lists them.
 package enum ClientCommandSet {

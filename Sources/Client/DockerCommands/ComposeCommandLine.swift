@@ -3,7 +3,7 @@ import ClusterModel
 import CommandKit
 
 /// Where the command line of Compose differs from Warren's.
-package enum ComposeCommandLine {
+enum ComposeCommandLine {
   /// Compose's other commands, and the nearest thing to each.
   private static let alternatives = [
     "attach": "compose logs -f", "events": "events -f", "pause": "compose stop",
@@ -19,7 +19,7 @@ package enum ComposeCommandLine {
 
   /// Rewrites `compose …` as `compose VERB --name=value… -- ARGUMENT…`, which ArgumentParser cannot misread. It would
   /// not tell the two `-f` of `-f FILE logs -f` apart. Other commands stay as they are.
-  package static func normalized(_ arguments: [String]) throws -> [String] {
+  static func normalized(_ arguments: [String]) throws -> [String] {
     guard arguments.first == "compose" else { return arguments }
     var words = arguments.dropFirst()
     var leading = try FlagTable(LeadingOptions.self, path: "warren compose").take(from: &words)[...]
@@ -35,5 +35,5 @@ package enum ComposeCommandLine {
   }
 
   /// Compose has one status for all of its own errors.
-  package static func exitCode(for code: Int32) -> Int32 { code == 0 || code > 128 ? code : ExitCodes.failed }
+  static func exitCode(for code: Int32) -> Int32 { code == 0 || code > 128 ? code : ExitCodes.failed }
 }

@@ -1,14 +1,15 @@
-import ClusterModel
+package import ClientKit
+package import ClusterModel
 import ClusterSecurity
 import WarrenAPI
 
 /// Finds the way to each node of a cluster by SSH. A machine counts only if it has that node's certificate.
-enum ClusterMachines {
+package enum ClusterMachines {
   /// - Parameters:
   ///   - given: must all be nodes of the cluster.
   ///   - fallback: its user is tried at the address of each node that is left.
   ///   - optional: the nodes that may be missing from the result.
-  static func find(
+  package static func find(
     _ nodes: [ClusterNode], of cluster: ClusterID, given: [SSHDestination] = [], context: SSHContext?,
     fallback: SSHDestination? = nil, optional: Set<NodeID> = []
   ) async throws -> [NodeID: Machine] {

@@ -1,10 +1,11 @@
-import ClusterModel
-import ClusterSecurity
+package import ClientKit
+package import ClusterModel
+package import ClusterSecurity
 import Foundation
 import ProgramSupport
 
 /// What a machine says of itself over SSH.
-struct Machine: Sendable {
+package struct Machine: Sendable {
   /// It needs nothing that a minimal Debian lacks, and changes nothing.
   private static let probe = #"""
     . /etc/os-release
@@ -29,7 +30,7 @@ struct Machine: Sendable {
     [ ! -e "$data/security/identity" ] || echo "identity=$(base64 -w0 "$data/security/identity")"
     """#
 
-  let destination: SSHDestination
+  package let destination: SSHDestination
   private let facts: [String: String]
 
   init(_ destination: SSHDestination, report: String) {
@@ -37,7 +38,7 @@ struct Machine: Sendable {
     facts = Dictionary(report.split(separator: "\n").map { String($0).keyAndValue }) { $1 }
   }
 
-  static func inspect(_ destination: SSHDestination) async throws -> Machine {
+  package static func inspect(_ destination: SSHDestination) async throws -> Machine {
     Machine(destination, report: try await destination.run(probe, to: "inspect the machine"))
   }
 
@@ -45,9 +46,9 @@ struct Machine: Sendable {
   var architecture: String { facts["architecture"] ?? "" }
   /// Equal for two names of one machine.
   var fingerprint: String { facts["boot"] ?? "" }
-  var isRunning: Bool { facts["unit"] == "active" }
+  package var isRunning: Bool { facts["unit"] == "active" }
   /// Names the run of `cluster create` that has started this machine's cluster; empty if none did since its boot.
-  var setupID: String { facts["setup"] ?? "" }
+  package var setupID: String { facts["setup"] ?? "" }
   /// Nil unless Warren is installed completely.
   var version: String? {
     guard let version = facts["version"], !version.isEmpty else { return nil }
@@ -55,12 +56,12 @@ struct Machine: Sendable {
   }
 
   /// The node that it is. Its key stays sealed.
-  var identity: NodeIdentity? {
+  package var identity: NodeIdentity? {
     facts["identity"].flatMap { Data(base64Encoded: $0) }.flatMap { NodeCredentials.claimedIdentity(inFile: Array($0)) }
   }
 
   /// Whether it is a node, also if it does not say of which cluster.
-  var isOccupied: Bool { facts["identity"] != nil || facts["state"] != nil }
+  package var isOccupied: Bool { facts["identity"] != nil || facts["state"] != nil }
 
   /// The IPv4 address that other nodes dial: that in `network`; else the one that its node advertises, or at which SSH
   /// has arrived.
@@ -76,7 +77,7 @@ struct Machine: Sendable {
       "\(destination) has no IPv4 address\(network.map { " in \($0)" } ?? ""); nothing was changed; check --network")
   }
 
-  func requireSupported() throws(WarrenError) {
+  package func requireSupported() throws(WarrenError) {
     let systems = facts["system"]?.split(separator: " ") ?? []
     let isRecent = facts["glibc"]?.compare("2.36", options: .numeric) != .orderedAscending
     if systems.contains("debian") || systems.contains("ubuntu"), facts["unit"] != nil, isRecent { return }

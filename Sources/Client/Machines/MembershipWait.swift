@@ -1,19 +1,25 @@
+import ClientKit
 import ClusterModel
 import SwiftProtobuf
-import WarrenAPI
+package import WarrenAPI
 import WarrenProto
 
 /// Waits until what was decided about a node is so. The manager that is asked may be the one that goes, and falls
 /// silent.
-struct MembershipWait {
+package struct MembershipWait {
   let client: WarrenClient
   var patience = Duration.seconds(30)
+
+  package init(client: WarrenClient, patience: Duration = .seconds(30)) {
+    self.client = client
+    self.patience = patience
+  }
 
   /// Between questions: there is no stream of nodes or members that could be followed, and whoever is asked may go.
   private static let interval = Duration.milliseconds(200)
 
   /// False when nobody who could tell answers in time.
-  func isGone(_ node: String) async throws -> Bool {
+  package func isGone(_ node: String) async throws -> Bool {
     try await holds {
       do {
         _ = try await client.node(node)
@@ -24,24 +30,24 @@ struct MembershipWait {
     }
   }
 
-  func isWorker(_ node: String) async throws -> Bool {
+  package func isWorker(_ node: String) async throws -> Bool {
     try await holds { try await client.node(node).memberID == 0 }
   }
 
   /// Whether its daemon has started again after a change of role.
-  func hasRestarted(_ node: String) async throws -> Bool {
+  package func hasRestarted(_ node: String) async throws -> Bool {
     try await holds {
       let now = try await client.node(node)
       return !now.restartsForRole && now.state == .ready
     }
   }
 
-  func isReady(_ node: String) async throws -> Bool {
+  package func isReady(_ node: String) async throws -> Bool {
     try await holds { try await client.node(node).statusWord == "ready" }
   }
 
   /// - Throws: if the node has declined, or was demoted meanwhile.
-  func votes(_ node: String) async throws -> Bool {
+  package func votes(_ node: String) async throws -> Bool {
     try await holds {
       guard try await client.node(node).roles.contains(.manager) else {
         throw WarrenError(

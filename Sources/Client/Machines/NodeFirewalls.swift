@@ -1,11 +1,12 @@
-import ClusterModel
+import ClientKit
+package import ClusterModel
 import CommandKit
 import GRPCCore
-import WarrenAPI
+package import WarrenAPI
 import WarrenProto
 
 /// Checks the ports between nodes (docs/operations/ports.md).
-enum NodeFirewalls {
+package enum NodeFirewalls {
   private static let api = OwnPort.api
   private static let raft = OwnPort.raft
   private static let mesh = OwnPort.mesh
@@ -71,7 +72,7 @@ enum NodeFirewalls {
   }
 
   /// UDP has no answer to wait for, so the mesh itself is the test.
-  static func checkMesh(of nodes: Set<NodeID>, _ client: WarrenClient) async throws {
+  package static func checkMesh(of nodes: Set<NodeID>, _ client: WarrenClient) async throws {
     let deadline = ContinuousClock.now + .seconds(45)
     while true {
       let answer = try await client.call { try await $0.listPeers(.init()) }

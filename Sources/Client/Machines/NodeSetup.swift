@@ -1,14 +1,15 @@
-import ClusterModel
+import ClientKit
+package import ClusterModel
 import CommandKit
 import Foundation
 import SwiftProtobuf
-import WarrenAPI
+package import WarrenAPI
 import WarrenProto
 
 /// The steps that make a node of a machine. Each finds out whether it is still needed, so any can be repeated.
 ///
 /// They run only commands that release 0.3.0 has too.
-enum NodeSetup {
+package enum NodeSetup {
   private struct DoctorCheck: Decodable {
     var name: String
     var outcome: String
@@ -25,7 +26,7 @@ enum NodeSetup {
 
   /// Installs and checks all machines at once. A failure is printed when it happens, and the others go on, since dpkg
   /// must not be interrupted.
-  static func prepare(_ nodes: [PlannedNode]) async throws {
+  package static func prepare(_ nodes: [PlannedNode]) async throws {
     if nodes.count == 1 { return try await prepare(nodes[0]) }
     let failures = await withTaskGroup(of: (node: NodeID, code: WarrenError.Code)?.self) { group in
       for node in nodes {
@@ -63,7 +64,7 @@ enum NodeSetup {
     throw WarrenError(.failedPrecondition, "\(machine) cannot be a node; \(failed.joined(separator: "; "))")
   }
 
-  static func initialize(_ node: PlannedNode, setupID: String) async throws {
+  package static func initialize(_ node: PlannedNode, setupID: String) async throws {
     if node.machine.isRunning { return }
     let command = """
       warren cluster init --detach \(identityFlags(of: node)) >/dev/null
@@ -79,7 +80,7 @@ enum NodeSetup {
   ///   - given: the managers' addresses for this node, in place of their own. A node that runs is restarted with them.
   /// - Returns: whether the node was given other addresses than the managers' own.
   @discardableResult
-  static func join(
+  package static func join(
     _ node: PlannedNode, members: [PlannedNode], at given: [HostPort] = [], _ client: WarrenClient
   ) async throws -> Bool {
     let known = try await client.clusterNodes(.defaults)
@@ -123,7 +124,7 @@ enum NodeSetup {
   }
 
   /// Says that nothing is lost when a step fails.
-  static func resumable(_ steps: () async throws -> Void) async throws {
+  package static func resumable(_ steps: () async throws -> Void) async throws {
     do { try await steps() } catch let error as WarrenError where !error.message.contains("this command again") {
       throw WarrenError(error.code, "\(error.message); fix that, and run this command again")
     }

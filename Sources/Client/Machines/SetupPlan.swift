@@ -1,13 +1,14 @@
-import ClusterModel
+import ClientKit
+package import ClusterModel
 import ClusterSecurity
 import CommandKit
 
 /// A machine, and the node that it is or becomes.
-struct PlannedNode: Sendable {
-  let machine: Machine
-  let id: NodeID
+package struct PlannedNode: Sendable {
+  package let machine: Machine
+  package let id: NodeID
   let address: IPv4Address
-  let isManager: Bool
+  package let isManager: Bool
   /// Nil if the machine has a version that will do.
   var package: WarrenPackage?
 
@@ -16,7 +17,7 @@ struct PlannedNode: Sendable {
 
 extension PlannedNode {
   /// A node that the cluster has already.
-  init(_ node: ClusterNode, on machine: Machine, isManager: Bool, network: IPv4Subnet? = nil) throws {
+  package init(_ node: ClusterNode, on machine: Machine, isManager: Bool, network: IPv4Subnet? = nil) throws {
     let advertised = node.isManager ? node.reachableAddress.flatMap { IPv4Address($0) } : nil
     self.init(
       machine: machine, id: node.id, address: try advertised ?? machine.address(in: network), isManager: isManager)
@@ -24,19 +25,19 @@ extension PlannedNode {
 }
 
 /// What `cluster create` and `node add` do to each machine, or why they touch none. Pure.
-struct SetupPlan {
-  static let resetAdvice = "to use it anyway, run there: systemctl stop warren && warren reset"
+package struct SetupPlan {
+  package static let resetAdvice = "to use it anyway, run there: systemctl stop warren && warren reset"
 
-  private(set) var nodes: [PlannedNode] = []
+  package private(set) var nodes: [PlannedNode] = []
 
   /// An even number of managers survives no more failures than one fewer.
-  static func managerCount(among machines: Int) -> Int { machines >= 5 ? 5 : machines >= 3 ? 3 : 1 }
+  package static func managerCount(among machines: Int) -> Int { machines >= 5 ? 5 : machines >= 3 ? 3 : 1 }
 
   /// - Parameters:
   ///   - managers: how many of the first machines become managers.
   ///   - cluster: the one that machines may belong to already.
   ///   - id: for a single machine, in place of its host name.
-  init(
+  package init(
     _ machines: [Machine], managers: Int, cluster: ClusterID?, packages: [WarrenPackage], network: IPv4Subnet?,
     id: NodeID? = nil
   ) throws {
@@ -76,18 +77,22 @@ struct SetupPlan {
     throw refusal("\(machine.destination) has no host name of its own", "give it one with hostnamectl")
   }
 
-  static func refusal(_ what: String, _ remedy: String) -> WarrenError {
+  package static func refusal(_ what: String, _ remedy: String) -> WarrenError {
     WarrenError(.failedPrecondition, "\(what); nothing was changed; \(remedy)")
   }
 
-  struct Row: ListDisplayable {
-    static let header = ["MACHINE", "NODE", "ROLE", "ADDRESS", "STEPS"]
-    static let emptyText = "No machines"
+  package struct Row: ListDisplayable {
+    package static let header = ["MACHINE", "NODE", "ROLE", "ADDRESS", "STEPS"]
+    package static let emptyText = "No machines"
     let node: PlannedNode
 
-    var identifier: String { node.id.rawValue }
+    package init(node: PlannedNode) {
+      self.node = node
+    }
 
-    var cells: [String] {
+    package var identifier: String { node.id.rawValue }
+
+    package var cells: [String] {
       let install = node.package.map { "install Warren \($0.version), " } ?? ""
       let start = node.machine.isOccupied ? node.machine.isRunning ? "check" : "check, resume" : "check, start"
       return [

@@ -1,10 +1,11 @@
-import ClusterModel
+package import ClientKit
+package import ClusterModel
 import CommandKit
-import WarrenAPI
+package import WarrenAPI
 
 /// Keeps ufw's rules for Warren's ports in step with the cluster's nodes (docs/operations/ports.md). The comment of
 /// each rule names the node that it admits.
-enum UFWRules {
+package enum UFWRules {
   /// The commands that let the other nodes reach this one.
   static func commands(opening node: PlannedNode, to others: [PlannedNode]) -> [String] {
     others.filter { $0.id != node.id }.flatMap { other in
@@ -17,11 +18,11 @@ enum UFWRules {
     }
   }
 
-  static func command(closingTo node: NodeID) -> String {
+  package static func command(closingTo node: NodeID) -> String {
     "ufw show added | grep -F \("comment 'warren \(node)'".shellQuoted) | sed 's/^ufw/ufw delete/' | sh"
   }
 
-  static func open(_ node: PlannedNode, to others: [PlannedNode]) async throws {
+  package static func open(_ node: PlannedNode, to others: [PlannedNode]) async throws {
     try await run(commands(opening: node, to: others), on: node.id, node.machine.destination)
   }
 
@@ -33,7 +34,7 @@ enum UFWRules {
   }
 
   /// Before a promotion, so that the other managers reach the node as soon as it is one.
-  static func followPromotion(of id: NodeID, _ context: SSHContext, _ client: WarrenClient) async throws {
+  package static func followPromotion(of id: NodeID, _ context: SSHContext, _ client: WarrenClient) async throws {
     let nodes = try await client.clusterNodes(.defaults)
     guard nodes.contains(where: { $0.id == id && !$0.isManager }) else { return }
     let machines = try await reachable(nodes, context)
@@ -52,7 +53,7 @@ enum UFWRules {
     }
   }
 
-  static func followRemoval(of id: NodeID, _ context: SSHContext, _ client: WarrenClient) async throws {
+  package static func followRemoval(of id: NodeID, _ context: SSHContext, _ client: WarrenClient) async throws {
     let nodes = try await client.clusterNodes(.defaults).filter { $0.id != id }
     let machines = try await reachable(nodes, context)
     for node in nodes {
@@ -70,9 +71,9 @@ enum UFWRules {
   }
 }
 
-extension GlobalOptions {
+extension ClientSettings {
   /// The context in use, if `--open-firewall` has made rules for its nodes.
-  func contextWithFirewall() async throws -> SSHContext? {
+  package func contextWithFirewall() async throws -> SSHContext? {
     try await sshContext().flatMap { $0.context.opensFirewall == true ? $0.context : nil }
   }
 }

@@ -1,17 +1,23 @@
-import ClusterModel
+package import ClusterModel
 import WarrenAPI
-import WarrenProto
+package import WarrenProto
 
 /// Decides from one look at the cluster which node is upgraded next, and whether that is safe yet. Pure.
-struct UpgradeProgress {
-  var nodes: [ClusterNode]
-  var info: Warren_V1_GetClusterInfoResponse
+package struct UpgradeProgress {
+  package var nodes: [ClusterNode]
+  package var info: Warren_V1_GetClusterInfoResponse
   var volumes: [Warren_V1_Volume] = []
 
-  /// The workers that are down, as at a site where some machine is always off.
-  var absentWorkers: [ClusterNode] { nodes.filter { $0.state != .ready && !$0.holdsLog } }
+  package init(nodes: [ClusterNode], info: Warren_V1_GetClusterInfoResponse, volumes: [Warren_V1_Volume] = []) {
+    self.nodes = nodes
+    self.info = info
+    self.volumes = volumes
+  }
 
-  func without(_ skipped: Set<NodeID>) -> UpgradeProgress {
+  /// The workers that are down, as at a site where some machine is always off.
+  package var absentWorkers: [ClusterNode] { nodes.filter { $0.state != .ready && !$0.holdsLog } }
+
+  package func without(_ skipped: Set<NodeID>) -> UpgradeProgress {
     var rest = self
     rest.nodes.removeAll { skipped.contains($0.id) }
     return rest
@@ -19,7 +25,7 @@ struct UpgradeProgress {
 
   /// The only node that is down or half upgraded, in a cluster that is otherwise healthy.
   /// A failed upgrade leaves it so.
-  var onlyCasualty: ClusterNode? {
+  package var onlyCasualty: ClusterNode? {
     guard let down = nodes.first(where: { $0.state != .ready }) ?? nodes.first(where: \.hasUnfinishedUpgrade)
     else { return nil }
     var rest = self
@@ -30,7 +36,7 @@ struct UpgradeProgress {
 
   /// A node that is down or half upgraded, the managers that follow, the leader, and the workers. The lead then changes
   /// hands only once.
-  func order(of pending: Set<NodeID>) -> [ClusterNode] {
+  package func order(of pending: Set<NodeID>) -> [ClusterNode] {
     func rank(_ node: ClusterNode) -> Int {
       if node.state != .ready { return -2 }
       if node.hasUnfinishedUpgrade { return -1 }
@@ -40,7 +46,7 @@ struct UpgradeProgress {
   }
 
   /// Why no node may restart now; nil when all are healthy.
-  var obstacle: String? {
+  package var obstacle: String? {
     if let node = nodes.first(where: { $0.state != .ready || !$0.runtimeProblem.isEmpty }) {
       return "node \(node.id) is \(node.state == .ready ? "degraded: \(node.runtimeProblem)" : "down")"
     }
@@ -52,7 +58,7 @@ struct UpgradeProgress {
   }
 
   /// What has happened to the application since `earlier`, which an upgrade must not cause.
-  func failovers(since earlier: UpgradeProgress) -> [String] {
+  package func failovers(since earlier: UpgradeProgress) -> [String] {
     let before = Dictionary(earlier.volumes.map { ($0.id, $0.standbyStatus.lastFailover) }) { $1 }
     return volumes.filter { $0.standbyStatus.hasLastFailover && $0.standbyStatus.lastFailover != before[$0.id] }
       .map { "volume \($0.name) has failed over" }
@@ -61,5 +67,5 @@ struct UpgradeProgress {
 
 extension ClusterNode {
   /// Such a node may count as ready, and have the new version, although its daemon does not run.
-  var hasUnfinishedUpgrade: Bool { orderedRestart?.reason == .upgrade }
+  package var hasUnfinishedUpgrade: Bool { orderedRestart?.reason == .upgrade }
 }

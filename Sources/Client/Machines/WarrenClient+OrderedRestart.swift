@@ -1,14 +1,14 @@
-import ClusterModel
+package import ClusterModel
 import CommandKit
-import GRPCCore
-import WarrenAPI
+package import GRPCCore
+package import WarrenAPI
 import WarrenProto
 
 extension WarrenClient {
   /// Runs `upgrade` while the leader expects the node's daemon to restart.
   ///
   /// After a failure the order stays stored, and shows the next run that this node's upgrade is unfinished.
-  func withOrderedRestart<Value: Sendable>(
+  package func withOrderedRestart<Value: Sendable>(
     of node: NodeID, _ options: CallOptions, upgrade: () async throws -> Value
   ) async throws -> Value {
     if try await !setUpgrading(true, node, options).hasRestartDeadline {

@@ -1,13 +1,14 @@
-import ClusterModel
+package import ClientKit
+package import ClusterModel
 import CommandKit
 import Foundation
 import ProgramSupport
 
 /// What is installed on a machine: a Debian package, or this program, of which the machine makes one.
-struct WarrenPackage: Equatable, Sendable {
+package struct WarrenPackage: Equatable, Sendable {
   private static let directory = "/var/cache/warren"
 
-  let version: String
+  package let version: String
   let architecture: String
   /// Nil for this program.
   let file: String?
@@ -23,7 +24,7 @@ struct WarrenPackage: Equatable, Sendable {
   /// One for each architecture, all of one version. This program stands in for a missing one of its own version.
   ///
   /// They are known by their names, because the client may have no dpkg. The machine checks their content.
-  static func choices(from files: [String]) throws(WarrenError) -> [WarrenPackage] {
+  package static func choices(from files: [String]) throws(WarrenError) -> [WarrenPackage] {
     let packages = try files.map { file throws(WarrenError) in
       guard FileManager.default.isReadableFile(atPath: file) else {
         throw WarrenError(.notFound, "the package \(file) cannot be read; nothing was changed; check --package")
@@ -40,11 +41,11 @@ struct WarrenPackage: Equatable, Sendable {
     return packages + (packages.allSatisfy { $0.version == thisProgram.version } ? [thisProgram] : [])
   }
 
-  func isOlder(than other: String) -> Bool { version.compare(other, options: .numeric) == .orderedAscending }
+  package func isOlder(than other: String) -> Bool { version.compare(other, options: .numeric) == .orderedAscending }
 
   /// apt installs what the package depends on and recommends, also where the machine turns recommendations off.
   /// The package restarts a daemon that runs.
-  func install(on machine: SSHDestination) async throws {
+  package func install(on machine: SSHDestination) async throws {
     let path = file ?? "/proc/self/exe"
     let size = try FileHandle(forReadingFrom: URL(filePath: path)).seekToEnd()
     let updateFailure = try await Self.updateLists(on: machine)
@@ -114,9 +115,9 @@ struct WarrenPackage: Equatable, Sendable {
 }
 
 extension [WarrenPackage] {
-  var version: String { first?.version ?? "" }
+  package var version: String { first?.version ?? "" }
 
-  func fitting(_ machine: Machine) throws(WarrenError) -> WarrenPackage {
+  package func fitting(_ machine: Machine) throws(WarrenError) -> WarrenPackage {
     try machine.requirePackaged()
     if let package = first(where: { $0.architecture == machine.architecture }) { return package }
     throw WarrenError(

@@ -1,17 +1,20 @@
-import ClusterModel
+package import ClientKit
+package import ClusterModel
 import CommandKit
+package import Deploying
 import Foundation
 import ProgramSupport
-import WarrenAPI
+package import WarrenAPI
 import WarrenProto
 
 /// Keeps the first deploy of a stack from starting empty, or beside its copy in Docker.
-enum DockerGuard {
-  /// - Parameter node: the one on this machine. A client elsewhere has its own Docker, which is of no concern.
-  static func check(
-    _ request: DeployRequest, on node: ClusterNode?, _ client: WarrenClient, _ options: GlobalOptions
+package enum DockerGuard {
+  /// Call it before anything is built or sent. A client on a machine that runs no tasks has its own Docker, which is of
+  /// no concern.
+  package static func check(
+    _ request: DeployRequest, among nodes: [ClusterNode], _ client: WarrenClient, _ options: ClientSettings
   ) async throws {
-    guard let name = request.documents.stack, let node else { return }
+    guard let name = request.documents.stack, let node = nodes.first(where: \.runsTasksOnThisMachine) else { return }
     if try TakeoverRecords(on: node).unfinished().contains(where: { $0.stacks.contains(name) }) {
       throw WarrenError(
         .failedPrecondition,
@@ -41,11 +44,13 @@ enum DockerGuard {
   }
 
   /// For `docker run`, which would make an empty volume under the name of Docker's.
-  static func check(_ spec: ServiceSpec, _ index: ContainerIndex) async throws {
+  package static func check(
+    _ spec: ServiceSpec, among nodes: [ClusterNode], _ client: WarrenClient, _ options: ClientSettings
+  ) async throws {
     let names = spec.task.namedVolumes.map(\.source)
     let installations = DockerInstallation.all()
-    guard !names.isEmpty, index.nodes.localNode != nil, !installations.isEmpty else { return }
-    let missing = Set(names).subtracting(try await index.client.volumesIfAny(index.options.callOptions).map(\.name))
+    guard !names.isEmpty, nodes.localNode != nil, !installations.isEmpty else { return }
+    let missing = Set(names).subtracting(try await client.volumesIfAny(options.callOptions).map(\.name))
     if missing.isEmpty { return }
     for docker in installations {
       guard let server = await contents(of: docker),
@@ -62,7 +67,7 @@ enum DockerGuard {
 
   /// Without those whose directory on this machine is empty.
   static func volumesWithData(
-    on node: ClusterNode, _ client: WarrenClient, _ options: GlobalOptions
+    on node: ClusterNode, _ client: WarrenClient, _ options: ClientSettings
   ) async throws -> [Warren_V1_Volume] {
     try await client.volumesIfAny(options.callOptions).filter { volume in
       let path = volume.nodeID == node.id.rawValue ? node.description.mountpoint(ofData: volume.dataID) : nil

@@ -1,16 +1,16 @@
-import ClusterModel
-import ProgramSupport
+package import ClusterModel
+package import ProgramSupport
 
 /// Everything that Docker has on this machine, as it was at one moment.
-struct DockerServer: Sendable {
+package struct DockerServer: Sendable {
   /// Projects and plain containers that can only move together, by the names of their stacks.
-  struct Group: Equatable {
-    var stacks: [String]
+  package struct Group: Equatable {
+    package var stacks: [String]
     /// Why each stack but the first belongs to it.
     var reasons: [String] = []
   }
 
-  var containers: [DockerContainer] = []
+  package var containers: [DockerContainer] = []
   var volumes: [DockerVolume] = []
   /// The whole output of `docker inspect`: of containers and images by id, and of networks by name.
   var details: [String: DockerObject] = [:]
@@ -29,12 +29,12 @@ struct DockerServer: Sendable {
   }
 
   /// The stacks that run or would start at boot. A builder of buildx stays, because Warren builds with Docker.
-  var activeStacks: [String] {
+  package var activeStacks: [String] {
     Set(containers.filter { $0.isActive && !$0.name.hasPrefix("buildx_buildkit_") }.map(\.stack)).sorted()
   }
 
   /// - Parameter name: of a project or a container.
-  func stack(named name: String) throws(WarrenError) -> String {
+  package func stack(named name: String) throws(WarrenError) -> String {
     if let found = containers.first(where: { $0.stack == name }) ?? containers.first(where: { $0.name == name }) {
       return found.stack
     }

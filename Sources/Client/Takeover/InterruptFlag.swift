@@ -1,9 +1,9 @@
-import ClusterModel
+package import ClusterModel
 import Synchronization
 import UnixSignals
 
 /// Remembers SIGINT and SIGTERM, for work that has steps which must not be cut short.
-final class InterruptFlag: Sendable {
+package final class InterruptFlag: Sendable {
   private let isSet = Atomic(false)
 
   static func trapping<Value>(_ body: (InterruptFlag) async throws -> Value) async throws -> Value {
@@ -14,7 +14,7 @@ final class InterruptFlag: Sendable {
     return try await body(flag)
   }
 
-  func check() throws(WarrenError) {
+  package func check() throws(WarrenError) {
     if isSet.load(ordering: .relaxed) { throw WarrenError(.cancelled, "interrupted") }
   }
 

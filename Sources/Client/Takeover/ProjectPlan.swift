@@ -1,4 +1,5 @@
 import ClusterModel
+import Deploying
 import Manifests
 import OCI
 import ProgramSupport
@@ -244,7 +245,7 @@ extension Warren_V1_Volume {
 
 extension String {
   /// `nginx` is `docker.io/library/nginx:latest`.
-  func isSameImage(as other: String) -> Bool {
+  package func isSameImage(as other: String) -> Bool {
     self == other || (try? ImageReference(self).description == ImageReference(other).description) == true
   }
 }

@@ -1,12 +1,13 @@
 import ClusterModel
 import ClusterSecurity
+package import Deploying
 import Foundation
 import Manifests
 import ProgramSupport
 
 /// The Compose files from which one stack is deployed.
-struct ProjectSource {
-  var request: DeployRequest
+package struct ProjectSource {
+  package var request: DeployRequest
   /// The file that the takeover writes, if Docker's containers have none.
   var newFile: (path: String, text: String)?
   /// `up` starts a project of which Docker runs nothing. `warren takeover` leaves it stopped.
@@ -18,7 +19,7 @@ struct ProjectSource {
 extension ProjectSource {
   /// Reads the files that Docker's labels name. Without them it takes `STACK/compose.yaml` in `directory`, and
   /// describes the containers if that does not exist either.
-  init(finding stack: String, in server: DockerServer, orIn directory: String) throws {
+  package init(finding stack: String, in server: DockerServer, orIn directory: String) throws {
     let containers = server.containers(of: stack)
     var reader = DocumentReader.system
     reader.namedServices = containers.map(\.service)

@@ -1,4 +1,6 @@
+import ClientKit
 import ClusterModel
+import Deploying
 import OCI
 import WarrenAPI
 import WarrenProto
@@ -8,7 +10,7 @@ struct TakeoverCopies {
   let site: TakeoverSite
 
   private var client: WarrenClient { site.client }
-  private var options: GlobalOptions { site.options }
+  private var options: ClientSettings { site.options }
 
   /// A tag that the cluster has is not moved, because other stacks and nodes rely on what it means.
   /// - Returns: its name in Warren.

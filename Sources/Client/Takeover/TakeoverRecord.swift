@@ -3,7 +3,7 @@ import Foundation
 import ProgramSupport
 
 /// What a takeover has changed, written before each change, so that the next run can go on or undo it.
-struct TakeoverRecord: Codable, Sendable {
+package struct TakeoverRecord: Codable, Sendable {
   enum Stage: String, Codable {
     /// Docker is as it was.
     case copying
@@ -57,7 +57,7 @@ struct TakeoverRecord: Codable, Sendable {
   /// When the copies were complete. A file of Warren's that has changed since then was written by its containers.
   var switchedAtSeconds = 0.0
 
-  var title: String { stacks.joined(separator: ", ") }
+  package var title: String { stacks.joined(separator: ", ") }
   /// The name to give `warren takeover`.
   var name: String { stacks.first ?? "" }
 

@@ -7,7 +7,7 @@ import SystemPackage
 ///
 /// The record of a finished takeover is kept for the way back. Its name does not end in `.json`, which is how
 /// `warren doctor` and Warren 0.4.0 recognize an unfinished one.
-struct TakeoverRecords: Sendable {
+package struct TakeoverRecords: Sendable {
   let directory: String
 
   init(on node: ClusterNode) { directory = "\(node.description.dataDirectory)/takeovers" }
@@ -29,7 +29,7 @@ struct TakeoverRecords: Sendable {
 
   /// - Parameter names: of stacks or containers; nil for all records.
   /// - Throws: `notFound` for a name that no record has.
-  func matching(_ names: [String]?) throws -> [TakeoverRecord] {
+  package func matching(_ names: [String]?) throws -> [TakeoverRecord] {
     let all = try (unfinished() + finished()).distinct(by: \.name)
     guard let names else {
       if all.isEmpty { throw WarrenError(.notFound, "this machine has no takeover to undo") }

@@ -1,28 +1,40 @@
+package import ClientKit
 import ClusterModel
 import CommandKit
+package import Deploying
 import ProgramSupport
-import WarrenAPI
+package import WarrenAPI
 
 /// Moves Compose projects and plain containers from Docker to the node on the same machine.
 ///
 /// It sorts them into groups that share a network or a volume, and plans every group before it changes anything. Then
 /// `TakeoverSwitch` moves one group after the other, and `TakeoverUndo` takes a group back. See
 /// docs/design/takeover.md.
-struct Takeover {
+package struct TakeoverRun {
   let site: TakeoverSite
   /// Has the limit for the services to become healthy.
-  let waitOptions: GlobalOptions
+  let waitOptions: ClientSettings
   let isDryRun: Bool
   let acceptsDifferences: Bool
   /// The flag that sets `acceptsDifferences`, for messages.
   let acceptFlag: String
 
+  package init(
+    site: TakeoverSite, waitOptions: ClientSettings, isDryRun: Bool, acceptsDifferences: Bool, acceptFlag: String
+  ) {
+    self.site = site
+    self.waitOptions = waitOptions
+    self.isDryRun = isDryRun
+    self.acceptsDifferences = acceptsDifferences
+    self.acceptFlag = acceptFlag
+  }
+
   /// `--from-docker`: one project, whose files the user has named.
   /// - Returns: false if Warren runs the project already, so that this is a deploy like any other.
-  static func run(
-    project request: DeployRequest, _ client: WarrenClient, _ options: GlobalOptions, waitOptions: GlobalOptions
+  package static func run(
+    project request: DeployRequest, _ client: WarrenClient, _ options: ClientSettings, waitOptions: ClientSettings
   ) async throws -> Bool {
-    let takeover = Takeover(
+    let takeover = TakeoverRun(
       site: try await TakeoverSite(client, options), waitOptions: waitOptions, isDryRun: request.isDryRun,
       acceptsDifferences: request.ignoresUnsupported, acceptFlag: "--ignore-unsupported")
     let source = ProjectSource(request: request, startsIdleProject: true)
@@ -49,7 +61,7 @@ struct Takeover {
   ///   - choose: names the stacks to move.
   ///   - read: finds the files of a group's stacks.
   /// - Returns: false if Warren runs all of them already.
-  func run(
+  package func run(
     choosing choose: (DockerServer) throws -> [String],
     reading read: (DockerServer.Group, DockerServer) throws -> [ProjectSource]
   ) async throws -> Bool {

@@ -1,23 +1,24 @@
+package import ClientKit
 import ClusterModel
 import Foundation
 import ProgramSupport
-import WarrenAPI
+package import WarrenAPI
 import WarrenProto
 
 /// The two sides of a takeover: Docker and Warren's node, both on this machine.
-struct TakeoverSite: Sendable {
+package struct TakeoverSite: Sendable {
   let docker: DockerClient
   let node: ClusterNode
   let nodes: [ClusterNode]
-  let client: WarrenClient
-  let options: GlobalOptions
+  package let client: WarrenClient
+  let options: ClientSettings
 
-  var records: TakeoverRecords { TakeoverRecords(on: node) }
+  package var records: TakeoverRecords { TakeoverRecords(on: node) }
   /// For image archives. The node's disk has been checked for space, and /tmp may be in memory.
   var scratch: String { "\(records.directory)/scratch" }
 
   /// - Throws: `failedPrecondition` naming what this machine lacks.
-  init(_ client: WarrenClient, _ options: GlobalOptions) async throws {
+  package init(_ client: WarrenClient, _ options: ClientSettings) async throws {
     func refusal(_ text: String) -> WarrenError { WarrenError(.failedPrecondition, "a takeover \(text)") }
     guard geteuid() == 0 else { throw refusal("reads Docker's volumes, which only root can; run it with sudo") }
     nodes = try await client.clusterNodes(options.callOptions)
@@ -37,7 +38,7 @@ struct TakeoverSite: Sendable {
 
   /// Runs `body` as the only takeover of this machine. No signal ends it: Ctrl-C only sets the flag, and a lost
   /// terminal is ignored, because either could leave both sides stopped.
-  func exclusively<Value>(_ body: (InterruptFlag) async throws -> Value) async throws -> Value {
+  package func exclusively<Value>(_ body: (InterruptFlag) async throws -> Value) async throws -> Value {
     let lock = try records.lock()
     defer { try? lock.close() }
     try? FileManager.default.removeItem(atPath: scratch)

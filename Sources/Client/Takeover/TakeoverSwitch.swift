@@ -1,5 +1,7 @@
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Foundation
 import WarrenAPI
 import WarrenProto
@@ -12,11 +14,11 @@ struct TakeoverSwitch {
   private let site: TakeoverSite
   private let deployment: Deployment
   private let flag: InterruptFlag
-  private let waitOptions: GlobalOptions
+  private let waitOptions: ClientSettings
 
   init(
     _ plan: TakeoverPlan, _ record: TakeoverRecord, at site: TakeoverSite, flag: InterruptFlag,
-    waitOptions: GlobalOptions
+    waitOptions: ClientSettings
   ) async throws {
     self.plan = plan
     self.record = record

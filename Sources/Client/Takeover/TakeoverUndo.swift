@@ -1,5 +1,7 @@
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Foundation
 import ProgramSupport
 import WarrenAPI
@@ -10,16 +12,16 @@ import WarrenProto
 /// Every way back is this one: after a failure, after Ctrl-C, in the run after a crash, and `warren takeover --undo`.
 /// No signal ends it, and each step can be repeated. Where both sides may hold writes, it changes nothing and leaves
 /// the choice to the user.
-struct TakeoverUndo {
+package struct TakeoverUndo {
   /// The side whose volumes Docker goes on with.
-  enum Side: String, CaseIterable, Sendable { case warren, docker }
+  package enum Side: String, CaseIterable, Sendable { case warren, docker }
 
   /// The user's choice. Without one, the data of Warren is taken back if that is known to be safe.
-  var keeps: Side?
+  package var keeps: Side?
   private var record: TakeoverRecord
   private let site: TakeoverSite
 
-  init(_ record: TakeoverRecord, at site: TakeoverSite) {
+  package init(_ record: TakeoverRecord, at site: TakeoverSite) {
     self.record = record
     self.site = site
   }
@@ -28,7 +30,7 @@ struct TakeoverUndo {
 
   /// - Returns: what it has done, for people.
   /// - Throws: an error that says which side runs now, and what to do next.
-  mutating func run() async throws -> String {
+  package mutating func run() async throws -> String {
     let syncs: [VolumeSync]
     do { syncs = try await volumesToCopyBack() } catch {
       throw WarrenError(.failedPrecondition, "the takeover of \(record.title) is not undone; \(Self.text(error))")
@@ -57,7 +59,7 @@ struct TakeoverUndo {
 
   /// Decides whose data counts, and changes nothing.
   /// - Returns: empty if Docker's volumes stay as they are.
-  func volumesToCopyBack() async throws -> [VolumeSync] {
+  package func volumesToCopyBack() async throws -> [VolumeSync] {
     guard record.hasDeployed, record.stage != .restarting else { return [] }
     let server = try await site.docker.server()
     let restarted = try await site.restartedContainers(since: record)

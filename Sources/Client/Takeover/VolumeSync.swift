@@ -1,11 +1,12 @@
+import ClientKit
 import ClusterModel
 import Foundation
 
 /// Copies a volume between Docker and Warren, in either direction, with rsync.
-struct VolumeSync: Sendable {
+package struct VolumeSync: Sendable {
   let source: String
   let destination: String
-  let title: String
+  package let title: String
   /// The directory that gets the destination's files which the copy replaces or deletes.
   var replacedFiles: String?
 

@@ -1,6 +1,8 @@
 import ArgumentParser
 import ClientCommands
+import ClientKit
 import CommandKit
+import DockerCommands
 import Glibc
 import NodeCommands
 
@@ -27,7 +29,7 @@ package enum WarrenMain {
       arguments = leading.arguments
       var command = try await parse(arguments)
       if var command = command as? any AsyncParsableCommand {
-        try await LeadingOptions.$dockerContext.withValue(leading.contextForDocker) { try await command.run() }
+        try await ClusterTarget.$dockerContext.withValue(leading.contextForDocker) { try await command.run() }
       } else {
         try command.run()
       }

@@ -5,6 +5,7 @@ import Manifests
 import Testing
 
 @testable import ClientCommands
+@testable import ClientKit
 @testable import CommandKit
 @testable import WarrenCommands
 

@@ -2,7 +2,7 @@ import ClusterModel
 import Testing
 import WarrenProto
 
-@testable import ClientCommands
+@testable import ClientKit
 
 struct ContainerCopyTests {
   @Test(arguments: ["./a:b", "/a:b", "dir/a:b", "-", "a"])

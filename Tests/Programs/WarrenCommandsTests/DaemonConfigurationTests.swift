@@ -4,7 +4,7 @@ import Glibc
 import Logging
 import Testing
 
-@testable import ClientCommands
+@testable import ClientKit
 @testable import CommandKit
 @testable import NodeCommands
 @testable import NodeDaemon

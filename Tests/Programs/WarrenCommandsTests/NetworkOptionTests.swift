@@ -3,6 +3,7 @@ import ClusterModel
 import Testing
 
 @testable import ClientCommands
+@testable import ClientKit
 @testable import Manifests
 @testable import WarrenCommands
 

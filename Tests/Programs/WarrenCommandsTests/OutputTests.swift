@@ -4,6 +4,7 @@ import Testing
 import WarrenProto
 
 @testable import ClientCommands
+@testable import ClientKit
 @testable import CommandKit
 @testable import WarrenAPI
 

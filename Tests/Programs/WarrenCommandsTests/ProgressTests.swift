@@ -6,6 +6,7 @@ import WarrenProto
 
 @testable import ClientCommands
 @testable import CommandKit
+@testable import Deploying
 
 @Suite struct ProgressTests {
   @Test func `A deletion is done when the last task is gone`() {

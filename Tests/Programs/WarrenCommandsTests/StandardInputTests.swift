@@ -1,7 +1,7 @@
 import Glibc
 import Testing
 
-@testable import ClientCommands
+@testable import ClientKit
 
 struct StandardInputTests {
   @Test func `No more is read than is sent on`() async throws {

@@ -84,6 +84,11 @@ private struct TargetGraph {
     #expect(try !Self.graph.get().closure(of: "ClientCommands").contains("CLinux"))
   }
 
+  @Test func `Deploying does not depend on the takeover from Docker`() throws {
+    let closure = try Self.graph.get().closure(of: "Deploying")
+    #expect(closure.contains("ClientKit") && !closure.contains("Takeover"))
+  }
+
   @Test func `Targets import only what they declare`() throws {
     let graph = try Self.graph.get()
     for (target, imported) in graph.imported {

@@ -3,6 +3,8 @@ import ClusterModel
 import Testing
 
 @testable import ClientCommands
+@testable import ClientKit
+@testable import Deploying
 @testable import Manifests
 @testable import WarrenCommands
 

@@ -1,7 +1,7 @@
 import OCI
 import Testing
 
-@testable import ClientCommands
+@testable import ClientKit
 @testable import FileCopy
 
 @Suite struct ThinArchiveTests {

@@ -4,6 +4,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClientCommands
+@testable import Deploying
 @testable import WarrenCommands
 
 @Suite struct VolumeOutputTests {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import ClusterSecurity
 import CommandKit
@@ -16,12 +17,12 @@ struct AccessRevoke: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let answer = try await Self.revoke(name, withIssued: withIssued, options)
+    let answer = try await Self.revoke(name, withIssued: withIssued, options.settings)
     try format.print(answer, id: answer.revoked.map(\.serial).joined(separator: "\n"), text: Self.text(answer, name))
   }
 
   static func revoke(
-    _ name: String, withIssued: Bool, _ options: GlobalOptions
+    _ name: String, withIssued: Bool, _ options: ClientSettings
   ) async throws -> Warren_V1_RevokeContextResponse {
     let request = Warren_V1_RevokeContextRequest.with {
       $0.name = name

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import GRPCCore
@@ -31,6 +32,6 @@ struct ApplyCommand: AsyncParsableCommand {
 
   func run() async throws {
     let set = try compose.reader.read(try ApplyFiles.read(files))
-    try await Deployment.run(deploying.request(for: set), waits: !waiting.detach, options, format)
+    try await DeployRun.run(deploying.request(for: set), waits: !waiting.detach, options.settings, format)
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI
@@ -34,7 +35,7 @@ struct BackupDrill: AsyncParsableCommand {
         try await $0.startDrills(request, options: options.callOptions)
       }
       for operation in started.operations {
-        let result = try await OperationWait(client: client, timeout: options.timeout).wait(for: operation)
+        let result = try await OperationWait(client: client, timeout: options.settings.timeout).wait(for: operation)
         ended.append(result)
         if format.isText { Terminal.write(Self.lines(of: result).map { TextTable.singleLine($0) + "\n" }.joined()) }
       }

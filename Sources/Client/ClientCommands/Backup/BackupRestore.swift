@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
@@ -49,10 +51,10 @@ struct BackupRestore: AsyncParsableCommand {
   func run() async throws {
     try request.validate()
     try await options.withClient { client in
-      let serviceWait = try await waiting.serviceWait(client, options)
+      let serviceWait = try await waiting.serviceWait(client, options.settings)
       let confirmed = lost ? request : try await confirm(with: client)
       let start = { try await client.startRestore(confirmed, isDryRun: false, options.streamOptions).operation }
-      let wait = OperationWait(client: client, timeout: options.timeout)
+      let wait = OperationWait(client: client, timeout: options.settings.timeout)
       guard let serviceWait else {
         let started = try await start()
         return try format.print(started, id: started.id, text: "Restore of \(confirmed.subject) has begun\n")

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import WarrenProto
 
 struct BackupSelectionOptions: ParsableArguments {

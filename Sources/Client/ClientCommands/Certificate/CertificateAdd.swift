@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI
@@ -43,7 +44,7 @@ struct CertificateAdd: AsyncParsableCommand {
       let added = try await client.call(needing: .availability) {
         try await $0.addCertificate(request, options: options.callOptions)
       }.certificate
-      return wait.detach ? added : try await OrderWait(client: client, options: options).result(of: added)
+      return wait.detach ? added : try await OrderWait(client: client, options: options.settings).result(of: added)
     }
     try format.print(certificate, id: certificate.id, text: certificate.confirmation("added"))
   }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI
@@ -24,7 +25,8 @@ struct CertificateRenew: AsyncParsableCommand {
       let requested = try await client.call(needing: .availability) {
         try await $0.renewCertificate(request, options: options.callOptions)
       }.certificate
-      return wait.detach ? requested : try await OrderWait(client: client, options: options).result(of: requested)
+      return wait.detach
+        ? requested : try await OrderWait(client: client, options: options.settings).result(of: requested)
     }
     let text = certificate.confirmation(wait.detach ? "requested" : "issued")
     try format.print(certificate, id: certificate.id, text: text)

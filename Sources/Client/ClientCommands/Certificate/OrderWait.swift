@@ -1,3 +1,4 @@
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI
@@ -6,7 +7,7 @@ import WarrenProto
 /// Waits for the order that a command has asked for.
 struct OrderWait {
   let client: WarrenClient
-  let options: GlobalOptions
+  let options: ClientSettings
 
   /// - Throws: unless the certificate was issued.
   func result(of first: Warren_V1_CertificateStatus) async throws -> Warren_V1_CertificateStatus {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import SwiftProtobuf
@@ -26,7 +27,7 @@ struct ClusterRotateCA: AsyncParsableCommand {
         Terminal.line("✓ New authority: \(state.pin)")
       }
       if detach { return }
-      let deadline = ContinuousClock.now + options.convergenceTimeout
+      let deadline = ContinuousClock.now + options.settings.convergenceTimeout
       var shown: [String] = []
       while state.underWay {
         if state.waitingFor != shown, !state.waitingFor.isEmpty {

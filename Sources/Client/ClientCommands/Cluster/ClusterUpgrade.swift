@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Machines
 import ProgramSupport
 import WarrenAPI
 import WarrenProto
@@ -27,10 +29,10 @@ struct ClusterUpgrade: AsyncParsableCommand {
     let packages = try WarrenPackage.choices(from: package)
     let given = try machines.map { try SSHDestination($0) }
     let (target, _) = try await ClusterTarget.find(
-      socket: options.socket, manager: options.manager, context: options.context)
+      socket: options.settings.socket, manager: options.settings.manager, context: options.settings.context)
     var context: SSHContext?
     if case .ssh(let known, _) = target { context = known }
-    try await target.withClient(patience: .seconds(10), loginTimeout: options.timeout) { [context] client in
+    try await target.withClient(patience: .seconds(10), loginTimeout: options.settings.timeout) { [context] client in
       let whole = try await look(client)
       let cluster = ClusterID(whole.info.clusterID)
       let absent = Set(whole.absentWorkers.map(\.id))
@@ -126,7 +128,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
   private func awaitHealth(
     of id: NodeID, version: String, skipping skipped: Set<NodeID>, _ client: WarrenClient
   ) async throws -> UpgradeProgress {
-    let deadline = ContinuousClock.now + (options.timeout ?? .seconds(180))
+    let deadline = ContinuousClock.now + (options.settings.timeout ?? .seconds(180))
     var healthySince = ContinuousClock.now
     while true {
       var obstacle: String?

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import ClusterSecurity
 import CommandKit
@@ -28,7 +29,8 @@ struct ContextRevoke: AsyncParsableCommand {
 
   func run() async throws {
     if let name, (try? ContextDirectory())?.names.contains(name) != true {
-      return Terminal.write(AccessRevoke.text(try await AccessRevoke.revoke(name, withIssued: false, options), name))
+      return Terminal.write(
+        AccessRevoke.text(try await AccessRevoke.revoke(name, withIssued: false, options.settings), name))
     }
     var context: AdminContext?
     if let name { context = try await ContextDirectory().context(name) }
@@ -46,7 +48,9 @@ struct ContextRevoke: AsyncParsableCommand {
         _ = try await client.call { try await $0.revokeCertificate(request, options: options.callOptions) }
       }
     } catch let error as WarrenError where error.reason == .certificateRevoked {
-      guard case .managers(_, let own) = try await options.target(), own.certificate.serialText == request.serial else {
+      guard case .managers(_, let own) = try await options.settings.target(),
+        own.certificate.serialText == request.serial
+      else {
         throw error
       }
       // Its own: the connection was cut before the answer, and the next attempt was refused for it.

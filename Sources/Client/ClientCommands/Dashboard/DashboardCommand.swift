@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import ClusterSecurity
 import CommandKit
@@ -23,7 +24,7 @@ struct DashboardCommand: AsyncParsableCommand {
   @OptionGroup var options: GlobalOptions
 
   func run() async throws {
-    var options = options
+    var options = options.settings
     options.timeout = options.timeout ?? .seconds(10)
     var isReadOnly = readOnly
     let found = try await ClusterTarget.find(socket: options.socket, manager: options.manager, context: options.context)

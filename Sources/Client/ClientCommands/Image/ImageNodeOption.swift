@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 
 /// Whose images are meant.
 struct ImageNodeOption: ParsableArguments {

@@ -1,3 +1,4 @@
+import ClientKit
 import ClusterModel
 import WarrenAPI
 import WarrenProto
@@ -9,7 +10,7 @@ struct AddressWait {
   private static let steadyPolls = 5
 
   let client: WarrenClient
-  let options: GlobalOptions
+  let options: ClientSettings
 
   /// - Returns: the holder.
   func run(for ip: String) async throws -> String {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI
@@ -21,7 +22,7 @@ struct IngressDisable: AsyncParsableCommand {
       }
       var text = response.hasOperation ? "Removal of the ingress has begun\n" : "✓ The ingress is off already\n"
       if response.hasOperation, !waiting.detach {
-        let wait = OperationWait(client: client, timeout: options.convergenceTimeout)
+        let wait = OperationWait(client: client, timeout: options.settings.convergenceTimeout)
         let operation = try await wait.wait(for: response.operation)
         try operation.requireSuccess()
         response.operation = operation.wire

@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Foundation
 import Manifests
 import WarrenAPI
@@ -60,7 +62,7 @@ struct IngressEnable: AsyncParsableCommand {
       }
       for finding in try [Finding](wire: response.findings) { finding.printNote() }
       for warning in response.addressWarnings { Terminal.note("warning: \(warning)") }
-      var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: false)
+      var report = DeployReport(client: client, options: options.settings, waits: !waiting.detach, isText: false)
       if before.proxy.spec != response.proxy.spec {
         report.wayBack = before.hasProxy ? "warren stack rollback \(IngressProxy.stack)" : "warren ingress disable"
       }
@@ -68,7 +70,7 @@ struct IngressEnable: AsyncParsableCommand {
       try await report.finish([result], findings: [], operation: "")
       var holder: String?
       if let address, !waiting.detach {
-        holder = try await AddressWait(client: client, options: options).run(for: address)
+        holder = try await AddressWait(client: client, options: options.settings).run(for: address)
       }
       if !waiting.detach { Terminal.warnings(try await client.ingress(options.callOptions).problems) }
       try format.print(response, id: response.proxy.id, text: text(response.settings, holder: holder))

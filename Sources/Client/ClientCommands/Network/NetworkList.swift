@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 import WarrenAPI
 import WarrenProto
@@ -27,7 +28,7 @@ struct NetworkList: AsyncParsableCommand {
   }
 
   func run() async throws {
-    try await watching.show(options, kinds: [.network, .service]) { client in
+    try await watching.show(options.settings, kinds: [.network, .service]) { client in
       try await format.render(client.allNetworks(options.callOptions), as: Row.init)
     }
   }

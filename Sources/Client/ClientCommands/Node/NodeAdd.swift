@@ -1,7 +1,9 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import ClusterSecurity
 import CommandKit
+import Machines
 import WarrenAPI
 import WarrenProto
 

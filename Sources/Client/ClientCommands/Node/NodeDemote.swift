@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Machines
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
@@ -31,12 +33,12 @@ struct NodeDemote: AsyncParsableCommand {
         isDone ? "✓ Node is a worker: \(id)\n" : "✓ Node becomes a worker: \(id); its own daemon says when it is one\n"
       try format.print(answer.node, id: id, text: text)
     }
-    try await options.sshContext()?.context.warnOfOutsideWorkers()
+    try await options.settings.sshContext()?.context.warnOfOutsideWorkers()
   }
 
   /// - Returns: false if the manager that this command talks to has gone, so that nobody can tell.
   private func awaitRestart(_ client: WarrenClient) async throws -> Bool {
-    let wait = MembershipWait(client: client, patience: options.timeout ?? .seconds(60))
+    let wait = MembershipWait(client: client, patience: options.settings.timeout ?? .seconds(60))
     if try await wait.hasRestarted(id) { return true }
     guard (try? await client.node(id)) != nil else { return false }
     throw WarrenError(

@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
@@ -27,7 +29,7 @@ struct NodeDrain: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      let serviceWait = moveVolumes ? try await waiting.serviceWait(client, options) : nil
+      let serviceWait = moveVolumes ? try await waiting.serviceWait(client, options.settings) : nil
       var findings: [Finding] = []
       if moveVolumes {
         guard let moved = try await drainWithVolumes(client) else {
@@ -54,7 +56,7 @@ struct NodeDrain: AsyncParsableCommand {
       _ = try await start()
       return nil
     }
-    let operation = try await OperationWait(client: client, timeout: options.timeout).run(start)
+    let operation = try await OperationWait(client: client, timeout: options.settings.timeout).run(start)
     printMoves(operation.findings)
     try operation.requireSuccess()
     return operation.findings
@@ -81,7 +83,7 @@ struct NodeDrain: AsyncParsableCommand {
 
   private func wait(for node: String, _ client: WarrenClient) async throws {
     let tasks = try await client.allTasks(service: "", node: node, currentOnly: false, options.callOptions)
-    let timeout = options.timeout ?? Self.patience(grace, tasks)
+    let timeout = options.settings.timeout ?? Self.patience(grace, tasks)
     let stopped = WarrenError(.cancelled, "stopped waiting; \(node) is still draining; see: warren task list")
     try await untilInterrupted(with: stopped) { try await client.showDrain(of: node, timeout: timeout) }
   }

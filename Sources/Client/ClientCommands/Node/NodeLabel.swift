@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 import WarrenAPI
 import WarrenProto

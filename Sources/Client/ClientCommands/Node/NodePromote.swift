@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Machines
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
@@ -20,13 +22,14 @@ struct NodePromote: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let firewall = try await options.contextWithFirewall()
+    let firewall = try await options.settings.contextWithFirewall()
     try await options.withClient { client in
       if let firewall { try await UFWRules.followPromotion(of: NodeID(id), firewall, client) }
       let request = Warren_V1_ChangeNodeRoleRequest.with { ($0.id, $0.role) = (id, .manager) }
       let answer = try await client.call { try await $0.changeNodeRole(request, options: options.callOptions) }
       for note in answer.notes { Terminal.note("Note: \(note)") }
-      if !waiting.detach, try await !MembershipWait(client: client, patience: options.timeout ?? .seconds(60)).votes(id)
+      if !waiting.detach,
+        try await !MembershipWait(client: client, patience: options.settings.timeout ?? .seconds(60)).votes(id)
       {
         throw WarrenError(
           .deadlineExceeded,
@@ -37,7 +40,7 @@ struct NodePromote: AsyncParsableCommand {
       try format.print(answer.node, id: id, text: text)
     }
     // The context must still reach a manager when its present ones are demoted.
-    guard case (let name, var context)? = try await options.sshContext(), let url = context.machines[id],
+    guard case (let name, var context)? = try await options.settings.sshContext(), let url = context.machines[id],
       !context.ssh.contains(url)
     else { return }
     context.ssh.append(url)

@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import WarrenAPI
 import WarrenProto
 
@@ -31,7 +33,8 @@ struct NodeRebalance: AsyncParsableCommand {
       if lines.isEmpty, response.services.isEmpty { lines = ["No task that may move has a better node.\n"] }
       try format.print(response, id: response.moves.map(\.taskID).joined(separator: "\n"), text: lines.joined())
       if dryRun || waiting.detach { return }
-      try await VerdictWait(rolling: response.services.map { ApplyResult(service: $0) }, client, options).wait {
+      try await VerdictWait(rolling: response.services.map { ApplyResult(service: $0) }, client, options.settings).wait
+      {
         guard format.isText, !$0.service.control.stopped else { return }
         Terminal.line("✓ Service rebalanced: \($0.service.spec.name)")
       }

@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Machines
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
@@ -21,7 +23,7 @@ struct NodeRemove: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let firewall = try await options.contextWithFirewall()
+    let firewall = try await options.settings.contextWithFirewall()
     try await options.withClient { client in
       let request = Warren_V1_RemoveNodeRequest.with {
         $0.id = id
@@ -36,7 +38,7 @@ struct NodeRemove: AsyncParsableCommand {
       let text = isDone ? "✓ Node removed: \(id)\n" : "✓ Node is leaving: \(id); its own daemon says when it is out\n"
       let result: Google_Protobuf_Struct = ["id": .init(stringValue: id), "removed": .init(boolValue: isDone)]
       try format.print(result, id: id, text: text)
-      if wasManager { try await options.sshContext()?.context.warnOfOutsideWorkers() }
+      if wasManager { try await options.settings.sshContext()?.context.warnOfOutsideWorkers() }
       guard let firewall else { return }
       // A manager that is still leaving needs its ports.
       do {

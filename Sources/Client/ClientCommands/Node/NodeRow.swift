@@ -1,3 +1,4 @@
+import ClientKit
 import ClusterModel
 import CommandKit
 import ProgramSupport
@@ -24,8 +25,6 @@ struct NodeRow: ListDisplayable {
 }
 
 extension Warren_V1_Node {
-  /// `degraded`: its worker is there, but its container runtime cannot be used.
-  var statusWord: String { state != .ready ? "down" : runtimeProblem.isEmpty ? "ready" : "degraded" }
   /// Why the status is as it is.
   var explanation: String {
     if leaving { return "is being removed" }

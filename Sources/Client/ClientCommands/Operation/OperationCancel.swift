@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI
@@ -17,7 +18,8 @@ struct OperationCancel: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       let asked = try await client.cancelOperation(id, options.callOptions)
-      let operation = try await OperationWait(client: client, timeout: options.convergenceTimeout).wait(for: asked)
+      let operation = try await OperationWait(client: client, timeout: options.settings.convergenceTimeout).wait(
+        for: asked)
       guard operation.state == .cancelled else {
         throw WarrenError(
           .failedPrecondition,

@@ -1,5 +1,7 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
+import Deploying
 import WarrenAPI
 import WarrenProto
 
@@ -13,7 +15,7 @@ struct ControlOptions: ParsableArguments {
   /// - Parameter result: `stopped`.
   func run(_ action: Warren_V1_ControlServicesRequest.Action, grace: Duration? = nil, result: String) async throws {
     try await options.withClient { client in
-      let call = ServiceControlCall(client: client, options: options, waits: !waiting.detach)
+      let call = ServiceControlCall(client: client, options: options.settings, waits: !waiting.detach)
       let ids = Set(try await call.run(action, on: names, grace: grace).map(\.id))
       let services = try await client.allServices(options.callOptions).filter { ids.contains($0.id) }
       guard format.isText else { return try format.print(services, rows: services.map(ServiceRow.init)) }

@@ -1,25 +1,7 @@
 import ArgumentParser
+import Deploying
 import Manifests
 import WarrenProto
-
-/// What decides how a Compose file is read.
-struct ComposeOptions: ParsableArguments {
-  @Option(
-    help: ArgumentHelp(
-      "Take a Compose file's variables from this file instead of .env (repeatable).", valueName: "file"),
-    completion: .file())
-  var envFile: [String] = []
-  @Option(
-    help: ArgumentHelp(
-      "Include the services of this Compose profile (repeatable; also COMPOSE_PROFILES).", valueName: "name"))
-  var profile: [String] = []
-
-  var reader: DocumentReader {
-    var reader = DocumentReader.system
-    (reader.environmentFiles, reader.profiles) = (envFile, profile)
-    return reader
-  }
-}
 
 struct DeployOptions: ParsableArguments {
   @Flag(help: "Show what would change, and change nothing.") var dryRun = false

@@ -5,12 +5,9 @@ import CommandKit
 /// Reads the options of `GlobalOptions` that stand before the subcommand, as in `warren --context prod service list`.
 /// They move behind it, so that a command which lacks one, such as `leave`, refuses it.
 package struct LeadingOptions {
-  /// The context of `warren docker`, whose subcommands have only Docker's options.
-  @TaskLocal package static var dockerContext: String?
-
   /// The command line to parse.
   package let arguments: [String]
-  /// The value for `dockerContext`.
+  /// The value for `ClusterTarget.dockerContext`.
   package private(set) var contextForDocker: String?
 
   package init(_ typed: [String], root: any ParsableCommand.Type) throws {

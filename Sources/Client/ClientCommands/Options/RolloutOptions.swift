@@ -1,5 +1,7 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
+import Deploying
 import WarrenAPI
 import WarrenProto
 
@@ -12,7 +14,7 @@ struct RolloutOptions: ParsableArguments {
 
   func run(_ action: Warren_V1_ChangeRolloutRequest.OneOf_Action, result: String) async throws {
     try await options.withClient { client in
-      let wait = try await waiting.serviceWait(client, options)
+      let wait = try await waiting.serviceWait(client, options.settings)
       var service = try await client.changeRollout(name, action, options.callOptions).service
       if let wait { service = try await wait.forRollout(of: service) }
       let head = "✓ Rollout \(waiting.detach ? result : service.rollout.progressWord): \(service.spec.name)\n"

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import CommandKit
+import Machines
 import SwiftProtobuf
 
 /// What `cluster create` and `node add` share.

@@ -1,4 +1,6 @@
 import ArgumentParser
+import ClientKit
+import Deploying
 import WarrenAPI
 
 struct WaitOptions: ParsableArguments {
@@ -6,7 +8,7 @@ struct WaitOptions: ParsableArguments {
   var detach = false
 
   /// Returns nil with `--detach`. Call it before the change, because it refuses managers that are too old to wait for.
-  func serviceWait(_ client: WarrenClient, _ options: GlobalOptions) async throws -> ServiceWait? {
+  func serviceWait(_ client: WarrenClient, _ options: ClientSettings) async throws -> ServiceWait? {
     detach ? nil : try await ServiceWait(client, options)
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 import WarrenProto
 
@@ -23,7 +24,7 @@ struct RegistryList: AsyncParsableCommand {
   }
 
   func run() async throws {
-    try await watching.show(options, kinds: [.registry]) { client in
+    try await watching.show(options.settings, kinds: [.registry]) { client in
       try await format.render(client.allSecrets(.registry, options.callOptions), as: Row.init)
     }
   }

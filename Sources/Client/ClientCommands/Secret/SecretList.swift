@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI
@@ -32,7 +33,7 @@ struct SecretList<Noun: SecretNoun>: AsyncParsableCommand {
   }
 
   func run() async throws {
-    try await watching.show(options, kinds: [Noun.kind.eventKind, .service]) { client in
+    try await watching.show(options.settings, kinds: [Noun.kind.eventKind, .service]) { client in
       try await format.render(client.allSecrets(Noun.kind, options.callOptions), as: Row.init)
     }
   }

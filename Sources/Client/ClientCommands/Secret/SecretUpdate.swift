@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import WarrenAPI
 import WarrenProto
 
@@ -53,7 +55,7 @@ struct SecretUpdate<Noun: SecretNoun>: AsyncParsableCommand {
         for rollout in rollouts where format.isText { Terminal.line(rollout.line(isOver: false)) }
         return
       }
-      try await VerdictWait(rolling: rollouts, client, options).wait { result in
+      try await VerdictWait(rolling: rollouts, client, options.settings).wait { result in
         if format.isText { Terminal.line(result.line(isOver: true)) }
       }
     }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 
 struct ServiceCp: AsyncParsableCommand {
@@ -23,6 +24,6 @@ struct ServiceCp: AsyncParsableCommand {
     copy.choice = task.map(TaskChoice.task) ?? .any
     copy.archive = archive
     copy.followsLink = followLink
-    try await options.withClient { try await copy.run(client: $0, options: options) }
+    try await options.withClient { try await copy.run(client: $0, options: options.settings) }
   }
 }

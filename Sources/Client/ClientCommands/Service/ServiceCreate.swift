@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Manifests
 import WarrenAPI
 import WarrenProto
@@ -54,7 +56,7 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
     let spec = try spec(fileVariables: try envFile.flatMap(DocumentReader.system.variables(inRawFile:)))
     try spec.validate(checkingImage: ImageText.check)
     try await options.withClient { client in
-      let wait = try await waiting.serviceWait(client, options)
+      let wait = try await waiting.serviceWait(client, options.settings)
       let prepared = try await client.prepared(spec, knownNodes: wait?.nodes, options.callOptions)
       var request = Warren_V1_CreateServiceRequest()
       request.spec = spec.wire

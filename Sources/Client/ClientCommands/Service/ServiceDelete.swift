@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import GRPCCore
 import WarrenAPI
 import WarrenProto
@@ -44,7 +46,7 @@ struct ServiceDelete: AsyncParsableCommand {
 
   private func delete(_ service: Warren_V1_Service, _ client: WarrenClient) async throws {
     let answer = try await client.delete(service, options.callOptions)
-    if !waiting.detach { try await client.waitUntilGone(service, options) }
+    if !waiting.detach { try await client.waitUntilGone(service, options.settings) }
     try format.print(answer, id: service.id, text: "✓ Service deleted: \(service.spec.name)\n")
   }
 }

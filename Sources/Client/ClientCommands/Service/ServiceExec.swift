@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import Manifests
@@ -62,6 +63,6 @@ struct ServiceExec: AsyncParsableCommand {
     if !session.passesInput, !plain, StandardInput.isRedirected() {
       Terminal.note("warning: standard input is not passed to the command; add -i to pass it, or --plain to ignore it")
     }
-    throw ExitCode(try await options.withClient { try await session.run(client: $0, options: options) })
+    throw ExitCode(try await options.withClient { try await session.run(client: $0, options: options.settings) })
   }
 }

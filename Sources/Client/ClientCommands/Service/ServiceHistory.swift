@@ -1,5 +1,7 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
+import Deploying
 import WarrenAPI
 import WarrenProto
 
@@ -15,7 +17,7 @@ struct ServiceHistory: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   func run() async throws {
-    try await watching.show(options, kinds: [.service]) { client in
+    try await watching.show(options.settings, kinds: [.service]) { client in
       try render(try await client.service(name, options.callOptions))
     }
   }

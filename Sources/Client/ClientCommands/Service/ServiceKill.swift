@@ -1,5 +1,7 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
+import Deploying
 
 struct ServiceKill: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -14,7 +16,7 @@ struct ServiceKill: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      try await ServiceControlCall(client: client, options: options).kill(names, signal: signal)
+      try await ServiceControlCall(client: client, options: options.settings).kill(names, signal: signal)
       Terminal.safeLine("✓ Sent \(signal) to \(names.joined(separator: ", "))")
     }
   }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 import WarrenAPI
 
@@ -12,7 +13,7 @@ struct ServiceList: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   func run() async throws {
-    try await watching.show(options, kinds: [.service, .task]) { client in
+    try await watching.show(options.settings, kinds: [.service, .task]) { client in
       try await format.render(client.allServices(options.callOptions), as: ServiceRow.init)
     }
   }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 import WarrenAPI
 
@@ -16,6 +17,7 @@ struct ServiceLogs: AsyncParsableCommand {
   func run() async throws {
     var request = logs.request()
     request.service = name
-    try await LogPrinter(format: format.output, timestamps: logs.timestamps, prefix: !noPrefix).print(request, options)
+    try await LogPrinter(format: format.output, timestamps: logs.timestamps, prefix: !noPrefix).print(
+      request, options.settings)
   }
 }

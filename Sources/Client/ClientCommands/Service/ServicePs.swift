@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 import WarrenAPI
 
@@ -14,7 +15,7 @@ struct ServicePs: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   func run() async throws {
-    try await watching.show(options, kinds: [.task, .node]) { client in
+    try await watching.show(options.settings, kinds: [.task, .node]) { client in
       let tasks = try await client.allTasks(service: name, currentOnly: !all, options.callOptions)
       let nodes = try await client.allNodes(options.callOptions)
       let text = try format.render(tasks, rows: TaskRow.rows(tasks, nodes: nodes))

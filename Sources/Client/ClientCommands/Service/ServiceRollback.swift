@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import GRPCCore
 import WarrenAPI
 import WarrenProto
@@ -26,7 +28,7 @@ struct ServiceRollback: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      let wait = try await waiting.serviceWait(client, options)
+      let wait = try await waiting.serviceWait(client, options.settings)
       let old = try await client.service(name, options.callOptions)
       let answer = try await client.changeRollout(name, .rollBackTo(to ?? 0), options.callOptions)
       let service = answer.service

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 
@@ -40,7 +41,7 @@ struct ServiceRun: AsyncParsableCommand {
   }
 
   func run() async throws {
-    var run = OneOffRun(service: name, options: options)
+    var run = OneOffRun(service: name, options: options.settings)
     run.command = Array(command.trimmingPrefix(["--"]))
     run.entrypoint = entrypoint
     run.env = env

@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Manifests
 import WarrenAPI
 import WarrenProto
@@ -36,7 +38,7 @@ struct ServiceScale: AsyncParsableCommand {
   func run() async throws {
     let targets = try targets()
     try await options.withClient { client in
-      let wait = try await waiting.serviceWait(client, options)
+      let wait = try await waiting.serviceWait(client, options.settings)
       // A wrong name is reported before anything is scaled.
       for target in targets.dropFirst() { _ = try await client.service(target.name, options.callOptions) }
       var services: [Warren_V1_Service] = []

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 
 struct ServiceTop: AsyncParsableCommand {
@@ -12,7 +13,8 @@ struct ServiceTop: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient {
-      try await ProcessListing.show(of: names, format: format, client: $0, options: options)
+      try await ProcessListing.show(
+        of: names, format: format.output, quiet: format.quiet, client: $0, options: options.settings)
     }
   }
 }

@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import GRPCCore
 import Manifests
 import WarrenAPI
@@ -42,7 +44,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
   func run() async throws {
     try await options.withClient { client in
       if now { try await client.require(.dataRecords, options.callOptions) }
-      let wait = plan ? nil : try await waiting.serviceWait(client, options)
+      let wait = plan ? nil : try await waiting.serviceWait(client, options.settings)
       for attempt in 1... {
         let old = try ClusterService(wire: try await client.service(name, options.callOptions))
         let spec = try changed(old.spec)

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import SwiftProtobuf
@@ -43,7 +44,8 @@ struct StackDelete: AsyncParsableCommand {
       try report(started.subject, as: "Deletion of stack \(started.subject) has begun\n")
       return nil
     }
-    let operation = try await OperationWait(client: client, timeout: options.convergenceTimeout).wait(for: started)
+    let operation = try await OperationWait(client: client, timeout: options.settings.convergenceTimeout).wait(
+      for: started)
     operation.printCleanup(isText: format.isText)
     if operation.failure == nil { try report(operation.subject) }
     return operation.failure?.error

@@ -1,5 +1,7 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
+import Deploying
 import Manifests
 
 struct StackDeployCommand: AsyncParsableCommand {
@@ -36,6 +38,6 @@ struct StackDeployCommand: AsyncParsableCommand {
     let set = try compose.reader.readStack(stack.name, from: try stack.sources(compose.reader))
     var request = deploying.request(for: set, prunes: prune)
     request.ignoresDocker = ignoreDocker
-    try await Deployment.run(request, waits: !waiting.detach, fromDocker: fromDocker, options, format)
+    try await DeployRun.run(request, waits: !waiting.detach, fromDocker: fromDocker, options.settings, format)
   }
 }

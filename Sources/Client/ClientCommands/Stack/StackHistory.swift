@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 import WarrenAPI
 import WarrenProto
@@ -44,7 +45,7 @@ struct StackHistory: AsyncParsableCommand {
   }
 
   func run() async throws {
-    try await watching.show(options, kinds: [.stack]) { client in
+    try await watching.show(options.settings, kinds: [.stack]) { client in
       let deploys = try await client.stack(name, options.callOptions).deploys
       return try format.render(deploys, rows: deploys.map { Row(deploy: $0, current: deploys.first) })
     }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 import SwiftProtobuf
 import WarrenAPI
@@ -33,7 +34,7 @@ struct StackList: AsyncParsableCommand {
   }
 
   func run() async throws {
-    try await watching.show(options, kinds: [.service, .task]) { client in
+    try await watching.show(options.settings, kinds: [.service, .task]) { client in
       let stacks = Dictionary(grouping: try await client.allServices(options.callOptions), by: \.stack)
       let rows = stacks.compactMap { name, services in name.map { Row(identifier: $0, services: services) } }.sorted {
         $0.identifier < $1.identifier

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI
@@ -31,7 +32,7 @@ struct StackLogs: AsyncParsableCommand {
       for service in chosen.isEmpty ? all : chosen {
         var request = logs.request()
         request.service = service
-        group.addTask { [request, options] in try await printer.print(request, options) }
+        group.addTask { [request, options] in try await printer.print(request, options.settings) }
         if !logs.follow, case .failure(let error)? = await group.nextResult() { failure = error }
       }
       while let result = await group.nextResult() { if case .failure(let error) = result { failure = error } }

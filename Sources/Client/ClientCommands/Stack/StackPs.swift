@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 import WarrenAPI
 import WarrenProto
@@ -16,7 +17,7 @@ struct StackPs: AsyncParsableCommand {
 
   func run() async throws {
     let name = try name ?? lookup.name()
-    try await watching.show(options, kinds: [.task, .node]) { client in
+    try await watching.show(options.settings, kinds: [.task, .node]) { client in
       let services = try await client.services(ofStack: name, options.callOptions)
       let ids = Set(services.map(\.id))
       let tasks = try await client.allTasks(service: "", currentOnly: !all, options.callOptions)

@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import WarrenAPI
 import WarrenProto
 
@@ -40,7 +42,8 @@ struct StackRollback: AsyncParsableCommand {
       let results = try response.services.map { new in
         try ApplyResult(old: before.first { $0.id == new.id }, new: new)
       }
-      var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: format.isText)
+      var report = DeployReport(
+        client: client, options: options.settings, waits: !waiting.detach, isText: format.isText)
       report.wayBack = "warren stack rollback \(name) --to \(from)"
       report.printServices(results)
       try await report.finish(results, findings: findings, operation: response.operationID)

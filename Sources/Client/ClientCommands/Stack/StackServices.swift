@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 import WarrenAPI
 
@@ -15,7 +16,7 @@ struct StackServices: AsyncParsableCommand {
 
   func run() async throws {
     let name = try name ?? lookup.name()
-    try await watching.show(options, kinds: [.service, .task]) { client in
+    try await watching.show(options.settings, kinds: [.service, .task]) { client in
       try await format.render(client.services(ofStack: name, options.callOptions), as: ServiceRow.init)
     }
   }

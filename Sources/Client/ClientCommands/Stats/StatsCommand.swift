@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import Foundation
@@ -45,23 +46,22 @@ struct StatsCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    var watching = try WatchOptions.parse([])
-    watching.watch = watch || (!noStream && format.output == .table && Terminal.size(of: .output) != nil)
-    try await options.withClient(patience: .seconds(watching.watch ? 15 : 2)) { client in
+    let live = LiveOutput(repeats: watch || (!noStream && format.output == .table && Terminal.size(of: .output) != nil))
+    try await options.withClient(patience: .seconds(live.repeats ? 15 : 2)) { client in
       let (services, grouping) = try await selection(client)
       var meter = UsageMeter()
       var noted: Set<String> = []
       // A rate takes two samples.
       meter.add(try await client.usage(options.callOptions).usage)
       try await Task.sleep(for: .seconds(1))
-      try await watching.poll {
+      try await live.poll {
         let answer = try await client.usage(options.callOptions)
         meter.add(answer.usage)
         let notes = answer.notes.map { TextTable.singleLine("warning: \($0)") }
         let rows = meter.rows(by: grouping, of: services)
         let text = try format.render(rows, as: Row.init)
         // Each sample clears the screen.
-        if watching.watch, Terminal.Stream.output.takesStyles { return text + notes.map { $0 + "\n" }.joined() }
+        if live.repeats, Terminal.Stream.output.takesStyles { return text + notes.map { $0 + "\n" }.joined() }
         for note in notes where noted.insert(note).inserted { Terminal.note(note) }
         return text
       }

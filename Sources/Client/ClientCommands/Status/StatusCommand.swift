@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI
@@ -41,8 +42,8 @@ struct StatusCommand: AsyncParsableCommand {
   /// Without a quorum a manager answers only a stale read, in which it reports that as a condition.
   private func read(_ client: WarrenClient) async throws -> Warren_V1_GetStatusResponse {
     do { return try await client.status(options.callOptions) } catch let error as WarrenError where error.isOutage {
-      var local = options
-      local.stale = true
+      var local = options.settings
+      local.mayBeStale = true
       local.timeout = .seconds(5)
       let status = try? await local.withClient(patience: .zero) { try await $0.status(local.callOptions) }
       guard let status, status.conditions.contains(where: { $0.kind == "no-quorum" }) else { throw error }

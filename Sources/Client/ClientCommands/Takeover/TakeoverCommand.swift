@@ -1,8 +1,11 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Manifests
 import ProgramSupport
+import Takeover
 
 struct TakeoverCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -37,14 +40,14 @@ struct TakeoverCommand: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      let site = try await TakeoverSite(client, options)
+      let site = try await TakeoverSite(client, options.settings)
       if undo { try await goBack(site) } else { try await takeOver(site) }
     }
   }
 
   private func takeOver(_ site: TakeoverSite) async throws {
-    let takeover = Takeover(
-      site: site, waitOptions: options, isDryRun: dryRun, acceptsDifferences: acceptDifferences,
+    let takeover = TakeoverRun(
+      site: site, waitOptions: options.settings, isDryRun: dryRun, acceptsDifferences: acceptDifferences,
       acceptFlag: "--accept-differences")
     let deployed = Set(try await site.client.allServices(options.callOptions).compactMap(\.stack))
     _ = try await takeover.run(

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 import WarrenAPI
 
@@ -16,7 +17,7 @@ struct TaskList: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   func run() async throws {
-    try await watching.show(options, kinds: [.task, .node]) { client in
+    try await watching.show(options.settings, kinds: [.task, .node]) { client in
       let tasks = try await client.allTasks(
         service: service ?? "", node: node ?? "", currentOnly: !all, options.callOptions)
       let nodes = try await client.allNodes(options.callOptions)

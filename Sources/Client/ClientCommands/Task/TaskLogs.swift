@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
 import WarrenAPI
 
@@ -15,6 +16,7 @@ struct TaskLogs: AsyncParsableCommand {
   func run() async throws {
     var request = logs.request()
     request.task = id
-    try await LogPrinter(format: format.output, timestamps: logs.timestamps, prefix: false).print(request, options)
+    try await LogPrinter(format: format.output, timestamps: logs.timestamps, prefix: false).print(
+      request, options.settings)
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI
@@ -19,7 +20,7 @@ struct TaskStop: AsyncParsableCommand {
       let request = Warren_V1_EndRunRequest.with { $0.task = task.id }
       _ = try await client.call(needing: .commands) { try await $0.endRun(request, options: call) }
       if task.status.state != .pending {
-        task = try await RunWatch(client: client, options: options, first: task).wait(until: .complete)
+        task = try await RunWatch(client: client, options: options.settings, first: task).wait(until: .complete)
       }
       if task.status.state == .orphaned { Terminal.note("warning: it may run on until node \(task.nodeID) is back") }
       Terminal.line("✓ Task stopped: \(task.displayName)")

@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
@@ -27,7 +29,7 @@ struct VolumeFailover: AsyncParsableCommand {
       let plan = try await client.startFailover(ofVolume: name, confirmed: nil, options.callOptions)
       let lines = Self.describe(plan).map(TextTable.singleLine)
       if dryRun { return try format.print(plan, id: name, text: lines.map { "\($0)\n" }.joined()) }
-      let serviceWait = try await waiting.serviceWait(client, options)
+      let serviceWait = try await waiting.serviceWait(client, options.settings)
       for line in lines { Terminal.note(line) }
       if plan.hasAge { try confirmation.require("Fail over, and lose those writes?") }
       let start = { () async throws -> Warren_V1_Operation in
@@ -38,7 +40,7 @@ struct VolumeFailover: AsyncParsableCommand {
         let started = try await start()
         return try format.print(started, id: started.id, text: "Failover of \(name) to \(plan.toNodeID) has begun\n")
       }
-      let wait = OperationWait(client: client, timeout: options.timeout)
+      let wait = OperationWait(client: client, timeout: options.settings.timeout)
       // Ctrl-C must not cancel an automatic failover that this command only watches.
       let operation = try await plan.failover.automatic ? wait.wait(for: start()) : wait.run(start)
       for finding in operation.findings where finding.kind != .moved { finding.printNote() }

@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import WarrenAPI
 import WarrenProto
 
@@ -24,9 +26,9 @@ struct VolumeMove: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      let serviceWait = try await waiting.serviceWait(client, options)
+      let serviceWait = try await waiting.serviceWait(client, options.settings)
       let start = { try await client.startMove(ofVolume: name, to: to, options.callOptions) }
-      let wait = OperationWait(client: client, timeout: options.timeout)
+      let wait = OperationWait(client: client, timeout: options.settings.timeout)
       let operation = try await waiting.detach ? ClusterOperation(wire: start()) : wait.run(start)
       for finding in operation.findings where finding.kind != .moved { finding.printNote() }
       try operation.requireSuccess()

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI
@@ -17,12 +18,7 @@ struct VolumePrune: AsyncParsableCommand {
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
-  func takes(_ volume: Warren_V1_Volume) -> Bool { Self.takes(volume, includingNamed: all) }
-
-  static func takes(_ volume: Warren_V1_Volume, includingNamed: Bool) -> Bool {
-    volume.services.isEmpty && volume.path.isEmpty && !volume.hasOrigin && (includingNamed || volume.hasOwner)
-      && !volume.hasSuperseded && volume.labels[ClusterVolume.promotedLabel] == nil
-  }
+  func takes(_ volume: Warren_V1_Volume) -> Bool { volume.isPrunable(includingNamed: all) }
 
   func run() async throws {
     try await options.withClient { client in

@@ -1,14 +1,16 @@
 import ClusterModel
-import GRPCCore
+package import GRPCCore
 import OCI
 import Synchronization
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 extension WarrenClient {
   /// Sends only the layers that the node lacks.
   /// - Parameter node: empty means the manager that is asked.
-  func loadImages(_ archive: ArchiveFile, on node: String, _ options: CallOptions) async throws -> [Warren_V1_Image] {
+  package func loadImages(_ archive: ArchiveFile, on node: String, _ options: CallOptions) async throws
+    -> [Warren_V1_Image]
+  {
     var digests: [[UInt8]: Digest] = [:]
     if archive.rewind() {
       digests = try ThinArchive.digests(reading: archive.read)

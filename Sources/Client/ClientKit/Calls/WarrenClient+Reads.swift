@@ -1,14 +1,14 @@
-import GRPCCore
-import WarrenAPI
-import WarrenProto
+package import GRPCCore
+package import WarrenAPI
+package import WarrenProto
 
 extension WarrenClient {
-  func task(_ id: String, _ options: CallOptions) async throws -> Warren_V1_Task {
+  package func task(_ id: String, _ options: CallOptions) async throws -> Warren_V1_Task {
     try await call { try await $0.getTask(.with { $0.id = id }, options: options) }.task
   }
 
   /// - Parameter node: empty means the manager that is asked.
-  func images(on node: String, _ options: CallOptions) async throws -> [Warren_V1_Image] {
+  package func images(on node: String, _ options: CallOptions) async throws -> [Warren_V1_Image] {
     try await call { try await $0.listImages(.with { $0.nodeID = node }, options: options) }.images
   }
 }

@@ -1,12 +1,12 @@
 import ClusterModel
 import CommandKit
-import GRPCCore
-import WarrenAPI
-import WarrenProto
+package import GRPCCore
+package import WarrenAPI
+package import WarrenProto
 
 extension WarrenClient {
   /// Deletes some of the volumes of what has been deleted, and lists the others.
-  func finish(
+  package func finish(
     _ volumes: [Warren_V1_Volume], now: Bool = false, _ options: CallOptions,
     deleting isUnwanted: (Warren_V1_Volume) -> Bool
   ) async throws {
@@ -21,7 +21,7 @@ extension WarrenClient {
 }
 
 extension Warren_V1_DeleteVolumeResponse {
-  func printNotes(about volume: Warren_V1_Volume) {
+  package func printNotes(about volume: Warren_V1_Volume) {
     // Several unknown volumes may have one name, and so may the volume that is in use.
     let name = volume.unknown ? "\(trashID) --name NAME" : volume.name
     let days = VolumeCopy.trashPeriod.components.seconds / 86400

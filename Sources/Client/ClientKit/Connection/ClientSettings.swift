@@ -1,21 +1,43 @@
-import ClusterModel
-import GRPCCore
-import WarrenAPI
+package import ClusterModel
+package import GRPCCore
+package import WarrenAPI
 
-extension GlobalOptions {
-  /// Runs `body` with a connection to the cluster.
-  func withClient<Result: Sendable>(patience: Duration = .seconds(2), _ body: (WarrenClient) async throws -> Result)
-    async throws -> Result
-  {
-    try await target().withClient(patience: patience, mayBeStale: stale, loginTimeout: timeout, body)
+/// Where a command finds the cluster, and how long it waits for it. A nil member leaves the choice to the environment
+/// and the defaults.
+package struct ClientSettings: Sendable {
+  package var socket: String?
+  package var manager: String?
+  package var context: String?
+  /// Reads may come from a manager that has no quorum.
+  package var mayBeStale = false
+  package var timeout: Duration?
+
+  package init(
+    socket: String? = nil, manager: String? = nil, context: String? = nil, mayBeStale: Bool = false,
+    timeout: Duration? = nil
+  ) {
+    self.socket = socket
+    self.manager = manager
+    self.context = context
+    self.mayBeStale = mayBeStale
+    self.timeout = timeout
   }
 
-  func target() async throws -> ClusterTarget {
+  /// Runs `body` with a connection to the cluster.
+  package func withClient<Result: Sendable>(
+    patience: Duration = .seconds(2), _ body: (WarrenClient) async throws -> Result
+  )
+    async throws -> Result
+  {
+    try await target().withClient(patience: patience, mayBeStale: mayBeStale, loginTimeout: timeout, body)
+  }
+
+  package func target() async throws -> ClusterTarget {
     try await ClusterTarget.find(socket: socket, manager: manager, context: context).target
   }
 
   /// Connects for a single call. `body` gets `callOptions`.
-  func call<Result: Sendable>(
+  package func call<Result: Sendable>(
     needing level: FeatureLevel? = nil, _ body: (WarrenClient.Stub, CallOptions) async throws -> Result
   ) async throws -> Result {
     try await withClient { client in
@@ -25,11 +47,11 @@ extension GlobalOptions {
   }
 
   /// For calls that answer at once.
-  var callOptions: CallOptions { .limited(to: timeout ?? .seconds(60)) }
+  package var callOptions: CallOptions { .limited(to: timeout ?? .seconds(60)) }
 
   /// For streams, which last as long as they last unless a limit was given.
-  var streamOptions: CallOptions { .limited(to: timeout) }
+  package var streamOptions: CallOptions { .limited(to: timeout) }
 
   /// How long to wait for a service to converge.
-  var convergenceTimeout: Duration { timeout ?? .seconds(600) }
+  package var convergenceTimeout: Duration { timeout ?? .seconds(600) }
 }

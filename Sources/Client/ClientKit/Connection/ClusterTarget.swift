@@ -1,13 +1,13 @@
 import ClusterModel
-import ClusterSecurity
+package import ClusterSecurity
 import ClusterTLS
 import CommandKit
 import ProgramSupport
 import Synchronization
-import WarrenAPI
+package import WarrenAPI
 
 /// Which cluster a command is for, and how it is reached.
-enum ClusterTarget: Sendable {
+package enum ClusterTarget: Sendable {
   /// Unix sockets of daemons on this machine, best first.
   case sockets([String])
   /// Managers elsewhere, with the certificate that is shown to them.
@@ -15,13 +15,16 @@ enum ClusterTarget: Sendable {
   /// The sockets of managers elsewhere, and the name under which that context is kept.
   case ssh(SSHContext, name: String? = nil)
 
+  /// The context of `warren docker`, whose subcommands have only Docker's options.
+  @TaskLocal package static var dockerContext: String?
+
   /// What was given with the command counts before what the environment says, and that before the context in use.
   /// - Returns: also the name of the context that says where the managers are, if one does.
-  static func find(
+  package static func find(
     socket: String? = nil, manager: String? = nil, context: String?
   ) async throws -> (target: ClusterTarget, context: String?) {
     let environment = Environment.process
-    let context = context ?? LeadingOptions.dockerContext
+    let context = context ?? dockerContext
     if let socket { return (.sockets([socket]), nil) }
     let named = context ?? environment["WARREN_CONTEXT"]
     if let manager { return (try await target(at: manager, named), nil) }
@@ -57,7 +60,7 @@ enum ClusterTarget: Sendable {
   }
 
   /// Runs `body` with a connection to the cluster.
-  func withClient<Result: Sendable>(
+  package func withClient<Result: Sendable>(
     patience: Duration = .seconds(2), mayBeStale: Bool = false, loginTimeout: Duration? = nil,
     _ body: (WarrenClient) async throws -> Result
   ) async throws -> Result {

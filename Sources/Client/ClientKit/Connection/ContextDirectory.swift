@@ -1,17 +1,17 @@
-import ClusterModel
-import ClusterSecurity
+package import ClusterModel
+package import ClusterSecurity
 import FoundationEssentials
 import Glibc
 import ProgramSupport
 
 /// The contexts that this user has imported, and the one that is used when no other is named.
-struct ContextDirectory {
+package struct ContextDirectory {
   /// Means the manager on this machine; not a file.
   static let none = "default"
 
-  let path: String
+  package let path: String
 
-  init() throws(WarrenError) {
+  package init() throws(WarrenError) {
     let environment = Environment.process
     if let own = environment["XDG_CONFIG_HOME"] {
       path = "\(own)/warren"
@@ -26,32 +26,32 @@ struct ContextDirectory {
   private var currentFile: String { "\(path)/current-context" }
   private func file(_ name: String) -> String { "\(contexts)/\(name).json" }
 
-  var names: [String] {
+  package var names: [String] {
     ((try? FileManager.default.contentsOfDirectory(atPath: contexts)) ?? []).filter { $0.hasSuffix(".json") }.map {
       String($0.dropLast(5))
     }.sorted()
   }
 
   /// Nil: none was chosen.
-  var current: String? {
+  package var current: String? {
     guard let bytes = try? PrivateFile(currentFile).read() else { return nil }
     let name = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace).first.map(String.init)
     return name == Self.none ? nil : name
   }
 
-  func choose(_ name: String) throws(WarrenError) {
+  package func choose(_ name: String) throws(WarrenError) {
     if name != Self.none { _ = try bytes(name) }
     try prepare()
     try PrivateFile(currentFile).write(Array("\(name)\n".utf8))
   }
 
-  func keep(_ context: [UInt8], as name: String) throws(WarrenError) {
+  package func keep(_ context: [UInt8], as name: String) throws(WarrenError) {
     try Self.check(name)
     try prepare()
     try PrivateFile(file(name)).write(context)
   }
 
-  func remove(_ name: String) throws(WarrenError) {
+  package func remove(_ name: String) throws(WarrenError) {
     _ = try bytes(name)
     guard unlink(file(name)) == 0 else {
       throw WarrenError(
@@ -62,7 +62,7 @@ struct ContextDirectory {
   }
 
   /// - Throws: `notFound`; `unauthenticated` when it has run out.
-  func context(_ name: String) async throws(WarrenError) -> AdminContext {
+  package func context(_ name: String) async throws(WarrenError) -> AdminContext {
     if try sshContext(name) != nil {
       throw WarrenError(.failedPrecondition, "context \(name) uses SSH, and has no certificate; name another context")
     }
@@ -79,7 +79,7 @@ struct ContextDirectory {
       .notFound, "there is no context \(name); \(known); import one: warren context import \(name) FILE")
   }
 
-  func prepare() throws(WarrenError) {
+  package func prepare() throws(WarrenError) {
     var made = ""
     for part in contexts.split(separator: "/") {
       made += "/\(part)"
@@ -91,7 +91,7 @@ struct ContextDirectory {
     }
   }
 
-  static func check(_ name: String) throws(WarrenError) {
+  package static func check(_ name: String) throws(WarrenError) {
     let isPlain = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
     guard isPlain, !name.isEmpty, name.utf8.count <= 63, !name.hasPrefix("."), name != none else {
       throw WarrenError(

@@ -1,27 +1,31 @@
-import ClusterModel
+package import ClusterModel
 import ClusterSecurity
 import CommandKit
 import FoundationEssentials
 
 /// A context that reaches its managers through SSH. Its file holds no key.
-struct SSHContext: Codable, Equatable, Sendable {
+package struct SSHContext: Codable, Equatable, Sendable {
   /// The managers, as URLs.
-  var ssh: [String]
+  package var ssh: [String]
   /// Nil while `cluster create` has yet to start the cluster.
-  var cluster: String?
+  package var cluster: String?
   /// Until then `cluster create` knows its own cluster by this: see `Machine.setupID`.
-  var setupID: String?
+  package var setupID: String?
   /// By node: the URL of each machine that `cluster create` or `node add` has set up.
-  var machines: [String: String] = [:]
+  package var machines: [String: String] = [:]
   /// True once `--open-firewall` was given, after which promotions and removals change ufw's rules too.
-  var opensFirewall: Bool?
+  package var opensFirewall: Bool?
   /// The workers that `node add` has given other addresses of managers than the managers' own.
-  var outsideWorkers: [String]?
+  package var outsideWorkers: [String]?
 
-  var managers: [SSHDestination] { ssh.compactMap { try? SSHDestination($0) } }
+  package init(ssh: [String]) {
+    self.ssh = ssh
+  }
+
+  package var managers: [SSHDestination] { ssh.compactMap { try? SSHDestination($0) } }
 
   /// The cluster knows only its managers' own addresses, so it cannot tell such a worker of another manager.
-  func warnOfOutsideWorkers() {
+  package func warnOfOutsideWorkers() {
     for node in outsideWorkers ?? [] {
       Terminal.warn(
         "\(node) knows only the public addresses of the managers that it was added with; if none of them is left, "
@@ -30,9 +34,9 @@ struct SSHContext: Codable, Equatable, Sendable {
   }
 }
 
-extension GlobalOptions {
+extension ClientSettings {
   /// The context in use, if it reaches its managers through SSH and has a file.
-  func sshContext() async throws -> (name: String, context: SSHContext)? {
+  package func sshContext() async throws -> (name: String, context: SSHContext)? {
     let (target, name) = try await ClusterTarget.find(socket: socket, manager: manager, context: context)
     guard case .ssh = target, let name, let known = try? ContextDirectory().sshContext(name) else { return nil }
     return (name, known)
@@ -42,11 +46,11 @@ extension GlobalOptions {
 extension ContextDirectory {
   /// Nil for a context with a certificate.
   /// - Throws: `notFound`.
-  func sshContext(_ name: String) throws(WarrenError) -> SSHContext? {
+  package func sshContext(_ name: String) throws(WarrenError) -> SSHContext? {
     let file = Data(try bytes(name))
     let context = try? JSONDecoder().decode(SSHContext.self, from: file)
     return context?.managers.isEmpty == false ? context : nil
   }
 
-  func keep(_ context: SSHContext, as name: String) throws { try keep(try PrivateFile.json(context), as: name) }
+  package func keep(_ context: SSHContext, as name: String) throws { try keep(try PrivateFile.json(context), as: name) }
 }

@@ -1,17 +1,17 @@
-import ClusterModel
+package import ClusterModel
 import CommandKit
 import Glibc
 import Synchronization
 
 /// An archive that a command sends: a file, or - for standard input.
-final class ArchiveFile: Sendable {
+package final class ArchiveFile: Sendable {
   /// 0 when it is not known.
   let size: Int64
   private let name: String
   private let descriptor: Int32
   private let failure = Mutex<WarrenError?>(nil)
 
-  init(_ name: String) throws(WarrenError) {
+  package init(_ name: String) throws(WarrenError) {
     let descriptor = name == "-" ? 0 : open(name, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { throw Self.unreadable(name, errno) }
     var info = stat()
@@ -25,7 +25,7 @@ final class ArchiveFile: Sendable {
 
   deinit { close(descriptor) }
 
-  func rewind() -> Bool { lseek(descriptor, 0, SEEK_SET) == 0 }
+  package func rewind() -> Bool { lseek(descriptor, 0, SEEK_SET) == 0 }
 
   /// Nil at the end.
   func read() throws(WarrenError) -> [UInt8]? {

@@ -1,10 +1,10 @@
-import ClusterModel
+package import ClusterModel
 import Glibc
 import NIOCore
 
 extension ClusterNode {
   /// A host name alone could be that of a machine elsewhere.
-  var runsTasksOnThisMachine: Bool {
+  package var runsTasksOnThisMachine: Bool {
     var buffer = [CChar](repeating: 0, count: 256)
     guard isWorker, gethostname(&buffer, 255) == 0,
       description.hostname == String(nulTerminated: buffer)
@@ -16,13 +16,13 @@ extension ClusterNode {
 }
 
 extension [ClusterNode] {
-  var localNode: NodeID? { first(where: \.runsTasksOnThisMachine)?.id }
-  var readyWorkers: [ClusterNode] { filter { $0.isWorker && $0.state == .ready } }
+  package var localNode: NodeID? { first(where: \.runsTasksOnThisMachine)?.id }
+  package var readyWorkers: [ClusterNode] { filter { $0.isWorker && $0.state == .ready } }
 
-  func managersSupport(_ level: FeatureLevel) -> Bool { (try? level.require(ofManagersAmong: self)) != nil }
+  package func managersSupport(_ level: FeatureLevel) -> Bool { (try? level.require(ofManagersAmong: self)) != nil }
 
   /// Where an image goes when no node is named: this machine's, if it has one.
-  func imageNode() throws(WarrenError) -> ClusterNode {
+  package func imageNode() throws(WarrenError) -> ClusterNode {
     if let node = readyWorkers.first(where: \.runsTasksOnThisMachine) ?? readyWorkers.first { return node }
     throw WarrenError(
       .failedPrecondition, "no node that runs tasks is ready to take the images; see 'warren node list'")

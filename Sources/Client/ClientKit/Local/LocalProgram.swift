@@ -1,16 +1,16 @@
 import ClusterModel
 import Foundation
 import ProgramSupport
-import Subprocess
+package import Subprocess
 import SystemPackage
 
 /// Runs programs on the user's machine. All that they print goes to standard error, which keeps `-o json` clean.
-enum LocalProgram {
+package enum LocalProgram {
   /// Set for the programs that Warren runs, so that `warren docker` notices when it is one of them.
-  static let callerVariable = "WARREN_IS_CALLER"
+  package static let callerVariable = "WARREN_IS_CALLER"
 
   /// The first program of this name in `PATH` that is not a link to Warren.
-  static func find(_ name: String) -> String? {
+  package static func find(_ name: String) -> String? {
     let own = "/proc/self/exe".realPath
     let candidates = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map { "\($0)/\(name)" }
     return candidates.first { path in
@@ -18,14 +18,14 @@ enum LocalProgram {
     }
   }
 
-  static func isInstalled(_ name: String) -> Bool { find(name) != nil }
+  package static func isInstalled(_ name: String) -> Bool { find(name) != nil }
 
   /// Runs a program out of the reach of the terminal's Ctrl-C, and returns what it prints.
   /// - Parameters:
   ///   - tolerated: exit statuses that are no failure.
   ///   - what: for the error, which has the program's last words.
   @discardableResult
-  static func output(
+  package static func output(
     _ name: String, _ arguments: [String], tolerating tolerated: Set<Int32> = [], to what: String
   ) async throws -> [UInt8] {
     let result = try await Subprocess.run(
@@ -36,7 +36,9 @@ enum LocalProgram {
 
   /// Like `output`, but writes a new file. The program gets a pipe: a snap may not write outside the home directory,
   /// not even to a file that it inherits open.
-  static func writeOutput(_ name: String, _ arguments: [String], toFile path: String, to what: String) async throws {
+  package static func writeOutput(_ name: String, _ arguments: [String], toFile path: String, to what: String)
+    async throws
+  {
     do {
       let file = try FileDescriptor.open(
         path, .writeOnly, options: [.create, .truncate, .closeOnExec], permissions: .ownerReadWrite)
@@ -74,7 +76,7 @@ enum LocalProgram {
   }
 
   /// - Parameter what: for the error: `build the image of web`.
-  static func run(
+  package static func run(
     _ name: String, _ arguments: [String], environment: [String: String] = [:], input: some InputProtocol = .none,
     to what: String
   ) async throws {
@@ -96,7 +98,7 @@ enum LocalProgram {
   }
 
   /// Only this user can enter it.
-  static func withTemporaryDirectory<Result>(
+  package static func withTemporaryDirectory<Result>(
     in parent: String = FileManager.default.temporaryDirectory.path, _ body: (String) async throws -> Result
   ) async throws -> Result {
     let directory = "\(parent)/warren-\(UUID())"

@@ -1,12 +1,12 @@
-import ClusterModel
+package import ClusterModel
 import CommandKit
-import Foundation
+package import Foundation
 import Manifests
 
 /// Reads the value of a secret. Values are never arguments, which every user of the machine could see.
-enum SecretInput {
+package enum SecretInput {
   /// - Parameter path: `-` for standard input.
-  static func read(_ path: String, for kind: ClusterSecret.Kind) throws -> Data {
+  package static func read(_ path: String, for kind: ClusterSecret.Kind) throws -> Data {
     let isInput = path == "-"
     if isInput, Terminal.Stream.input.isTerminal { Terminal.note("Type the value, and end it with Ctrl-D.") }
     let bytes: [UInt8]

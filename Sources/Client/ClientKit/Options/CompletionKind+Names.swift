@@ -1,30 +1,34 @@
-import ArgumentParser
-import ClusterModel
+package import ArgumentParser
+package import ClusterModel
 import GRPCCore
 import WarrenAPI
 
 /// Completion of names asks the daemon; one that does not answer at once yields none.
 extension CompletionKind {
-  static var serviceNames: CompletionKind {
+  package static var serviceNames: CompletionKind {
     names { client, call in try await client.allServices(call).map(\.spec.name) }
   }
-  static var nodeNames: CompletionKind { names { client, call in try await client.allNodes(call).map(\.id) } }
-  static var alertNames: CompletionKind { names { client, call in try await client.allAlerts(call).map(\.name) } }
-  static var certificateNames: CompletionKind {
+  package static var nodeNames: CompletionKind { names { client, call in try await client.allNodes(call).map(\.id) } }
+  package static var alertNames: CompletionKind {
+    names { client, call in try await client.allAlerts(call).map(\.name) }
+  }
+  package static var certificateNames: CompletionKind {
     names { client, call in try await client.allCertificates(call).map(\.name) }
   }
-  static var networkNames: CompletionKind { names { client, call in try await client.allNetworks(call).map(\.name) } }
-  static var volumeNames: CompletionKind {
+  package static var networkNames: CompletionKind {
+    names { client, call in try await client.allNetworks(call).map(\.name) }
+  }
+  package static var volumeNames: CompletionKind {
     names { client, call in try await client.allVolumes(call).volumes.map(\.name) }
   }
-  static var taskNames: CompletionKind {
+  package static var taskNames: CompletionKind {
     names { client, call in try await client.allTasks(service: "", currentOnly: true, call).map(\.id) }
   }
   static var imageNames: CompletionKind {
     names { client, call in try await client.images(on: "", call).map(\.reference) }
   }
 
-  static func secretNames(_ kind: ClusterSecret.Kind) -> CompletionKind {
+  package static func secretNames(_ kind: ClusterSecret.Kind) -> CompletionKind {
     names { client, call in try await client.allSecrets(kind, call).map(\.name) }
   }
 
@@ -36,7 +40,7 @@ extension CompletionKind {
       else { return [] }
       let names = try? await SudoPassword.$mayAsk.withValue(false) {
         // A login through SSH often takes longer than a call may.
-        try await options.target().withClient(patience: .zero, loginTimeout: .seconds(5)) {
+        try await options.settings.target().withClient(patience: .zero, loginTimeout: .seconds(5)) {
           try await fetch($0, options.callOptions)
         }
       }

@@ -1,9 +1,9 @@
 import ArgumentParser
 import ClusterModel
-import Manifests
+package import Manifests
 
 /// One command-line option derived from a `ServiceField`.
-struct FieldOption: Sendable {
+package struct FieldOption: Sendable {
   /// What the user gave for it.
   typealias Given = @Sendable () throws -> [ServiceField.Change]
 
@@ -13,7 +13,7 @@ struct FieldOption: Sendable {
   let decode: @Sendable (any Decoder) throws -> Given
 
   /// The options of `service create` for a field.
-  static func create(_ field: ServiceField) -> [FieldOption] {
+  package static func create(_ field: ServiceField) -> [FieldOption] {
     switch field.shape {
     case .value(let parse): [value(field, parse)]
     case .flag(let change): [flag(field, change)]
@@ -23,7 +23,7 @@ struct FieldOption: Sendable {
   }
 
   /// The options of `service update` for a field. A list has one to remove elements and one to add them, in that order.
-  static func update(_ field: ServiceField) -> [FieldOption] {
+  package static func update(_ field: ServiceField) -> [FieldOption] {
     if field.traits.contains(.immutable) { return [] }
     switch field.shape {
     case .value(let parse): return [value(field, parse)]

@@ -1,10 +1,12 @@
 import ArgumentParser
-import ClusterModel
+package import ClusterModel
 import CommandKit
+package import GRPCCore
 import ProgramSupport
+package import WarrenAPI
 
 /// What every command that talks to a cluster takes.
-struct GlobalOptions: ParsableArguments {
+package struct GlobalOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "Unix socket of the daemon (default: /run/warren/warren.sock; also WARREN_SOCKET).", valueName: "path"),
@@ -28,10 +30,36 @@ struct GlobalOptions: ParsableArguments {
     durationHelp: "Give up after this long, for example 30s or 5m (default: 10m when waiting for a service, else 1m).")
   var timeout: Duration?
 
-  /// The options of a command that takes none of these flags. ArgumentParser sets defaults only while it parses.
-  static func defaults() throws -> GlobalOptions { try parse([]) }
+  package init() {}
 
-  func validate() throws {
+  package var settings: ClientSettings {
+    ClientSettings(socket: socket, manager: manager, context: context, mayBeStale: stale, timeout: timeout)
+  }
+
+  package func validate() throws { try settings.validateFlags() }
+}
+
+/// Shorthands for the members of `settings` that most commands use.
+extension GlobalOptions {
+  package var callOptions: CallOptions { settings.callOptions }
+  package var streamOptions: CallOptions { settings.streamOptions }
+
+  package func withClient<Result: Sendable>(
+    patience: Duration = .seconds(2), _ body: (WarrenClient) async throws -> Result
+  ) async throws -> Result {
+    try await settings.withClient(patience: patience, body)
+  }
+
+  package func call<Result: Sendable>(
+    needing level: FeatureLevel? = nil, _ body: (WarrenClient.Stub, CallOptions) async throws -> Result
+  ) async throws -> Result {
+    try await settings.call(needing: level, body)
+  }
+}
+
+extension ClientSettings {
+  /// Throws a usage error that names the flags which these values came from.
+  package func validateFlags() throws {
     if socket?.isEmpty == true {
       throw ValidationError("--socket names no path; leave it out for \(DaemonSocket.defaultPath)")
     }

@@ -1,10 +1,10 @@
 import ArgumentParser
-import ClusterModel
+package import ClusterModel
 import CommandKit
-import Manifests
+package import Manifests
 
 /// A command that takes a service's fields as options.
-protocol ServiceVerb: Sendable {
+package protocol ServiceVerb: Sendable {
   var fields: FieldOptions<AllFields<Self>> { get }
 
   static func options(for field: ServiceField) -> [FieldOption]
@@ -13,7 +13,7 @@ protocol ServiceVerb: Sendable {
 extension ServiceVerb {
   /// Changes the fields that were given, and no others.
   /// - Throws: `invalidArgument` when an option contradicts the service or another option.
-  func applyFields(to spec: inout ServiceSpec) throws {
+  package func applyFields(to spec: inout ServiceSpec) throws {
     do {
       for change in try fields.changes() { try change(&spec) }
       spec.expandLabelTemplates()
@@ -25,28 +25,30 @@ extension ServiceVerb {
 
 /// Options that come from a table instead of stored properties. ArgumentParser finds a type's options through its
 /// mirror and hands over their values through `Decodable`, so this type provides both.
-struct FieldOptions<Table: OptionTable>: ParsableArguments, CustomReflectable {
+package struct FieldOptions<Table: OptionTable>: ParsableArguments, CustomReflectable {
   private var given: [FieldOption.Given] = []
 
-  init() {}
-  init(from decoder: any Decoder) throws { given = try Table.options.map { try $0.decode(decoder) } }
+  package init() {}
+  package init(from decoder: any Decoder) throws { given = try Table.options.map { try $0.decode(decoder) } }
 
-  func validate() throws {
+  package func validate() throws {
     do { _ = try changes() } catch { throw ValidationError("\(error)") }
   }
 
   func changes() throws -> [ServiceField.Change] { try given.flatMap { try $0() } }
 
-  var customMirror: Mirror { Mirror(self, children: Table.options.map { (label: $0.name, value: $0.declare()) }) }
+  package var customMirror: Mirror {
+    Mirror(self, children: Table.options.map { (label: $0.name, value: $0.declare()) })
+  }
 }
 
-protocol OptionTable: Sendable {
+package protocol OptionTable: Sendable {
   static var options: [FieldOption] { get }
 }
 
 /// The options of all fields, as far as `ParseScope` needs them.
-enum AllFields<Verb: ServiceVerb>: OptionTable {
-  static var options: [FieldOption] {
+package enum AllFields<Verb: ServiceVerb>: OptionTable {
+  package static var options: [FieldOption] {
     if ParseScope.showsTitles { return sections }
     guard let arguments = ParseScope.arguments else { return ServiceField.all.flatMap(Verb.options) }
     let words = arguments.filter { $0.hasPrefix("--") }.map { $0.dropFirst(2).trimmingPrefix("no-") }

@@ -1,5 +1,5 @@
 import ArgumentParser
-import ClusterModel
+package import ClusterModel
 import CommandKit
 import ServiceLifecycle
 import UnixSignals
@@ -9,7 +9,7 @@ import UnixSignals
 /// Once a process has trapped a signal, Dispatch never gives it its default action back. So every later wait has to
 /// trap it too, or it cannot be interrupted.
 /// - Parameter reportsSignal: exits as a process that the signal killed would, and not with the error's own status.
-func untilInterrupted<Value: Sendable>(
+package func untilInterrupted<Value: Sendable>(
   with error: WarrenError, reportsSignal: Bool = true, _ wait: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
   let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm)

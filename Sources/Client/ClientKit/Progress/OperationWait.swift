@@ -1,23 +1,28 @@
-import ClusterModel
+package import ClusterModel
 import CommandKit
 import GRPCCore
 import ServiceLifecycle
 import UnixSignals
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 /// Follows an operation with a progress bar. The operation does not depend on it.
-struct OperationWait {
+package struct OperationWait {
   let client: WarrenClient
   /// Nil waits for as long as it takes.
   let timeout: Duration?
+
+  package init(client: WarrenClient, timeout: Duration?) {
+    self.client = client
+    self.timeout = timeout
+  }
 
   /// For how long no manager may answer. An election takes far less; a restart of the only manager may not.
   private static let outageLimit = Duration.seconds(60)
 
   /// For an operation that goes on after Ctrl-C and after the timeout.
   /// - Returns: the operation when it has finished, whatever its result.
-  func wait(for started: Warren_V1_Operation) async throws -> ClusterOperation {
+  package func wait(for started: Warren_V1_Operation) async throws -> ClusterOperation {
     let operation = try ClusterOperation(wire: started)
     let stopped = Self.stoppedWaiting(for: operation, .cancelled, "stopped waiting")
     do {
@@ -30,7 +35,7 @@ struct OperationWait {
   /// For an operation that Ctrl-C and the timeout cancel.
   /// - Parameter start: called once the signals are trapped, so that none is missed.
   /// - Returns: the operation when it has finished, whatever its result.
-  func run(_ start: () async throws -> Warren_V1_Operation) async throws -> ClusterOperation {
+  package func run(_ start: () async throws -> Warren_V1_Operation) async throws -> ClusterOperation {
     let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm)
     let started = try await start()
     let operation = try ClusterOperation(wire: started)
@@ -70,7 +75,7 @@ struct OperationWait {
 
   /// For a caller that handles SIGINT and SIGTERM itself.
   /// - Throws: `DeadlineExceeded` after the timeout.
-  func followInTime(_ first: Warren_V1_Operation) async throws -> ClusterOperation {
+  package func followInTime(_ first: Warren_V1_Operation) async throws -> ClusterOperation {
     guard let timeout else { return try await follow(first) }
     return try await withDeadline(timeout) { try await follow(first) }
   }
@@ -110,7 +115,7 @@ struct OperationWait {
 extension ClusterOperation {
   /// Prints what it has deleted, kept and left behind.
   /// - Parameter isText: false keeps standard output free for JSON or ids.
-  func printCleanup(isText: Bool) {
+  package func printCleanup(isText: Bool) {
     for finding in findings {
       if finding.kind == .deleted, finding.object.kind != .volume {
         let noun = "\(finding.object.kind)".capitalizedFirst
@@ -123,22 +128,22 @@ extension ClusterOperation {
 }
 
 extension Finding {
-  var isAboutAccess: Bool { kind == .portYielded || kind == .notPublished }
+  package var isAboutAccess: Bool { kind == .portYielded || kind == .notPublished }
 
-  func printNote() {
+  package func printNote() {
     let place = position.isEmpty ? "" : "\(position): "
     Terminal.safeNote("\(severity == .warning ? "warning" : "note"): \(place)\(text)")
   }
 }
 
 extension [Finding] {
-  init(wire: [Warren_V1_Finding]) throws { self = try wire.map(Finding.init(wire:)) }
+  package init(wire: [Warren_V1_Finding]) throws { self = try wire.map(Finding.init(wire:)) }
 
-  func printAboutData() {
+  package func printAboutData() {
     for finding in self where finding.isAboutData || finding.isAboutAccess { finding.printNote() }
   }
 }
 
 extension String {
-  var capitalizedFirst: String { prefix(1).uppercased() + dropFirst() }
+  package var capitalizedFirst: String { prefix(1).uppercased() + dropFirst() }
 }

@@ -3,14 +3,14 @@ import CommandKit
 import Synchronization
 
 /// The progress of a copy, on standard error. Without a terminal it prints one line for each step.
-final class TransferBar: Sendable {
+package final class TransferBar: Sendable {
   private let name: String
   private let printer = Mutex(ProgressPrinter.standardError())
 
-  init(_ name: String) { self.name = name }
+  package init(_ name: String) { self.name = name }
 
   /// - Parameter total: an estimate; 0 when it is not known.
-  func show(_ step: String, _ done: Int64, of total: Int64) {
+  package func show(_ step: String, _ done: Int64, of total: Int64) {
     printer.withLock {
       $0.show(
         name: name, done: Int(done), of: Int(max(total, done, 1)), count: step,
@@ -18,5 +18,5 @@ final class TransferBar: Sendable {
     }
   }
 
-  func finish() { printer.withLock { $0.finish() } }
+  package func finish() { printer.withLock { $0.finish() } }
 }

@@ -1,12 +1,12 @@
 import CommandKit
 import GRPCCore
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 extension WarrenClient {
   /// Passes on the changes of a service's tasks until `body` returns false or the service is gone. After a lost
   /// connection it begins again with all tasks.
-  func followTasks(
+  package func followTasks(
     ofService id: String, while body: @escaping @Sendable (Warren_V1_WatchTasksResponse) -> Bool
   ) async throws {
     while true {

@@ -1,9 +1,9 @@
 import Foundation
 
 /// Copies between descriptors, whose calls block.
-enum ByteRelay {
+package enum ByteRelay {
   /// Until `source` ends or `destination` fails.
-  static func copy(from source: Int32, to destination: Int32) {
+  package static func copy(from source: Int32, to destination: Int32) {
     var buffer = [UInt8](repeating: 0, count: 128 << 10)
     while true {
       let count = read(source, &buffer, buffer.count)
@@ -32,7 +32,7 @@ enum ByteRelay {
   }
 
   /// - Parameter onCancel: must make `work` return.
-  static func onThread<Result: Sendable>(
+  package static func onThread<Result: Sendable>(
     _ work: @escaping @Sendable () -> Result, onCancel: @Sendable () -> Void
   ) async -> Result {
     await withTaskCancellationHandler {

@@ -1,23 +1,23 @@
-import ClusterModel
+package import ClusterModel
 import CommandKit
 import Foundation
 import Subprocess
 import SystemPackage
 
 /// A machine that the system's `ssh` reaches, with the user's configuration, agent and known hosts.
-struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
+package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
   static let scheme = "ssh://"
   /// A login script may print before a command does.
   private static let outputMarker = "-- warren output --\n"
 
-  let user: String?
-  let host: String
-  let port: UInt16?
+  package let user: String?
+  package let host: String
+  package let port: UInt16?
   /// The manager's socket, if it is not the default one.
   let socket: String?
 
   /// Parses `[ssh://][USER@]HOST[:PORT][/SOCKET]`.
-  init(_ text: String) throws(WarrenError) {
+  package init(_ text: String) throws(WarrenError) {
     let form = #/(?:ssh://)?(?:(\w[\w.@-]*)@)?(\w[\w.-]*|\[[0-9A-Fa-f:]+\])(?::([0-9]{1,5}))?(/[\w./-]*)?/#
     guard text.utf8.count <= 400, let match = text.wholeMatch(of: form), match.3.map({ UInt16($0) ?? 0 }) != 0 else {
       // It is not quoted, because it may hold a password.
@@ -31,12 +31,12 @@ struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
     socket = match.4.flatMap { $0 == "/" ? nil : String($0) }
   }
 
-  static func list(_ text: String) throws(WarrenError) -> [SSHDestination] {
+  package static func list(_ text: String) throws(WarrenError) -> [SSHDestination] {
     try text.fields(separator: ",").map { part throws(WarrenError) in try SSHDestination(String(part)) }
   }
 
-  var description: String { (user.map { "\($0)@" } ?? "") + host + (port.map { ":\($0)" } ?? "") }
-  var url: String { Self.scheme + description + (socket ?? "") }
+  package var description: String { (user.map { "\($0)@" } ?? "") + host + (port.map { ":\($0)" } ?? "") }
+  package var url: String { Self.scheme + description + (socket ?? "") }
 
   /// Options that would break a command's streams are turned off. No agent or port is forwarded.
   func arguments(running command: [String], options more: [String] = []) -> [String] {
@@ -60,7 +60,7 @@ struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// The host that ssh connects to, which differs from `host` if that is an alias of its configuration.
-  func configuredHost() async throws -> String {
+  package func configuredHost() async throws -> String {
     let listing = try await LocalProgram.output("ssh", ["-G"] + login, to: "read ssh's configuration")
     let match = String(decoding: listing, as: UTF8.self)
       .firstMatch(of: /^hostname ([\w.:-]+)$/.anchorsMatchLineEndings())
@@ -85,7 +85,7 @@ struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
   ///   - input: the only way for a secret, since other users can read a command's arguments.
   ///   - what: for the error: `install Warren`.
   @discardableResult
-  func run(_ script: String, input: ScriptInput = ScriptInput(), to what: String) async throws -> String {
+  package func run(_ script: String, input: ScriptInput = ScriptInput(), to what: String) async throws -> String {
     let password = SudoPassword.line(for: self)
     let sudo = password == nil ? "sudo -n" : SudoPassword.command
     // sudo drops SSH_CONNECTION, so the script gets it as $1.
@@ -145,5 +145,5 @@ struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
 
 extension String {
   /// One word for a POSIX shell.
-  var shellQuoted: String { "'\(replacing("'", with: #"'\''"#))'" }
+  package var shellQuoted: String { "'\(replacing("'", with: #"'\''"#))'" }
 }

@@ -8,11 +8,11 @@ import SystemPackage
 
 /// A socket on this machine that leads to a manager's socket. Each connection is the standard input and output of one
 /// `ssh`, so no port is opened or forwarded.
-final class SSHTunnel: Sendable {
+package final class SSHTunnel: Sendable {
   /// The manager's end prints it once it is connected. What a login script prints before it is dropped.
   /// The two have the same length.
-  static let greeting = "warren: connected\n"
-  static let leaderlessGreeting = "warren: no leader\n"
+  package static let greeting = "warren: connected\n"
+  package static let leaderlessGreeting = "warren: no leader\n"
   /// Long enough to type a passphrase.
   private static let longestLogin = Duration.seconds(60)
   /// O_PATH, which Swift does not import.

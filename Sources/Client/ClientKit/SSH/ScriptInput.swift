@@ -2,9 +2,14 @@ import Foundation
 import Subprocess
 
 /// The standard input of a command on another machine: a text, and then the content of a file.
-struct ScriptInput: InputProtocol {
+package struct ScriptInput: InputProtocol {
   var text = ""
   var file: String?
+
+  package init(text: String = "", file: String? = nil) {
+    self.text = text
+    self.file = file
+  }
 
   /// A command that ends early says why through its status, so a write that fails is no error here.
   func write(with writer: StandardInputWriter) async throws {

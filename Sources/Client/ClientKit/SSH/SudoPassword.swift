@@ -5,7 +5,7 @@ import Synchronization
 
 /// The passwords for which sudo asks on machines that SSH reaches. They stay in this process's memory, and travel as
 /// the first line of a command's standard input.
-enum SudoPassword {
+package enum SudoPassword {
   /// With `-k` sudo reads that line even if it remembers an earlier login.
   static let command = "sudo -S -k --prompt="
   /// Off while the shell completes a word.
@@ -44,7 +44,7 @@ enum SudoPassword {
   }
 
   /// Says how to do without the password, if one of these managers has needed it.
-  static func noteContext(of managers: [SSHDestination]) {
+  package static func noteContext(of managers: [SSHDestination]) {
     let asking = managers.filter { line(for: $0) != nil }
     if asking.isEmpty { return }
     Terminal.safeNote(

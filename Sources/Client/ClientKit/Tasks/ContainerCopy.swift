@@ -1,25 +1,25 @@
-import ClusterModel
+package import ClusterModel
 import CommandKit
 import FileCopy
 import GRPCCore
 import SwiftProtobuf
 import Synchronization
-import WarrenAPI
+package import WarrenAPI
 import WarrenProto
 
 /// A copy from the first task of a service, or to all of them.
-struct ContainerCopy: Sendable {
-  var service: String
-  var choice = TaskChoice.any
+package struct ContainerCopy: Sendable {
+  package var service: String
+  package var choice = TaskChoice.any
   /// `-a`: the container's user owns what is copied to it.
-  var archive = false
-  var followsLink = false
+  package var archive = false
+  package var followsLink = false
   let isUpload: Bool
   let remotePath: String
   /// `-` for a tar archive on a standard stream.
   let localPath: String
 
-  init(source: String, destination: String) throws(WarrenError) {
+  package init(source: String, destination: String) throws(WarrenError) {
     let remotes = [source, destination].filter(Self.isRemote)
     guard remotes.count == 1 else {
       throw WarrenError(
@@ -39,7 +39,7 @@ struct ContainerCopy: Sendable {
     !argument.hasPrefix(".") && argument.prefix { $0 != "/" }.contains(":")
   }
 
-  func run(client: WarrenClient, options: GlobalOptions) async throws {
+  package func run(client: WarrenClient, options: ClientSettings) async throws {
     if localPath == "-", (isUpload ? Terminal.Stream.input : .output).isTerminal {
       throw WarrenError(.invalidArgument, "- stands for a tar archive, which is not for a terminal; use a pipe")
     }

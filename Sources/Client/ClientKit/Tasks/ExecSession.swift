@@ -4,23 +4,28 @@ import FileCopy
 import GRPCCore
 import SwiftProtobuf
 import UnixSignals
-import WarrenAPI
+package import WarrenAPI
 import WarrenProto
 
 /// A command in a running container, connected to this process's standard streams.
-struct ExecSession: Sendable {
+package struct ExecSession: Sendable {
   var service: String
   var command: [String]
-  var choice = TaskChoice.any
-  var env: [String] = []
-  var user = ""
-  var workdir = ""
-  var tty = false
-  var passesInput = false
-  var detaches = false
+  package var choice = TaskChoice.any
+  package var env: [String] = []
+  package var user = ""
+  package var workdir = ""
+  package var tty = false
+  package var passesInput = false
+  package var detaches = false
+
+  package init(service: String, command: [String]) {
+    self.service = service
+    self.command = command
+  }
 
   /// - Returns: the command's exit code.
-  func run(client: WarrenClient, options: GlobalOptions) async throws -> Int32 {
+  package func run(client: WarrenClient, options: ClientSettings) async throws -> Int32 {
     if detaches { try await client.require(.verification, options.callOptions) }
     let task = choice == .any ? nil : try await choice.tasks(of: service, client: client, options: options).first
     let start = start(in: task?.id)

@@ -1,15 +1,21 @@
-import CommandKit
+package import CommandKit
 import WarrenAPI
-import WarrenProto
+package import WarrenProto
 
 /// Prints log lines: what a container wrote to its standard error goes to ours.
-struct LogPrinter: Sendable {
+package struct LogPrinter: Sendable {
   let format: OutputFormat
   let timestamps: Bool
   /// Start each line with the name of its task.
   let prefix: Bool
 
-  func print(_ request: Warren_V1_ServiceLogsRequest, _ options: GlobalOptions) async throws {
+  package init(format: OutputFormat, timestamps: Bool, prefix: Bool) {
+    self.format = format
+    self.timestamps = timestamps
+    self.prefix = prefix
+  }
+
+  package func print(_ request: Warren_V1_ServiceLogsRequest, _ options: ClientSettings) async throws {
     if request.follow { Terminal.endWithReader() }
     try await LogSubscription {
       try Terminal.show(bytes: line($0), to: $0.stream == .stderr && format == .table ? .error : .output)

@@ -2,31 +2,36 @@ import ClusterModel
 import CommandKit
 import Foundation
 import Manifests
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 /// One task with a service's template: `service run` and `compose run`. Texts are as the user typed them.
-struct OneOffRun {
+package struct OneOffRun {
   let service: String
-  let options: GlobalOptions
+  let options: ClientSettings
   /// The deploy whose template the run gets, in place of the stored one. It is not carried out.
-  var declared: Warren_V1_ApplyServicesRequest?
-  var command: [String] = []
-  var entrypoint: String?
-  var env: [String] = []
-  var labels: [String] = []
-  var volumes: [String] = []
-  var publish: [String] = []
-  var user = ""
-  var workdir = ""
-  var servicePorts = false
-  var detach = false
-  var removes = false
-  var passesInput = true
-  var tty = false
+  package var declared: Warren_V1_ApplyServicesRequest?
+  package var command: [String] = []
+  package var entrypoint: String?
+  package var env: [String] = []
+  package var labels: [String] = []
+  package var volumes: [String] = []
+  package var publish: [String] = []
+  package var user = ""
+  package var workdir = ""
+  package var servicePorts = false
+  package var detach = false
+  package var removes = false
+  package var passesInput = true
+  package var tty = false
+
+  package init(service: String, options: ClientSettings) {
+    self.service = service
+    self.options = options
+  }
 
   /// - Returns: the command's exit status; 0 once a detached one has started.
-  func run(_ client: WarrenClient) async throws -> Int32 {
+  package func run(_ client: WarrenClient) async throws -> Int32 {
     var request = try request()
     let nodes = try await client.clusterNodes(options.callOptions)
     request.localNodeID = nodes.localNode?.rawValue ?? ""
@@ -76,7 +81,7 @@ struct OneOffRun {
     container.entrypoint = try entrypoint.map(ShellWords.split)
     container.user = user
     container.workingDirectory = workdir
-    container.env = try ProcessOptions.assignments(env).map(KeyValue.parseEnvironment)
+    container.env = try ShellVariables.assignments(env).map(KeyValue.parseEnvironment)
     for label in try labels.map(KeyValue.parseLabel) { container.labels[label.key] = label.value }
     for text in volumes {
       var mount = try RunText.mount(text) { URL(fileURLWithPath: $0).standardizedFileURL.path }

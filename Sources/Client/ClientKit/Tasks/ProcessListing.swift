@@ -1,10 +1,10 @@
 import ClusterModel
-import CommandKit
+package import CommandKit
 import SwiftProtobuf
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
-enum ProcessListing {
+package enum ProcessListing {
   private struct Row: ListDisplayable {
     static let header = ["TASK", "NODE", "USER", "PID", "PPID", "MEMORY", "TIME", "ELAPSED", "CMD"]
     static let emptyText = "No processes found"
@@ -23,17 +23,18 @@ enum ProcessListing {
   }
 
   /// Prints the processes of each running task. It fails afterwards if a node could not be asked.
-  /// - Parameter format: nil for a table.
-  static func show(
-    of services: [String], format: OutputOptions? = nil, client: WarrenClient, options: GlobalOptions
+  package static func show(
+    of services: [String], format: OutputFormat = .table, quiet: Bool = false, client: WarrenClient,
+    options: ClientSettings
   ) async throws {
     try await client.require(.commands, options.callOptions)
     let tasks = try await TaskChoice.running(of: services, client: client, options: options)
-    try await show(tasks: tasks, format: format, client: client, options: options)
+    try await show(tasks: tasks, format: format, quiet: quiet, client: client, options: options)
   }
 
-  static func show(
-    tasks: [Warren_V1_Task], format: OutputOptions? = nil, client: WarrenClient, options: GlobalOptions
+  package static func show(
+    tasks: [Warren_V1_Task], format: OutputFormat = .table, quiet: Bool = false, client: WarrenClient,
+    options: ClientSettings
   ) async throws {
     var rows: [Row] = []
     var failure: WarrenError?
@@ -50,7 +51,7 @@ enum ProcessListing {
     if let failure, rows.isEmpty { throw failure }
     Terminal.write(
       try Output.render(
-        rows.map(\.process), rows: rows, format: format?.output ?? .table, quiet: format?.quiet ?? false,
+        rows.map(\.process), rows: rows, format: format, quiet: quiet,
         bold: Terminal.Stream.output.takesStyles))
     if let failure { throw failure }
   }

@@ -1,17 +1,23 @@
-import ClusterModel
+package import ClusterModel
 import CommandKit
 import GRPCCore
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 /// Follows the task of one run.
-struct RunWatch {
+package struct RunWatch {
   let client: WarrenClient
-  let options: GlobalOptions
+  let options: ClientSettings
   let first: Warren_V1_Task
 
+  package init(client: WarrenClient, options: ClientSettings, first: Warren_V1_Task) {
+    self.client = client
+    self.options = options
+    self.first = first
+  }
+
   /// - Returns: the task in that state or a later one.
-  func wait(until goal: TaskState) async throws -> Warren_V1_Task {
+  package func wait(until goal: TaskState) async throws -> Warren_V1_Task {
     let name = first.displayName
     do {
       return try await untilInterrupted(with: WarrenError(.cancelled, "stopped waiting for \(name)")) {

@@ -5,7 +5,7 @@ import Synchronization
 
 /// Standard input as a stream of chunks. A read blocks, so it has a thread of its own; the process ends without waiting
 /// for it.
-final class StandardInput: Sendable {
+package final class StandardInput: Sendable {
   /// For chunks that were read and not sent on yet: a disk is faster than the network, and all of a large file would be
   /// in memory.
   private let room = DispatchSemaphore(value: 0)
@@ -39,7 +39,7 @@ final class StandardInput: Sendable {
   }
 
   /// Whether a file or pipe has data for this process, or may get some. It reads nothing.
-  static func isRedirected(_ descriptor: Int32 = 0) -> Bool {
+  package static func isRedirected(_ descriptor: Int32 = 0) -> Bool {
     var own = stat()
     guard fstat(descriptor, &own) == 0 else { return false }
     let type = own.st_mode & S_IFMT

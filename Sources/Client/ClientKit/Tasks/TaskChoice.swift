@@ -1,17 +1,17 @@
 import ClusterModel
 import SwiftProtobuf
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 /// Which tasks of a service a command is for.
-enum TaskChoice: Sendable, Equatable {
+package enum TaskChoice: Sendable, Equatable {
   case any
   case slot(Int)
   /// An id or its first characters.
   case task(String)
 
   /// In the order of their slots. Empty only for `any`.
-  func tasks(of service: String, client: WarrenClient, options: GlobalOptions) async throws -> [Warren_V1_Task] {
+  func tasks(of service: String, client: WarrenClient, options: ClientSettings) async throws -> [Warren_V1_Task] {
     let call = options.callOptions
     let advice = "see: warren service ps \(service)"
     if case .task(let id) = self {
@@ -29,8 +29,8 @@ enum TaskChoice: Sendable, Equatable {
     throw WarrenError(.notFound, "service \(service) has no replica \(slot); \(advice)")
   }
 
-  static func running(
-    of services: [String], client: WarrenClient, options: GlobalOptions
+  package static func running(
+    of services: [String], client: WarrenClient, options: ClientSettings
   ) async throws -> [Warren_V1_Task] {
     var tasks: [Warren_V1_Task] = []
     for service in services { tasks += try await Self.any.tasks(of: service, client: client, options: options) }

@@ -1,27 +1,35 @@
-import ClusterModel
+package import ClientKit
+package import ClusterModel
 import CommandKit
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 /// Shows how a committed deploy or rollback goes. The managers finish it whether or not this is watching.
-struct DeployReport {
+package struct DeployReport {
   let client: WarrenClient
-  let options: GlobalOptions
+  let options: ClientSettings
   let waits: Bool
   let isText: Bool
   /// The command that undoes it, if there is one.
-  var wayBack: String?
+  package var wayBack: String?
   /// Waits for rollouts, and otherwise only until the containers have started.
-  var untilStarted = false
+  package var untilStarted = false
   /// Without `isText`, it reports the ends of rollouts on standard error.
-  var notesRollouts = false
+  package var notesRollouts = false
 
-  static func printChanges(_ changes: [String]) {
+  package init(client: WarrenClient, options: ClientSettings, waits: Bool, isText: Bool) {
+    self.client = client
+    self.options = options
+    self.waits = waits
+    self.isText = isText
+  }
+
+  package static func printChanges(_ changes: [String]) {
     for change in changes { Terminal.safeLine("✓ \(change.capitalizedFirst)") }
   }
 
   /// A service whose tasks are replaced gets its line when that is over.
-  func printServices(_ results: [ApplyResult]) {
+  package func printServices(_ results: [ApplyResult]) {
     guard isText else { return }
     for result in results where !waits || !result.isRolling {
       Terminal.line(result.line(isOver: waits))
@@ -31,7 +39,7 @@ struct DeployReport {
 
   /// Waits for the services, for those of other stacks that it rolls, and for the prune.
   /// - Parameter operation: the id of the prune; empty when there is none.
-  func finish(_ results: [ApplyResult], findings: [Finding], operation: String) async throws {
+  package func finish(_ results: [ApplyResult], findings: [Finding], operation: String) async throws {
     var isAtRest = false
     if waits {
       try await awaitVerdict(on: results, findings: findings)
@@ -93,7 +101,7 @@ struct DeployReport {
 
 extension Warren_V1_ApplyServicesResponse {
   /// What a deploy has changed, on standard error, as Compose prints it.
-  func printNotes() {
+  package func printNotes() {
     for change in changes { Terminal.safeNote("✓ \(change.capitalizedFirst)") }
     for result in results {
       let name = result.service.spec.name
@@ -113,7 +121,7 @@ extension Warren_V1_Service {
     }
   }
 
-  var assignedPortLines: [String] {
+  package var assignedPortLines: [String] {
     spec.task.ports.filter(\.assigned).map {
       "  Port \($0.containerPort) of \(spec.name) is published as \($0.hostPort)"
     }

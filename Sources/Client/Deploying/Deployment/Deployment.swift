@@ -1,70 +1,27 @@
-import ClusterModel
+package import ClientKit
+package import ClusterModel
 import CommandKit
 import Manifests
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 /// Sends a `DeployRequest` as one write. If it mounts paths of this machine, a dry run first says where their files go,
 /// and those are sent before the write.
-struct Deployment {
+package struct Deployment {
   private let client: WarrenClient
-  private let options: GlobalOptions
-  private let nodes: [ClusterNode]
+  private let options: ClientSettings
+  package let nodes: [ClusterNode]
 
   /// - Throws: `failedPrecondition` naming the managers that are too old to decide a deploy.
-  init(_ client: WarrenClient, _ options: GlobalOptions) async throws {
+  package init(_ client: WarrenClient, _ options: ClientSettings) async throws {
     self.client = client
     self.options = options
     nodes = try await client.clusterNodes(options.callOptions)
     try FeatureLevel.verification.require(ofManagersAmong: nodes)
   }
 
-  /// All of `apply` and `stack deploy`.
-  static func run(
-    _ request: DeployRequest, waits: Bool, fromDocker: Bool = false, _ options: GlobalOptions, _ format: OutputOptions
-  ) async throws {
-    try request.check()
-    let isText = format.isText
-    let stack = request.documents.stack
-    try await options.withClient { client in
-      if fromDocker, try await Takeover.run(project: request, client, options, waitOptions: options) { return }
-      let deployment = try await Deployment(client, options)
-      try await deployment.checkDocker(request)
-      var request = request
-      if request.intent.builds, !request.isDryRun {
-        let builder = ImageBuilder(client: client, options: options)
-        request.images = try await builder.build(request.documents.services, deployment.nodes)
-      }
-      func printData(of response: Warren_V1_ApplyServicesResponse) throws {
-        if stack != nil, format.output != .table {
-          try format.print(response, id: "", text: "")
-        } else if !isText {
-          try format.print(response.services, rows: response.services.map(ServiceRow.init))
-        }
-      }
-      if request.isDryRun {
-        let plan = try await deployment.plan(request)
-        try printData(of: plan.preview)
-        return try await deployment.show(plan, isText: isText)
-      }
-      let response = try await deployment.deploy(request)
-      try printData(of: response)
-      var report = DeployReport(client: client, options: options, waits: waits, isText: isText)
-      if response.previousDeploy != 0 { report.wayBack = stack.map { "warren stack rollback \($0)" } }
-      if isText { DeployReport.printChanges(response.changes) }
-      report.printServices(response.results)
-      try await report.finish(
-        response.results, findings: .init(wire: response.findings), operation: response.operationID)
-    }
-  }
-
-  /// Call it before anything is built or sent.
-  func checkDocker(_ request: DeployRequest) async throws {
-    try await DockerGuard.check(request, on: nodes.first(where: \.runsTasksOnThisMachine), client, options)
-  }
-
   /// Throws what the leader would refuse the request with, and prints nothing.
-  func check(_ request: DeployRequest) async throws {
+  package func check(_ request: DeployRequest) async throws {
     let paths = try await readPaths(of: request.documents)
     let wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
     let findings = try [Finding](wire: await send(wire, isDryRun: true).findings)
@@ -74,7 +31,7 @@ struct Deployment {
   }
 
   /// Has the effect and the output of `plan` and `commit`, with a dry run only where one is needed.
-  func deploy(_ request: DeployRequest) async throws -> Warren_V1_ApplyServicesResponse {
+  package func deploy(_ request: DeployRequest) async throws -> Warren_V1_ApplyServicesResponse {
     let paths = try await readAndNotePaths(of: request.documents)
     // A leader before 0.5.0 reports the changes and warnings only in its answer to a dry run.
     guard paths.mounted.isEmpty, nodes.managersSupport(.resilience) else {
@@ -84,7 +41,7 @@ struct Deployment {
     return try finish(committed, with: committed.preview)
   }
 
-  func plan(_ request: DeployRequest) async throws -> ApplyPlan {
+  package func plan(_ request: DeployRequest) async throws -> ApplyPlan {
     try await submit(request, readAndNotePaths(of: request.documents), isDryRun: true)
   }
 
@@ -134,7 +91,7 @@ struct Deployment {
     return LocalPaths(set, records: records, home: home)
   }
 
-  func show(_ plan: ApplyPlan, isText: Bool) async throws {
+  package func show(_ plan: ApplyPlan, isText: Bool) async throws {
     let data = plan.findings.filter(\.isAboutData)
     if isText {
       for result in plan.preview.results {
@@ -160,7 +117,7 @@ struct Deployment {
   }
 
   /// Sends this machine's files, and then the one write.
-  func commit(_ plan: ApplyPlan) async throws -> Warren_V1_ApplyServicesResponse {
+  package func commit(_ plan: ApplyPlan) async throws -> Warren_V1_ApplyServicesResponse {
     try await LocalFileSender(client: client, options: options).send(plan)
     return try finish(plan, with: await send(plan.commit, isDryRun: false))
   }

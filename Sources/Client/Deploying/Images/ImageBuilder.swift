@@ -1,23 +1,30 @@
-import ClusterModel
+package import ClientKit
+package import ClusterModel
 import CommandKit
 import Foundation
-import Manifests
+package import Manifests
 import Subprocess
-import WarrenAPI
+package import WarrenAPI
 
 /// `--build`: runs the builder that is installed, and loads its images on one node. The others get them from there.
-struct ImageBuilder {
+package struct ImageBuilder {
   let client: WarrenClient
-  let options: GlobalOptions
+  let options: ClientSettings
   /// For the builder, after those of the file.
-  var flags: [String] = []
+  package var flags: [String] = []
   /// Build arguments that override those of the file.
-  var variables: [String: String] = [:]
+  package var variables: [String: String] = [:]
+
+  package init(client: WarrenClient, options: ClientSettings, flags: [String] = []) {
+    self.client = client
+    self.options = options
+    self.flags = flags
+  }
 
   private static let tools = ["docker", "podman", "buildah"]
 
   /// - Returns: the image of each service with `build`.
-  func build(_ services: [DeclaredService], _ nodes: [ClusterNode]) async throws -> [String: String] {
+  package func build(_ services: [DeclaredService], _ nodes: [ClusterNode]) async throws -> [String: String] {
     let builds = services.compactMap { service in service.build.map { (service.spec.name, $0) } }
     if builds.isEmpty { return [:] }
     let inventory = await ImageInventory(of: nodes, client)
@@ -31,7 +38,7 @@ struct ImageBuilder {
   }
 
   /// - Parameter name: makes the image's name from the beginning of its id.
-  func build(
+  package func build(
     _ build: ImageBuild, of subject: String, _ nodes: [ClusterNode], name: (String) -> String
   ) async throws -> String {
     guard let tool = Self.tools.first(where: LocalProgram.isInstalled) else {

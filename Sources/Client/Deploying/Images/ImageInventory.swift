@@ -1,21 +1,22 @@
-import ClusterModel
-import GRPCCore
+import ClientKit
+package import ClusterModel
+package import GRPCCore
 import OCI
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 /// The images on the nodes that answer.
-struct ImageInventory {
-  var images: [Warren_V1_Image] = []
+package struct ImageInventory {
+  package var images: [Warren_V1_Image] = []
 
   /// One for each node that has it.
-  func copies(of reference: String) -> [Warren_V1_Image] {
+  package func copies(of reference: String) -> [Warren_V1_Image] {
     guard let wanted = try? ImageReference(reference) else { return [] }
     return images.filter { (try? ImageReference($0.reference)) == wanted }
   }
 
   /// The image that the last build of a service has loaded.
-  func lastBuild(of repository: String, deployed: Warren_V1_Service? = nil) -> String? {
+  package func lastBuild(of repository: String, deployed: Warren_V1_Service? = nil) -> String? {
     var builds = images.filter { $0.reference.hasPrefix(repository + ":") }
     // A worker can list any name and time. Only builds from before there were records depend on its word.
     if builds.contains(where: \.hasRecordedAt) {
@@ -34,7 +35,7 @@ struct ImageInventory {
   }
 
   /// A name keeps the time of its first load. So a build that returns to an earlier image needs a new name to be last.
-  func reference(forBuild id: String, of repository: String) -> String {
+  package func reference(forBuild id: String, of repository: String) -> String {
     let plain = "\(repository):\(id)"
     if let last = lastBuild(of: repository), last.hasPrefix(plain) { return last }
     let taken = Set(images.map(\.reference))
@@ -44,7 +45,7 @@ struct ImageInventory {
 }
 
 extension ImageInventory {
-  init(of nodes: [ClusterNode], _ client: WarrenClient) async {
+  package init(of nodes: [ClusterNode], _ client: WarrenClient) async {
     let lists = await withTaskGroup(of: [Warren_V1_Image]?.self) { group in
       for node in nodes.readyWorkers {
         group.addTask { try? await client.images(on: node.id.rawValue, .limited(to: .seconds(20))) }
@@ -57,7 +58,7 @@ extension ImageInventory {
 
 extension WarrenClient {
   /// Removes each copy from its node, unless a task there uses it.
-  func removeImages(
+  package func removeImages(
     _ copies: [Warren_V1_Image], _ options: CallOptions
   ) async throws -> (removed: [String], inUse: [String]) {
     // An older manager would remove all unused images.

@@ -1,13 +1,19 @@
+package import ClientKit
 import ClusterModel
 import CommandKit
 import Manifests
-import WarrenAPI
+package import WarrenAPI
 import WarrenProto
 
 /// Sends this machine's files to the volumes that stand for relative paths, between a deploy's dry run and its commit.
-struct LocalFileSender {
+package struct LocalFileSender {
   let client: WarrenClient
-  let options: GlobalOptions
+  let options: ClientSettings
+
+  package init(client: WarrenClient, options: ClientSettings) {
+    self.client = client
+    self.options = options
+  }
 
   /// Says what `send` would do.
   /// - Parameter isText: false keeps standard output free for JSON or ids.
@@ -24,7 +30,7 @@ struct LocalFileSender {
     }
   }
 
-  func send(_ plan: ApplyPlan) async throws {
+  package func send(_ plan: ApplyPlan) async throws {
     // With something missing the deploy fails, and should leave no volume behind.
     if plan.findings.contains(where: { [.missingExternal, .notBuilt].contains($0.kind) }) { return }
     let copies = try await self.copies(in: plan)

@@ -1,14 +1,15 @@
+import ClientKit
 import ClusterModel
 import Manifests
 import WarrenAPI
-import WarrenProto
+package import WarrenProto
 
 /// A request with the leader's report on it: the answer to its dry run or, if it needs none, to its commit. Pure.
-struct ApplyPlan {
+package struct ApplyPlan {
   let request: Warren_V1_ApplyServicesRequest
   /// The relative paths that the leader decides on.
   let paths: [RelativePath]
-  let preview: Warren_V1_ApplyServicesResponse
+  package let preview: Warren_V1_ApplyServicesResponse
   let findings: [Finding]
   /// As they would be stored.
   let specs: [ServiceSpec]
@@ -25,7 +26,7 @@ struct ApplyPlan {
 
   /// The request once the files have been sent. The preview may have made an empty copy a file, and since that copy is
   /// no longer empty, the commit has to ask for it.
-  var commit: Warren_V1_ApplyServicesRequest {
+  package var commit: Warren_V1_ApplyServicesRequest {
     var request = request
     for path in preview.resolvedPaths where path.volume.path.isEmpty && path.volume.hasData_p && !path.subpath.isEmpty {
       guard let service = request.intent.services.firstIndex(where: { $0.spec.name == path.serviceName }),

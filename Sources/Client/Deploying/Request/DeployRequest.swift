@@ -1,26 +1,38 @@
 import ClusterModel
 import CommandKit
-import Manifests
+package import Manifests
 import WarrenAPI
-import WarrenProto
+package import WarrenProto
 
 /// What `apply`, `stack deploy` and `compose up` ask of the leader.
-struct DeployRequest {
-  var documents: DocumentSet
-  var isDryRun = false
-  var ignoresUnsupported = false
+package struct DeployRequest {
+  package var documents: DocumentSet
+  package var isDryRun = false
+  package var ignoresUnsupported = false
   /// The relative paths for which this machine's files win, as the user wrote them.
   var useLocal: [String] = []
-  var prunes = false
-  var reportsOrphans = true
+  package var prunes = false
+  package var reportsOrphans = true
   /// Docker's copy of the project on this machine is no reason to stop.
-  var ignoresDocker = false
+  package var ignoresDocker = false
   /// The images that were built, by service.
-  var images: [String: String] = [:]
+  package var images: [String: String] = [:]
   /// The names of the services that are created stopped.
-  var stoppedServices: Set<String> = []
+  package var stoppedServices: Set<String> = []
   /// Without the services.
-  var intent = Warren_V1_DeployIntent()
+  package var intent = Warren_V1_DeployIntent()
+
+  package init(
+    documents: DocumentSet, isDryRun: Bool = false, ignoresUnsupported: Bool = false, useLocal: [String] = [],
+    prunes: Bool = false, intent: Warren_V1_DeployIntent = Warren_V1_DeployIntent()
+  ) {
+    self.documents = documents
+    self.isDryRun = isDryRun
+    self.ignoresUnsupported = ignoresUnsupported
+    self.useLocal = useLocal
+    self.prunes = prunes
+    self.intent = intent
+  }
 
   private func source(named text: String) throws(WarrenError) -> String {
     if let source = documents.source(named: text) { return source }
@@ -33,7 +45,7 @@ struct DeployRequest {
 
   /// Reports what can be found without a cluster.
   /// - Throws: `invalidArgument` when something would be lost.
-  func check() throws {
+  package func check() throws {
     _ = try useLocal.map(source(named:))
     Self.print(documents.notes, as: "note: ")
     Self.print(documents.warnings, as: "warning: ")
@@ -46,7 +58,7 @@ struct DeployRequest {
         + "leave \(count == 1 ? "it" : "them") out, or apply the rest with --ignore-unsupported")
   }
 
-  static func print(_ findings: some Sequence<DocumentError>, as prefix: String) {
+  package static func print(_ findings: some Sequence<DocumentError>, as prefix: String) {
     for finding in Set(findings).sorted() { Terminal.safeNote(prefix + finding.description) }
   }
 

@@ -1,13 +1,14 @@
-import ClusterModel
+import ClientKit
+package import ClusterModel
 import CommandKit
-import GRPCCore
-import WarrenAPI
+package import GRPCCore
+package import WarrenAPI
 import WarrenProto
 
-struct PreparedSpec {
-  let spec: ServiceSpec
+package struct PreparedSpec {
+  package let spec: ServiceSpec
   /// The node on this machine, if the spec has a bind mount; else empty.
-  let localNodeID: String
+  package let localNodeID: String
 }
 
 extension WarrenClient {
@@ -16,7 +17,7 @@ extension WarrenClient {
   /// Call it before a spec is sent: it fails on a manager that is too old for the spec, which would store it and start
   /// its containers without the fields that it does not know.
   /// - Parameter knownNodes: the cluster's nodes, if the caller has read them already.
-  func prepared(
+  package func prepared(
     _ spec: ServiceSpec, knownNodes: [ClusterNode]? = nil, _ options: CallOptions
   ) async throws -> PreparedSpec {
     var nodes = knownNodes ?? []

@@ -1,16 +1,21 @@
 import ClusterModel
 import WarrenAPI
-import WarrenProto
+package import WarrenProto
 
 /// What became of one service.
-struct ApplyResult: Sendable {
-  var service: Warren_V1_Service
+package struct ApplyResult: Sendable {
+  package var service: Warren_V1_Service
   var effect = Warren_V1_ServiceEffect.replaced
+
+  package init(service: Warren_V1_Service, effect: Warren_V1_ServiceEffect = .replaced) {
+    self.service = service
+    self.effect = effect
+  }
 
   var isUnchanged: Bool { effect == .unchanged || effect == .started }
 
   /// Whether its tasks are being replaced: by this change, or by an earlier one that has not ended.
-  var isRolling: Bool { service.hasRollout && (effect == .replaced || service.rollout.state != .completed) }
+  package var isRolling: Bool { service.hasRollout && (effect == .replaced || service.rollout.state != .completed) }
 
   /// For a dry run.
   /// - Parameter old: the service as it is, if it would change.
@@ -25,7 +30,7 @@ struct ApplyResult: Sendable {
   }
 
   /// - Parameter isOver: its rollout has been waited for.
-  func line(isOver: Bool) -> String {
+  package func line(isOver: Bool) -> String {
     let name = service.spec.name
     if effect == .created { return "✓ Service created: \(name)" }
     if isUnchanged { return "✓ Service unchanged: \(name)" }
@@ -40,11 +45,11 @@ struct ApplyResult: Sendable {
 
 extension ApplyResult {
   /// - Parameter old: nil for one that was created.
-  init(old: Warren_V1_Service?, new: Warren_V1_Service) throws {
+  package init(old: Warren_V1_Service?, new: Warren_V1_Service) throws {
     self.init(service: new, effect: try .init(old: old.map(ClusterService.init(wire:)), new: ClusterService(wire: new)))
   }
 }
 
 extension Warren_V1_ApplyServicesResponse {
-  var results: [ApplyResult] { zip(services, effects).map(ApplyResult.init(service:effect:)) }
+  package var results: [ApplyResult] { zip(services, effects).map(ApplyResult.init(service:effect:)) }
 }

@@ -1,10 +1,10 @@
 import ClusterModel
 import WarrenAPI
-import WarrenProto
+package import WarrenProto
 
 extension Warren_V1_Rollout {
   /// How far it is, for people.
-  var words: String {
+  package var words: String {
     let isRollback = kind == .rollback
     return switch state {
     case .completed: "current"
@@ -16,7 +16,7 @@ extension Warren_V1_Rollout {
   }
 
   /// `completed`, `staged`, `promoted`.
-  var progressWord: String {
+  package var progressWord: String {
     switch state {
     case .staged: "staged"
     case .promoted: "promoted"
@@ -27,7 +27,7 @@ extension Warren_V1_Rollout {
 
 extension Warren_V1_Service {
   /// What can be done with a rollout that is not at its end though nothing is under way; empty otherwise.
-  var whatNext: String {
+  package var whatNext: String {
     let name = spec.name
     switch rollout.state {
     case .staged:

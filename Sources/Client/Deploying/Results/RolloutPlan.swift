@@ -1,13 +1,13 @@
-import ClusterModel
+package import ClusterModel
 import WarrenAPI
 
 /// What an update would do, for `--plan`. Pure: found by making the change to a copy.
-struct RolloutPlan {
+package struct RolloutPlan {
   private let old: ClusterService
   /// The service as it would be.
-  let new: ClusterService
+  package let new: ClusterService
 
-  init(of service: ClusterService, to spec: ServiceSpec, force: Bool, at time: Timestamp = .epoch) {
+  package init(of service: ClusterService, to spec: ServiceSpec, force: Bool, at time: Timestamp = .epoch) {
     old = service
     var changed = service
     changed.spec = spec
@@ -16,7 +16,7 @@ struct RolloutPlan {
     new = changed
   }
 
-  func text(tasks: [ClusterTask]) throws -> String {
+  package func text(tasks: [ClusterTask]) throws -> String {
     let tasks = tasks.filter { $0.run == nil }
     var lines = try SpecFields.differences(old.spec, new.spec)
     if lines.isEmpty { lines = ["Nothing of \(old.spec.name) changes."] }

@@ -1,13 +1,13 @@
-import ClusterModel
+package import ClusterModel
 import CommandKit
-import GRPCCore
-import WarrenAPI
-import WarrenProto
+package import GRPCCore
+package import WarrenAPI
+package import WarrenProto
 
 extension WarrenClient {
   /// Says what keeps the host names of services from working, now that their tasks run and their ports are known.
   /// - Parameter findings: those that were shown already.
-  func noteHTTPS(of services: [Warren_V1_Service], after findings: [Finding], _ options: CallOptions) async {
+  package func noteHTTPS(of services: [Warren_V1_Service], after findings: [Finding], _ options: CallOptions) async {
     let warned = findings.filter { $0.kind == .notPublished }.map(\.object.name)
     let published = services.map(\.spec).filter { !$0.https.isEmpty || !$0.http.isEmpty }
     let names = Set(published.map(\.name)).subtracting(warned)

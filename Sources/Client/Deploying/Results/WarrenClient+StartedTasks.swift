@@ -1,19 +1,19 @@
-import ClusterModel
+package import ClusterModel
 import CommandKit
-import GRPCCore
-import WarrenAPI
-import WarrenProto
+package import GRPCCore
+package import WarrenAPI
+package import WarrenProto
 
 /// Reports what only the nodes know, once a service's tasks have started: anonymous volumes, and a missing journald.
 extension WarrenClient {
-  func reportStartedTasks(ofNew service: Warren_V1_Service, _ options: CallOptions) async throws {
+  package func reportStartedTasks(ofNew service: Warren_V1_Service, _ options: CallOptions) async throws {
     let tasks = try await allTasks(service: service.id, currentOnly: true, options)
     Terminal.notes(AnonymousVolumeReport(service.spec, tasks: tasks).notes)
     Terminal.warnings(tasks.journalWarnings)
   }
 
   /// - Parameter findings: those that have been printed. A volume that they report as left behind is not repeated.
-  func reportStartedTasks(
+  package func reportStartedTasks(
     of services: [Warren_V1_Service], after findings: [Finding], _ options: CallOptions
   ) async throws {
     guard let first = services.first else { return }

@@ -1,19 +1,20 @@
+package import ClientKit
 import ClusterModel
 import CommandKit
 import GRPCCore
 import Synchronization
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 /// Waits until a deleted service is gone, and shows how many of its tasks are left. A deletion cannot fail, so this
 /// needs no verdict, and works with managers of every release.
 private final class DeletionWait: Sendable {
   private let client: WarrenClient
-  private let options: GlobalOptions
+  private let options: ClientSettings
   private let service: Warren_V1_Service
   private let state = Mutex((progress: DeletionProgress(), printer: ProgressPrinter.standardError()))
 
-  init(of service: Warren_V1_Service, _ client: WarrenClient, _ options: GlobalOptions) {
+  init(of service: Warren_V1_Service, _ client: WarrenClient, _ options: ClientSettings) {
     self.client = client
     self.options = options
     self.service = service
@@ -60,7 +61,7 @@ private final class DeletionWait: Sendable {
 }
 
 extension WarrenClient {
-  func waitUntilGone(_ service: Warren_V1_Service, _ options: GlobalOptions) async throws {
+  package func waitUntilGone(_ service: Warren_V1_Service, _ options: ClientSettings) async throws {
     try await DeletionWait(of: service, self, options).wait()
   }
 }

@@ -1,23 +1,31 @@
+package import ClientKit
 import ClusterModel
 import CommandKit
 import SwiftProtobuf
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 /// Stops, starts, restarts or kills the containers of services.
-struct ServiceControlCall {
+package struct ServiceControlCall {
   let client: WarrenClient
-  let options: GlobalOptions
+  let options: ClientSettings
   /// Until the containers have stopped, or until they are up as after a deploy.
   var waits = true
   /// Waits only until the containers have started, healthy or not.
   var untilStarted = false
   /// False for a caller that handles SIGINT and SIGTERM itself.
-  var endsOnSignal = true
+  package var endsOnSignal = true
+
+  package init(client: WarrenClient, options: ClientSettings, waits: Bool = true, untilStarted: Bool = false) {
+    self.client = client
+    self.options = options
+    self.waits = waits
+    self.untilStarted = untilStarted
+  }
 
   /// - Parameter grace: in place of each service's stop timeout.
   @discardableResult
-  func run(
+  package func run(
     _ action: Warren_V1_ControlServicesRequest.Action, on names: [String], grace: Duration? = nil
   ) async throws -> [Warren_V1_Service] {
     let request = Warren_V1_ControlServicesRequest.with {
@@ -37,7 +45,7 @@ struct ServiceControlCall {
   }
 
   /// As in Docker, SIGKILL leaves the services stopped, and any other signal is only sent.
-  func kill(_ names: [String], signal: String) async throws {
+  package func kill(_ names: [String], signal: String) async throws {
     if Self.isKill(signal) {
       try await run(.kill, on: names)
     } else {
@@ -45,9 +53,9 @@ struct ServiceControlCall {
     }
   }
 
-  static func isKill(_ signal: String) -> Bool { ["KILL", "SIGKILL", "9"].contains(signal.uppercased()) }
+  package static func isKill(_ signal: String) -> Bool { ["KILL", "SIGKILL", "9"].contains(signal.uppercased()) }
 
-  func send(_ signal: String, toTask id: String) async throws {
+  package func send(_ signal: String, toTask id: String) async throws {
     let request = Warren_V1_SignalTaskRequest.with {
       $0.task = id
       $0.signal = signal

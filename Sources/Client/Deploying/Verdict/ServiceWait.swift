@@ -1,21 +1,22 @@
-import ClusterModel
+package import ClientKit
+package import ClusterModel
 import CommandKit
 import GRPCCore
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 /// Waits for the leader's verdict on a change of one service. A command makes it before the change, so that managers
 /// which cannot give a verdict are refused while nothing has been stored.
 ///
 /// A wait throws `failedPrecondition` with the verdict's failure, `notFound` if someone deletes the service,
 /// `deadlineExceeded`, or `cancelled` after Ctrl-C.
-struct ServiceWait {
+package struct ServiceWait {
   private let client: WarrenClient
-  private let options: GlobalOptions
-  let nodes: [ClusterNode]
+  private let options: ClientSettings
+  package let nodes: [ClusterNode]
 
   /// - Throws: `failedPrecondition` naming the managers to upgrade.
-  init(_ client: WarrenClient, _ options: GlobalOptions) async throws {
+  package init(_ client: WarrenClient, _ options: ClientSettings) async throws {
     self.client = client
     self.options = options
     nodes = try await client.clusterNodes(options.callOptions)
@@ -27,7 +28,7 @@ struct ServiceWait {
   }
 
   /// Waits until each replica is up, and the surplus ones have stopped.
-  func forReplicas(of service: Warren_V1_Service) async throws {
+  package func forReplicas(of service: Warren_V1_Service) async throws {
     if service.control.stopped { return Terminal.note(service.stoppedNote) }
     var wait = VerdictWait(for: [service], client, options)
     wait.subject = .replicas(service)
@@ -41,7 +42,7 @@ struct ServiceWait {
   /// Waits until the service's rollout has ended, or waits to be promoted.
   /// - Returns: the service as it is then.
   @discardableResult
-  func forRollout(of service: Warren_V1_Service) async throws -> Warren_V1_Service {
+  package func forRollout(of service: Warren_V1_Service) async throws -> Warren_V1_Service {
     var latest = service
     if !service.control.stopped {
       var wait = VerdictWait(rolling: [ApplyResult(service: service)], client, options)
@@ -53,7 +54,7 @@ struct ServiceWait {
   }
 
   /// Waits until the services that use these volumes run again.
-  func forUsers(ofVolumes names: [String]) async throws {
+  package func forUsers(ofVolumes names: [String]) async throws {
     let volumes = try await client.allVolumes(options.callOptions).volumes.filter { names.contains($0.name) }
     for name in Set(volumes.flatMap(\.services)).sorted() {
       try await forReplicas(of: try await client.service(name, options.callOptions))

@@ -1,29 +1,30 @@
+package import ClientKit
 import ClusterModel
 import CommandKit
 import GRPCCore
 import NIOConcurrencyHelpers
-import WarrenAPI
-import WarrenProto
+package import WarrenAPI
+package import WarrenProto
 
 /// Asks the leader for its verdict until that is final, and shows the progress that comes with it.
-struct VerdictWait {
+package struct VerdictWait {
   typealias Verdict = Warren_V1_CheckDeployResponse
 
   private static let firstPause = Duration.milliseconds(30)
   private static let longestPause = Duration.milliseconds(250)
 
   private let client: WarrenClient
-  private let options: GlobalOptions
+  private let options: ClientSettings
   private let rolling: [ApplyResult]
   /// An older leader ignores its `watch`, so a command that sets one requires `FeatureLevel.verification` first.
-  var request = Warren_V1_CheckDeployRequest()
+  package var request = Warren_V1_CheckDeployRequest()
   /// False for a caller that handles SIGINT and SIGTERM itself.
-  var endsOnSignal = true
+  package var endsOnSignal = true
   var subject = VerdictSubject.deploy
 
-  init(
+  package init(
     for services: [Warren_V1_Service] = [], rolling: [ApplyResult] = [], _ client: WarrenClient,
-    _ options: GlobalOptions
+    _ options: ClientSettings
   ) {
     self.client = client
     self.options = options
@@ -41,7 +42,7 @@ struct VerdictWait {
   }
 
   /// - Parameter rolledOut: called at the end for each rollout that has succeeded, also when another service has not.
-  func wait(rolledOut: (ApplyResult) -> Void = { _ in }) async throws {
+  package func wait(rolledOut: (ApplyResult) -> Void = { _ in }) async throws {
     _ = try await successfulVerdict(rolledOut: rolledOut)
   }
 
@@ -155,6 +156,6 @@ struct VerdictWait {
 }
 
 extension Warren_V1_DeployProblem {
-  var text: String { complete ? message : "\(name) \(message)" }
+  package var text: String { complete ? message : "\(name) \(message)" }
   var logLines: [String] { lastLines.map { "  " + TextTable.singleLine("\(name) | \($0)") } }
 }

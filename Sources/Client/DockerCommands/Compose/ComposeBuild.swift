@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Manifests
 import WarrenAPI
 
@@ -31,7 +33,7 @@ struct ComposeBuild: AsyncParsableCommand {
     try await project.options.withClient { client in
       var builder = ImageBuilder(client: client, options: project.options)
       builder.flags = ["--no-cache": noCache, "--pull": pull, "--quiet": quiet].filter(\.value).keys.sorted()
-      builder.variables = Dictionary(ProcessOptions.assignments(buildArg).map(\.keyAndValue)) { $1 }
+      builder.variables = Dictionary(ShellVariables.assignments(buildArg).map(\.keyAndValue)) { $1 }
       let nodes = try await client.clusterNodes(project.options.callOptions)
       for image in try await builder.build(chosen, nodes).values.sorted() { Terminal.note("✓ Image built: \(image)") }
     }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import CommandKit
+import Deploying
 import Foundation
 import Manifests
 import WarrenAPI

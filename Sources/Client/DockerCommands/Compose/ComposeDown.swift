@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Manifests
 import WarrenAPI
 import WarrenProto
@@ -64,7 +66,7 @@ struct ComposeDown: AsyncParsableCommand {
   }
 
   private func removeImages(
-    of declared: [DeclaredService], and deleted: [Warren_V1_Service], _ options: GlobalOptions, _ client: WarrenClient
+    of declared: [DeclaredService], and deleted: [Warren_V1_Service], _ options: ClientSettings, _ client: WarrenClient
   ) async throws {
     let names = rmi == .all ? declared.map(\.image) + deleted.map(\.spec.task.container.image) : []
     let repositories = declared.filter { rmi == .all || !$0.namesImage }.compactMap(\.build?.repository)

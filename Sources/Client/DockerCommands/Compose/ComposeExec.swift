@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 
@@ -22,7 +23,7 @@ struct ComposeExec: AsyncParsableCommand {
       let task = try await project.runningContainer(of: service, index: index, client).task
       var session = ExecSession(service: task.serviceName, command: Array(command.trimmingPrefix(["--"])))
       session.choice = .task(task.id.rawValue)
-      session.env = ProcessOptions.assignments(process.env)
+      session.env = ShellVariables.assignments(process.env)
       session.user = process.user
       session.workdir = process.workdir
       session.tty = process.usesTerminal && !detach

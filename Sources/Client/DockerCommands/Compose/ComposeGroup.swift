@@ -1,8 +1,8 @@
-import ArgumentParser
+package import ArgumentParser
 import CommandKit
 
-struct ComposeGroup: AsyncParsableCommand {
-  static let configuration = CommandConfiguration(
+package struct ComposeGroup: AsyncParsableCommand {
+  package static let configuration = CommandConfiguration(
     commandName: "compose", abstract: "Run a Compose project with the commands of Docker Compose.",
     discussion: example(
       "warren compose up -d", "warren compose -f production.yaml -p shop logs -f web",
@@ -13,4 +13,6 @@ struct ComposeGroup: AsyncParsableCommand {
       ComposeCp.self, ComposeTop.self, ComposePortCommand.self, ComposeImages.self, ComposeConfig.self, ComposeLs.self,
       ComposeCreate.self, ComposeRm.self, ComposeVersion.self,
     ])
+
+  package init() {}
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import SwiftProtobuf
@@ -15,20 +16,15 @@ struct ComposeLogs: AsyncParsableCommand {
   @Argument(help: "Services, as the Compose file names them (default: all).") var services: [String] = []
   @Flag(name: .shortAndLong, help: "Follow new lines until the containers have exited.") var follow = false
   @Option(name: [.customShort("n"), .long], help: "Only this many lines from the end of each log.") var tail = "all"
-  @Option(help: "Only lines since a time or for an age, for example 10m.", transform: Self.time)
+  @Option(help: "Only lines since a time or for an age, for example 10m.", transform: DockerTime.parse)
   var since: Google_Protobuf_Timestamp?
-  @Option(help: "Only lines before a time or an age.", transform: Self.time) var until: Google_Protobuf_Timestamp?
+  @Option(help: "Only lines before a time or an age.", transform: DockerTime.parse) var until:
+    Google_Protobuf_Timestamp?
   @Option(help: "Only the replica with this number.") var index: UInt32?
   @Flag(name: .shortAndLong, help: "Show when each line was written.") var timestamps = false
   @Flag(help: "Print lines without the container's name.") var noLogPrefix = false
   @Flag(help: .hidden) var noColor = false
   @OptionGroup(title: "Project") var common: ProjectOptions
-
-  /// For Docker a bare number is seconds since 1970, not an age.
-  static func time(_ text: String) throws -> Google_Protobuf_Timestamp {
-    if let seconds = UInt32(text) { return .init(seconds: Int64(seconds), nanos: 0) }
-    return try TimeText.parseAllowingLocal(text)
-  }
 
   func validate() throws {
     if tail != "all", Int(tail) == nil { throw ValidationError("--tail \(tail) is not a number of lines, or all") }

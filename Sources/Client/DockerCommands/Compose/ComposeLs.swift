@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import SwiftProtobuf
@@ -21,7 +22,7 @@ struct ComposeLs: AsyncParsableCommand {
     guard filter.hasPrefix("name="), let pattern = try? Regex(String(filter.dropFirst(5))) else {
       throw WarrenError(.invalidArgument, "--filter \(filter) is not supported; use for example name=shop")
     }
-    let options = try common.globalOptions()
+    let options = try common.settings()
     var records: [Google_Protobuf_Struct] = []
     try await options.withClient { client in
       let stacks = Dictionary(grouping: try await client.allServices(options.callOptions), by: \.stack)

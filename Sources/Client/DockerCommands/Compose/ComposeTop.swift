@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 
@@ -16,7 +17,7 @@ struct ComposeTop: AsyncParsableCommand {
       let containers = try await project.containers(of: project.deployed(services, client), client)
       let names = Set(containers.filter { $0.state == .running }.map(\.task.serviceName)).sorted()
       if names.isEmpty { return }
-      try await ProcessListing.show(of: names, format: nil, client: client, options: project.options)
+      try await ProcessListing.show(of: names, client: client, options: project.options)
     }
   }
 }

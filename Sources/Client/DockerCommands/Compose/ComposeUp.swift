@@ -1,7 +1,9 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import Manifests
+import Takeover
 import WarrenAPI
 import WarrenProto
 
@@ -77,7 +79,7 @@ struct ComposeUp: AsyncParsableCommand {
       let request = try ProjectDeploy.request(
         for: files, replicas: replicas(), preparing, runsOnce: attaching.exitCodeFrom, isDryRun: dryRun)
       if fromDocker,
-        try await Takeover.run(project: request, client, project.options, waitOptions: project.waitOptions)
+        try await TakeoverRun.run(project: request, client, project.options, waitOptions: project.waitOptions)
       {
         return
       }

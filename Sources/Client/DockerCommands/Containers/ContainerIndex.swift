@@ -1,3 +1,4 @@
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI
@@ -5,8 +6,11 @@ import WarrenProto
 
 /// All tasks of the cluster as Docker's containers.
 struct ContainerIndex {
+  /// On a service without replicas, which exists only for its one run.
+  static let oneOffLabel = "io.warren.one-off"
+
   let client: WarrenClient
-  let options: GlobalOptions
+  let options: ClientSettings
   let services: [Warren_V1_Service]
   let nodes: [ClusterNode]
   /// The newest first.
@@ -15,7 +19,7 @@ struct ContainerIndex {
   /// For what `Project` does to services of any stack.
   var project: Project { Project(name: "", outline: nil, options: options) }
 
-  init(_ client: WarrenClient, _ options: GlobalOptions) async throws {
+  init(_ client: WarrenClient, _ options: ClientSettings) async throws {
     self.client = client
     self.options = options
     services = try await client.allServices(options.callOptions)
@@ -28,7 +32,7 @@ struct ContainerIndex {
   }
 
   static func connected<Result: Sendable>(_ body: (ContainerIndex) async throws -> Result) async throws -> Result {
-    let options = try GlobalOptions.defaults()
+    let options = ClientSettings()
     return try await options.withClient { try await body(try await ContainerIndex($0, options)) }
   }
 
@@ -99,7 +103,7 @@ struct ContainerIndex {
   /// Removes these containers, and the services that exist only for them.
   func remove(_ named: [ProjectContainer], withAnonymousVolumes: Bool = false) async throws {
     let ofRuns = services.filter { service in
-      service.spec.labels[DockerRun.oneOffLabel] != nil && named.contains { $0.task.serviceID.rawValue == service.id }
+      service.spec.labels[Self.oneOffLabel] != nil && named.contains { $0.task.serviceID.rawValue == service.id }
     }
     let leaving = (try services(of: named) + ofRuns).distinct(by: \.id)
     try await endRuns(among: named, removing: true)

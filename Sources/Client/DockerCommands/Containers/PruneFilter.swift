@@ -20,7 +20,7 @@ struct PruneFilter {
       if key == "label" { requiredLabels.append(value) }
       if key == "label!" { protectingLabels.append(value) }
       guard key == "until" else { continue }
-      guard let time = try? ComposeLogs.time(value) else {
+      guard let time = try? DockerTime.parse(value) else {
         throw WarrenError(.invalidArgument, "until=\(value.quoted) is not a time; use an age such as 24h, or a date")
       }
       deadlines.append(Timestamp(wire: time))

@@ -1,3 +1,4 @@
+import ClientKit
 import ClusterModel
 import CommandKit
 import SwiftProtobuf
@@ -97,7 +98,7 @@ struct Pruning {
   private func pruneVolumes(includingNamed: Bool) async throws -> [String] {
     // Docker never prunes a volume with options, such as an NFS mount.
     let unused = try await index.client.volumesIfAny(index.options.callOptions).filter {
-      VolumePrune.takes($0, includingNamed: includingNamed) && $0.options.isEmpty
+      $0.isPrunable(includingNamed: includingNamed) && $0.options.isEmpty
         && filter.passes(createdAt: $0.meta.createdAt, labels: $0.composeLabels)
     }
     return try await remove(unused) {

@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Manifests
 import OCI
 
@@ -39,7 +41,7 @@ struct DockerBuild: AsyncParsableCommand {
       builder.flags =
         values.compactMap { name, value in value.map { "--\(name)=\($0)" } } + label.map { "--label=\($0)" }
       builder.flags += ["--no-cache": noCache, "--pull": pull, "--quiet": quiet].filter(\.value).keys.sorted()
-      builder.variables = Dictionary(ProcessOptions.assignments(buildArg).map(\.keyAndValue)) { $1 }
+      builder.variables = Dictionary(ShellVariables.assignments(buildArg).map(\.keyAndValue)) { $1 }
       for name in tag {
         // buildah would put a short name under localhost/.
         let full = try ImageReference(name).description

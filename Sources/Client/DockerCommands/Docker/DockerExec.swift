@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 
@@ -22,7 +23,7 @@ struct DockerExec: AsyncParsableCommand {
       let task = try index.find(container).task
       var session = ExecSession(service: task.serviceName, command: command)
       session.choice = .task(task.id.rawValue)
-      session.env = ProcessOptions.assignments(env)
+      session.env = ShellVariables.assignments(env)
       session.user = user
       session.workdir = workdir
       session.tty = tty && !detach

@@ -1,8 +1,8 @@
-import ArgumentParser
+package import ArgumentParser
 import CommandKit
 
-struct DockerGroup: AsyncParsableCommand {
-  static let configuration = CommandConfiguration(
+package struct DockerGroup: AsyncParsableCommand {
+  package static let configuration = CommandConfiguration(
     commandName: "docker", abstract: "Use the cluster with the commands of Docker.",
     discussion: example(
       "warren docker ps", "warren docker exec -it shop-db-1 psql", "warren docker compose up -d",
@@ -15,4 +15,6 @@ struct DockerGroup: AsyncParsableCommand {
       DockerRmi.self, RegistryLoginCommand.self, DockerContainerGroup.self, DockerImageGroup.self,
       DockerVolumeGroup.self, DockerNetworkGroup.self, DockerSystemGroup.self, DockerInfo.self, DockerVersion.self,
     ])
+
+  package init() {}
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import CommandKit
+import Deploying
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import SwiftProtobuf

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import SwiftProtobuf
@@ -12,7 +13,7 @@ struct DockerLogs: AsyncParsableCommand {
   @Argument(help: "Name or id.") var container: String
   @Flag(name: .shortAndLong, help: "Follow new lines.") var follow = false
   @Option(name: [.customShort("n"), .long], help: "Only this many lines from the end.") var tail = "all"
-  @Option(help: "Only lines since a time or for an age, for example 10m.", transform: ComposeLogs.time)
+  @Option(help: "Only lines since a time or for an age, for example 10m.", transform: DockerTime.parse)
   var since: Google_Protobuf_Timestamp?
   @Flag(name: .shortAndLong, help: "Show when each line was written.") var timestamps = false
 

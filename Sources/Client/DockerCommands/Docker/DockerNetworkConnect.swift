@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import WarrenAPI
 import WarrenProto
 
@@ -81,6 +83,7 @@ extension ContainerIndex {
       throw WarrenError(.notFound, "No such network: \(network); see 'warren docker network ls'")
     }
     try change(&spec, found.name)
+    let wait = try await ServiceWait(client, options)
     var request = Warren_V1_UpdateServiceRequest()
     request.id = old.id
     request.version = old.meta.version
@@ -93,6 +96,6 @@ extension ContainerIndex {
     Terminal.warn("the containers of \(spec.name) are replaced, and lose the files that are not in volumes")
     if spec.stack != nil { Terminal.warn("the next 'compose up' undoes this, unless you change the file too") }
     try [Finding](wire: answer.findings).printAboutData()
-    try await RolloutWait(client: client, options: options).wait(for: answer.service)
+    try await wait.forRollout(of: answer.service)
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import Manifests
@@ -73,7 +74,7 @@ struct DockerNetworkCreate: AsyncParsableCommand {
 
   func run() async throws {
     let (request, warnings) = try request()
-    let answer = try await GlobalOptions.defaults().call { try await $0.createNetwork(request, options: $1) }
+    let answer = try await ClientSettings().call { try await $0.createNetwork(request, options: $1) }
     Terminal.warnings(warnings)
     Terminal.line(answer.network.id)
   }
@@ -87,7 +88,7 @@ struct DockerNetworkLs: AsyncParsableCommand {
   @OptionGroup var list: ListOptions
 
   func run() async throws {
-    let options = try GlobalOptions.defaults()
+    let options = ClientSettings()
     let networks = try await options.withClient { try await $0.allNetworks(options.callOptions) }
     let rows = networks.sorted(on: \.name).map { network in
       ListOptions.Row(
@@ -126,7 +127,7 @@ struct DockerNetworkRm: AsyncParsableCommand {
   @Flag(name: .shortAndLong, help: "A network that does not exist is ignored.") var force = false
 
   func run() async throws {
-    let options = try GlobalOptions.defaults()
+    let options = ClientSettings()
     try await options.withClient { client in
       for name in names {
         do {

@@ -1,7 +1,10 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import OCI
+import Takeover
 import WarrenAPI
 import WarrenProto
 

@@ -1,8 +1,11 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Foundation
 import Manifests
+import Takeover
 import WarrenAPI
 import WarrenProto
 
@@ -11,8 +14,6 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
     commandName: "run", abstract: "Run a command in a new container: once, or with -d as a service.",
     discussion: example("warren docker run --rm busybox nproc", "warren docker run -d --name web -p 8080:80 nginx"))
 
-  /// On a service without replicas, which exists only for its one run.
-  static let oneOffLabel = "io.warren.one-off"
   /// The options of `service create` that mean the same in Docker.
   private static let sharedFields: Set = [
     "mount", "tmpfs", "read-only", "init", "stop-signal", "cap-add", "cap-drop", "device", "ulimit", "privileged",
@@ -71,7 +72,7 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
     }
     container.env = try envFile.flatMap(DocumentReader.system.variables(inRawFile:))
     do {
-      container.env += try ProcessOptions.assignments(env).map(KeyValue.parseEnvironment)
+      container.env += try ShellVariables.assignments(env).map(KeyValue.parseEnvironment)
       for label in try label.map(KeyValue.parseLabel) { container.labels[label.key] = label.value }
       container.mounts = try volume.map { try RunText.mount($0) { URL(filePath: $0).standardizedFileURL.path } }
       try logging.apply(to: &container.options)
@@ -86,7 +87,7 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
       if rm { spec.labels[ServiceSpec.autoRemoveLabel] = "true" }
     } else {
       spec.mode = .replicated(replicas: 0)
-      spec.labels[Self.oneOffLabel] = "true"
+      spec.labels[ContainerIndex.oneOffLabel] = "true"
     }
     try spec.validate(checkingImage: ImageText.check)
     return spec
@@ -117,7 +118,7 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
       if !spec.task.networks.isEmpty {
         Self.resolveNetworks(of: &spec.task, among: try await index.client.allNetworks(index.options.callOptions))
       }
-      try await DockerGuard.check(spec, index)
+      try await DockerGuard.check(spec, among: index.nodes, index.client, index.options)
       try await index.freeName(spec.name)
       var request = Warren_V1_CreateServiceRequest()
       request.spec = spec.wire

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import Foundation
@@ -23,15 +24,14 @@ struct DockerStats: AsyncParsableCommand {
   func run() async throws {
     let fields = ["ID", "Name", "CPUPerc", "MemUsage", "MemPerc", "NetIO", "BlockIO", "PIDs"].map { "{{.\($0)}}" }
     let template = ["table": "table " + fields.joined(separator: "\t"), "json": "{{json .}}"][format] ?? format
-    var watching = try WatchOptions.parse([])
-    watching.watch = !noStream
+    let live = LiveOutput(repeats: !noStream)
     try await ContainerIndex.connected { first in
       let chosen = Set(try containers.map(first.find).map(\.name))
       var meter = UsageMeter()
       // A rate takes two samples.
       meter.add(try await first.client.usage(first.options.callOptions).usage)
       try await Task.sleep(for: .seconds(1))
-      try await watching.poll {
+      try await live.poll {
         let index = try await ContainerIndex(first.client, first.options)
         meter.add(try await index.client.usage(index.options.callOptions).usage)
         let usage = Dictionary(meter.rows(by: .task).map { ($0.taskID, $0) }) { $1 }

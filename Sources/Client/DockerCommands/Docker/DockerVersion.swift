@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import ProgramSupport
@@ -21,7 +22,7 @@ struct DockerVersion: AsyncParsableCommand {
 
   func run() async throws {
     if oneLine { return Terminal.line("Docker version \(Self.engine), build warren-\(WarrenVersion.current)") }
-    let options = try GlobalOptions.defaults()
+    let options = ClientSettings()
     // Scripts ask for the server's version to learn whether it runs.
     let machine = try await options.withClient { try await $0.clusterNodes(options.callOptions) }.imageNode()
       .description

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import SwiftProtobuf
@@ -35,7 +36,7 @@ struct DockerVolumeCreate: AsyncParsableCommand {
     request.options = Dictionary(opt.map(\.keyAndValue)) { $1 }
     request.requestID = newRequestID()
     do {
-      _ = try await GlobalOptions.defaults().call { [request] in try await $0.createVolume(request, options: $1) }
+      _ = try await ClientSettings().call { [request] in try await $0.createVolume(request, options: $1) }
     } catch let error as WarrenError where error.code == .alreadyExists {
       // Install scripts create their volumes at every run.
     }
@@ -91,7 +92,7 @@ struct DockerVolumeRm: AsyncParsableCommand {
   @Flag(name: .shortAndLong, help: "A volume that does not exist is ignored.") var force = false
 
   func run() async throws {
-    let options = try GlobalOptions.defaults()
+    let options = ClientSettings()
     try await options.withClient { client in
       for name in names {
         do {

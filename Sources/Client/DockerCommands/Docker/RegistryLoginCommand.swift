@@ -1,4 +1,5 @@
-import ArgumentParser
+package import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
 import Foundation
@@ -6,8 +7,8 @@ import Manifests
 import WarrenAPI
 import WarrenProto
 
-struct RegistryLoginCommand: AsyncParsableCommand {
-  static let configuration = CommandConfiguration(
+package struct RegistryLoginCommand: AsyncParsableCommand {
+  package static let configuration = CommandConfiguration(
     commandName: "login", abstract: "Store the login for a registry, or replace it.",
     discussion: example(
       "warren registry login registry.local:5000 --username deploy",
@@ -23,7 +24,9 @@ struct RegistryLoginCommand: AsyncParsableCommand {
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
-  func run() async throws {
+  package init() {}
+
+  package func run() async throws {
     let (kind, host, password) = (ClusterSecret.Kind.registry.wire, registry.host, try password())
     let create = Warren_V1_CreateSecretRequest.with {
       ($0.kind, $0.name, $0.username, $0.data, $0.noOffline) = (kind, host, username, password, noOffline)

@@ -3,6 +3,7 @@ import ClusterModel
 import CommandKit
 import Glibc
 import SwiftProtobuf
+import Takeover
 
 /// What Docker's lists share: `--filter`, `--format` and `--quiet`.
 struct ListOptions: ParsableArguments {

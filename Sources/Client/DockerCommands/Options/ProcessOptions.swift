@@ -1,6 +1,6 @@
 import ArgumentParser
+import ClientKit
 import CommandKit
-import Foundation
 import Manifests
 
 /// What `exec` and `run` share.
@@ -19,15 +19,10 @@ struct ProcessOptions: ParsableArguments {
   /// Only between two terminals: it would change the bytes of a dump that is redirected.
   var usesTerminal: Bool { !noTty && Terminal.isInteractive }
 
-  /// A name alone takes its value from this process, or is left out.
-  static func assignments(_ texts: [String]) -> [String] {
-    texts.compactMap { text in
-      text.contains("=") ? text : ProcessInfo.processInfo.environment[text].map { "\(text)=\($0)" }
-    }
-  }
-
   func validate() throws {
     // Not in a transform: ArgumentParser would print the value.
-    do { _ = try Self.assignments(env).map(KeyValue.parseEnvironment) } catch { throw ValidationError("\(error)") }
+    do { _ = try ShellVariables.assignments(env).map(KeyValue.parseEnvironment) } catch {
+      throw ValidationError("\(error)")
+    }
   }
 }

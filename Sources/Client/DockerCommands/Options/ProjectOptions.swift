@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientKit
 import Manifests
 
 /// The options that every verb of `warren compose` takes.
@@ -26,12 +27,9 @@ struct ProjectOptions: ParsableArguments {
   @Option(help: .hidden) var progress: String?
   @Flag(help: .hidden) var noAnsi = false
 
-  func globalOptions() throws -> GlobalOptions {
-    var options = try GlobalOptions.defaults()
-    options.socket = socket
-    options.manager = manager
-    options.context = context
-    try options.validate()
-    return options
+  func settings() throws -> ClientSettings {
+    let settings = ClientSettings(socket: socket, manager: manager, context: context)
+    try settings.validateFlags()
+    return settings
   }
 }

@@ -1,5 +1,7 @@
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Manifests
 import ServiceLifecycle
 import SwiftProtobuf

@@ -1,5 +1,7 @@
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Foundation
 import Manifests
 import WarrenAPI
@@ -10,11 +12,11 @@ struct Project: Sendable {
   let name: String
   /// Nil when only the name is known. The deployed services are the project then.
   let outline: ComposeOutline?
-  let options: GlobalOptions
+  let options: ClientSettings
   var waitTimeout: Duration?
 
   /// `--wait-timeout` limits the wait for services, not a pull or a build.
-  var waitOptions: GlobalOptions {
+  var waitOptions: ClientSettings {
     var options = options
     options.timeout = waitTimeout
     return options
@@ -139,7 +141,7 @@ extension Project {
 
   init(withoutFiles common: ProjectOptions) throws {
     let name = common.projectName.isEmpty ? Self.nameInEnvironment : common.projectName
-    self.init(name: name, outline: nil, options: try common.globalOptions())
+    self.init(name: name, outline: nil, options: try common.settings())
   }
 
   static var nameInEnvironment: String { ProcessInfo.processInfo.environment["COMPOSE_PROJECT_NAME"] ?? "" }

@@ -1,3 +1,4 @@
+import ClientKit
 import ClusterModel
 import CommandKit
 import Manifests
@@ -81,9 +82,6 @@ struct ProjectContainer: Sendable {
 }
 
 extension PublishedPort {
-  private var host: String { hostIP.isEmpty ? "0.0.0.0" : hostIP }
-  var hostAddress: String { isIPv6Only ? "[\(host)]:\(hostPort)" : "\(host):\(hostPort)" }
-
   fileprivate var publisher: Google_Protobuf_Struct {
     var record = Google_Protobuf_Struct(texts: ["URL": host, "Protocol": "\(transport)"])
     record["TargetPort"] = .init(numberValue: Double(containerPort))

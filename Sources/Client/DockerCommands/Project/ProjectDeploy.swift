@@ -1,6 +1,9 @@
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Manifests
+import Takeover
 import WarrenAPI
 import WarrenProto
 
@@ -20,7 +23,7 @@ struct ProjectDeploy {
     self.project = project
     self.client = client
     deployment = try await Deployment(client, project.options)
-    try await deployment.checkDocker(request)
+    try await DockerGuard.check(request, among: deployment.nodes, client, project.options)
     var request = request
     request.images = try await ProjectImages(request.documents, in: project, client)
       .prepare(Set(keys.map(project.serviceName)), preparing, isDryRun: request.isDryRun)

@@ -1,3 +1,4 @@
+import ClientKit
 import Foundation
 import Manifests
 
@@ -20,7 +21,7 @@ struct ProjectFiles {
     reader.projectDirectory = directory
     self.reader = reader
     let outline = try reader.outline(common.projectName, from: sources)
-    project = Project(name: outline.name, outline: outline, options: try common.globalOptions())
+    project = Project(name: outline.name, outline: outline, options: try common.settings())
   }
 
   /// Nil when the project is only named. With `-p` alone, the file in this directory may be another project's.

@@ -1,5 +1,7 @@
+import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Manifests
 import WarrenAPI
 import WarrenProto
@@ -86,10 +88,4 @@ struct ProjectImages {
       image, on: targets.isEmpty ? [fallback] : targets, for: users + declared.disabledServices, isQuiet: isQuiet,
       project.options)
   }
-}
-
-extension DeclaredService {
-  var image: String { spec.task.container.image }
-  /// False when it has only a `build`.
-  var namesImage: Bool { image != build?.repository }
 }

@@ -1,3 +1,4 @@
+import ClientKit
 import ClusterModel
 import CommandKit
 import WarrenAPI

@@ -4,8 +4,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import ClientCommands
 @testable import CommandKit
+@testable import Deploying
 @testable import Manifests
 
 @Suite struct ApplyPlanTests {

@@ -2,7 +2,7 @@ import ClusterModel
 import Manifests
 import Testing
 
-@testable import ClientCommands
+@testable import Deploying
 
 struct BuildArgumentsTests {
   @Test(arguments: ["HOME", "PATH", "TMPDIR", "DOCKER_HOST", "http_proxy", "LD_LIBRARY_PATH", "XDG_DATA_HOME"])

@@ -5,6 +5,8 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClientCommands
+@testable import ClientKit
+@testable import Deploying
 @testable import Manifests
 
 @Suite final class LocalCopyTests {

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-@testable import ClientCommands
+@testable import ClientKit
 @testable import Manifests
 
 @Suite struct LocalPathsTests {

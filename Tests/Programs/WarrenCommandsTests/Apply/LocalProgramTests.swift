@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-@testable import ClientCommands
+@testable import ClientKit
 
 @Suite struct LocalProgramTests {
   @Test func outputReachesItsFileThroughAPipe() async throws {

@@ -4,6 +4,7 @@ import Foundation
 import Testing
 
 @testable import ClientCommands
+@testable import ClientKit
 @testable import Manifests
 @testable import WarrenCommands
 

@@ -4,7 +4,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import ClientCommands
+@testable import ClientKit
+@testable import Deploying
 @testable import Manifests
 
 @Suite struct RelativePathTests {

@@ -2,7 +2,7 @@ import ArgumentParser
 import ClusterModel
 import Testing
 
-@testable import ClientCommands
+@testable import DockerCommands
 @testable import WarrenCommands
 
 struct ComposeCommandLineTests {

@@ -5,7 +5,9 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import ClientCommands
+@testable import ClientKit
+@testable import Deploying
+@testable import DockerCommands
 @testable import Manifests
 
 struct ProjectTests {
@@ -23,7 +25,7 @@ struct ProjectTests {
     var reader = Documents().reader
     reader.namedServices = services
     let outline = try reader.outline(nil, from: [DocumentSource(name: "f", directory: "Shop", text: text)])
-    return Project(name: outline.name, outline: outline, options: try .parse([]))
+    return Project(name: outline.name, outline: outline, options: ClientSettings())
   }
 
   @Test func `A named service brings its dependencies and its profile`() throws {

@@ -3,7 +3,7 @@ import ClusterModel
 import SwiftProtobuf
 import Testing
 
-@testable import ClientCommands
+@testable import DockerCommands
 @testable import WarrenCommands
 
 struct DockerCommandLineTests {

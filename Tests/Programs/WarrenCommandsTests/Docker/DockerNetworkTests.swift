@@ -2,7 +2,7 @@ import ClusterModel
 import Testing
 import WarrenProto
 
-@testable import ClientCommands
+@testable import DockerCommands
 
 struct DockerNetworkTests {
   private let binding = "com.docker.network.bridge.host_binding_ipv4"

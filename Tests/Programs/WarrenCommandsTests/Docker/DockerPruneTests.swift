@@ -4,7 +4,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import ClientCommands
+@testable import ClientKit
+@testable import DockerCommands
 
 struct DockerPruneTests {
   /// Whether a prune removes the exited container of `docker run -d`, after this change to it.
@@ -15,7 +16,7 @@ struct DockerPruneTests {
     var task = ClusterTask(id: "t1", serviceID: "s1", serviceName: "web", slot: 1, revision: 1, spec: service.spec.task)
     task.status = TaskStatus(state: .complete)
     change(&service, &task)
-    let project = Project(name: service.spec.stack ?? "", outline: nil, options: try .defaults())
+    let project = Project(name: service.spec.stack ?? "", outline: nil, options: ClientSettings())
     let containers = project.containers(of: [service.wire], among: [task], withOneOffs: true)
     return !Pruning.exited(among: containers, of: [service.wire], try PruneFilter(filter, for: [.containers])).isEmpty
   }

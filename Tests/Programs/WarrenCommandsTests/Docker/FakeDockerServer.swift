@@ -2,9 +2,10 @@ import ClusterModel
 import Foundation
 import WarrenProto
 
-@testable import ClientCommands
+@testable import Deploying
 @testable import Manifests
 @testable import ProgramSupport
+@testable import Takeover
 
 /// Builds a `DockerServer` from documents like those of `docker inspect`.
 struct FakeDockerServer {

@@ -1,8 +1,8 @@
 import ClusterModel
 import Testing
 
-@testable import ClientCommands
 @testable import Manifests
+@testable import Takeover
 
 struct TakeoverComparisonTests {
   private static let port = #""PortBindings": {"80/tcp": [{"HostIp": "127.0.0.1", "HostPort": "8010"}]}"#

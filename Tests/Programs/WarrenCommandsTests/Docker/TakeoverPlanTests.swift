@@ -3,9 +3,10 @@ import Foundation
 import Testing
 import WarrenProto
 
-@testable import ClientCommands
+@testable import Deploying
 @testable import Manifests
 @testable import ProgramSupport
+@testable import Takeover
 
 struct TakeoverPlanTests {
   private static let anonymous = FakeDockerServer.anonymous

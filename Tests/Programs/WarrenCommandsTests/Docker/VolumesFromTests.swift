@@ -1,7 +1,8 @@
 import ClusterModel
 import Testing
 
-@testable import ClientCommands
+@testable import ClientKit
+@testable import DockerCommands
 @testable import Manifests
 
 /// `volumes_from` of a Compose file, and `docker run --volumes-from`.
@@ -67,7 +68,7 @@ struct VolumesFromTests {
 
   private func run(_ words: [String], from task: ClusterTask, as text: String = "db") throws -> TaskSpec {
     var spec = try DockerRun.parse(words + ["box"]).spec().task
-    let container = ProjectContainer(task, in: Project(name: "", outline: nil, options: try .defaults()))
+    let container = ProjectContainer(task, in: Project(name: "", outline: nil, options: ClientSettings()))
     try VolumeSharing.share(from: container, as: try VolumesFrom(text), with: &spec)
     return spec
   }

@@ -1,7 +1,7 @@
 import ClusterModel
 import Testing
 
-@testable import ClientCommands
+@testable import ClientKit
 
 @Suite struct SSHDestinationTests {
   @Test(arguments: ["ssh://host", "ssh://me@host:2222", "ssh://me@corp@[2001:db8::1]", "ssh://me@host/run/w.sock"])

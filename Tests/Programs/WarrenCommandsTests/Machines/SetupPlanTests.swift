@@ -1,7 +1,8 @@
 import ClusterModel
 import Testing
 
-@testable import ClientCommands
+@testable import ClientKit
+@testable import Machines
 
 @Suite struct SetupPlanTests {
   private let package = WarrenPackage(version: "1.0.0", architecture: "amd64", file: nil)

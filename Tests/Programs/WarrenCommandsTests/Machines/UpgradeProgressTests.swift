@@ -2,7 +2,7 @@ import ClusterModel
 import Testing
 import WarrenProto
 
-@testable import ClientCommands
+@testable import Machines
 
 @Suite struct UpgradeProgressTests {
   private var progress: UpgradeProgress

@@ -1,0 +1,49 @@
+import ClientKit
+import ClusterModel
+import CommandKit
+import Deploying
+import Manifests
+import Takeover
+import WarrenAPI
+import WarrenProto
+
+/// The steps that `apply` and `stack deploy` share: check, build, deploy and print.
+enum DeployRun {
+  static func run(
+    _ request: DeployRequest, waits: Bool, fromDocker: Bool = false, _ options: ClientSettings, _ format: OutputOptions
+  ) async throws {
+    try request.check()
+    let isText = format.isText
+    let stack = request.documents.stack
+    try await options.withClient { client in
+      if fromDocker, try await TakeoverRun.run(project: request, client, options, waitOptions: options) { return }
+      let deployment = try await Deployment(client, options)
+      try await DockerGuard.check(request, among: deployment.nodes, client, options)
+      var request = request
+      if request.intent.builds, !request.isDryRun {
+        let builder = ImageBuilder(client: client, options: options)
+        request.images = try await builder.build(request.documents.services, deployment.nodes)
+      }
+      func printData(of response: Warren_V1_ApplyServicesResponse) throws {
+        if stack != nil, format.output != .table {
+          try format.print(response, id: "", text: "")
+        } else if !isText {
+          try format.print(response.services, rows: response.services.map(ServiceRow.init))
+        }
+      }
+      if request.isDryRun {
+        let plan = try await deployment.plan(request)
+        try printData(of: plan.preview)
+        return try await deployment.show(plan, isText: isText)
+      }
+      let response = try await deployment.deploy(request)
+      try printData(of: response)
+      var report = DeployReport(client: client, options: options, waits: waits, isText: isText)
+      if response.previousDeploy != 0 { report.wayBack = stack.map { "warren stack rollback \($0)" } }
+      if isText { DeployReport.printChanges(response.changes) }
+      report.printServices(response.results)
+      try await report.finish(
+        response.results, findings: .init(wire: response.findings), operation: response.operationID)
+    }
+  }
+}

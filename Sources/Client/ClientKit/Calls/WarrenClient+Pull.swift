@@ -1,0 +1,47 @@
+package import ClusterModel
+import CommandKit
+package import GRPCCore
+package import WarrenAPI
+package import WarrenProto
+
+extension WarrenClient {
+  /// - Parameter services: those whose next deploy takes the image.
+  package func pull(
+    _ image: String, on nodes: [NodeID], for services: [String], isQuiet: Bool, _ options: ClientSettings
+  ) async throws {
+    for node in nodes {
+      let request = Warren_V1_PullImageRequest.with {
+        $0.reference = image
+        $0.nodeID = node.rawValue
+        $0.forServices = services
+      }
+      try await stream { stub in
+        try await stub.pullImage(request, options: options.streamOptions) { response in
+          if isQuiet {
+            for try await _ in response.messages {}
+          } else {
+            _ = try await Self.followPull(response, name: image)
+          }
+        }
+      }
+    }
+    if !isQuiet { Terminal.note("✓ Image pulled: \(image)") }
+  }
+
+  /// Shows the progress of a pull, and returns the image.
+  package static func followPull(_ response: StreamingClientResponse<Warren_V1_PullImageProgress>, name: String)
+    async throws
+    -> Warren_V1_Image?
+  {
+    var printer = ProgressPrinter.standardError()
+    defer { printer.finish() }
+    var image: Warren_V1_Image?
+    for try await progress in response.messages {
+      if progress.hasImage { image = progress.image }
+      guard progress.totalBytes > 0 else { continue }
+      let percent = Int(100 * progress.doneBytes / progress.totalBytes)
+      printer.show(name: name, done: percent, of: 100, count: "\(percent)%", reason: progress.message)
+    }
+    return image
+  }
+}

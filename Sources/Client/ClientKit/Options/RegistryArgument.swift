@@ -1,0 +1,18 @@
+import ArgumentParser
+import ClusterModel
+import OCI
+
+package struct RegistryArgument: ParsableArguments {
+  @Argument(
+    help: ArgumentHelp("The registry's host, as in the names of its images.", valueName: "registry"),
+    completion: .secretNames(.registry))
+  private var text = ImageReference.defaultRegistry
+
+  package init() {}
+
+  /// Without the scheme and the path that `docker login` accepts, too.
+  package var host: String {
+    let address = text.firstRange(of: "://").map { text[$0.upperBound...] } ?? text[...]
+    return ImageReference.loginName(of: String(address.prefix { $0 != "/" }))
+  }
+}
