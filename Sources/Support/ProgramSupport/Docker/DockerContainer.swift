@@ -122,9 +122,9 @@ package struct DockerContainer: Sendable {
   private static func health(of document: Document) -> Health {
     let state = document.State
     guard state.Running else { return .unknown }
-    // Between two crashes a container is running like any other.
+    // Between two crashes a container is running like any other. Docker counts a start as good after ten seconds.
     let age = (try? Date("\(state.StartedAt.prefix(19))Z", strategy: .iso8601)).map { -$0.timeIntervalSinceNow }
-    let hasJustCrashed = document.RestartCount ?? 0 >= 3 && age ?? .infinity < 60
+    let hasJustCrashed = document.RestartCount ?? 0 >= 3 && age ?? .infinity < 10
     let checked = Health(rawValue: state.Health?.Status ?? "") ?? .unknown
     return state.Restarting == true || hasJustCrashed && checked != .healthy ? .restarting : checked
   }
