@@ -16,12 +16,14 @@ function problem({ severity, subject, summary, detail, since, nextStep, silenced
 }
 
 function attention(isStale) {
-  const { conditions = [], omitted = 0 } = state.status ?? {};
+  const { conditions = [], omitted = 0, gaps = [] } = state.status ?? {};
   const card = (status, text) => h('div.card.health', null, badge(status), text);
   if (!conditions.length) {
     if (isStale) return card(['warn', 'Unknown'], 'The present state cannot be read.');
     if (state.failures.status) return card(['warn', 'Unknown'], state.failures.status);
-    return state.status ? card(['good', 'Healthy'], 'Nothing needs attention.') : card(['busy', 'Loading'], '');
+    if (!state.status) return card(['busy', 'Loading'], '');
+    const unprotected = `Not protected: ${plural(gaps.length, 'gap')}, which "warren status" lists.`;
+    return card(['good', 'Healthy'], gaps.length ? unprotected : 'Nothing needs attention.');
   }
   const more = conditions.length + omitted - mostProblems;
   return h('ul.card.problems', { 'aria-label': 'Problems' },
