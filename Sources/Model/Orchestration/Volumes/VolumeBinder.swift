@@ -337,8 +337,7 @@ package struct VolumeBinder {
       }),
       task.spec.placement.constraints.isEmpty, let stack = service(task.serviceID)?.spec.stack
     else { return claims }
-    // Warren 0.2.0 recorded no claims for read-only mounts. Use the overlapping paths that the same stack last used, so
-    // that the task runs on the node where its data is written.
+    // Warren 0.2.0 recorded no claims for read-only mounts, so such a task follows its stack's writer of the path.
     return paths.overlapping(path).filter { $0.lastUsers.contains { $0.stack == stack } }
   }
 

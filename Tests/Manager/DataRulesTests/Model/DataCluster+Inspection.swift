@@ -53,8 +53,3 @@ extension DataCluster {
     return running.sorted { $0.task.displayName < $1.task.displayName }
   }
 }
-
-extension [Finding] {
-  /// The texts of those of this kind, a line each.
-  func text(_ kind: Finding.Kind) -> String { filter { $0.kind == kind }.map(\.text).joined(separator: "\n") }
-}
