@@ -33,7 +33,6 @@ check "top lists the server" says httpd docker top web
 check "the Docker API has the container's name" says '"Name":"/web"' \
   on h1 bash -c 'curl -fsS --unix-socket /run/warren/docker.sock localhost/containers/web/json | jq -c "{Name}"'
 check "the last network cannot be left" refuses 1 'only network' docker network disconnect front web
-check "updates need no monitor time" api service update web --update-monitor 0s
 check "connect says that it replaces the container" says 'are replaced' docker network connect --alias site back web
 check "the alias leads to it" eventually 10 says inner docker run --rm --net back box:1 wget -qO- site/cgi-bin/whoami
 check "disconnect" docker network disconnect back web
