@@ -82,14 +82,18 @@ struct ComposeWriter {
     if hasOwnEntrypoint || config["Cmd"].texts != image["Cmd"].texts { set("command", config["Cmd"].texts) }
     set("user", config["User"].text, unless: image["User"].text)
     set("working_dir", config["WorkingDir"].text, unless: image["WorkingDir"].text)
-    set("environment", config["Env"].texts.filter { $0.contains("=") && !image["Env"].texts.contains($0) })
+    // An entry without a value removes the image's variable.
+    let inherited = image["Env"].texts
+    let variables = config["Env"].texts.filter { $0.contains("=") || inherited.map(\.keyAndValue.key).contains($0) }
+    set("environment", variables.filter { !inherited.contains($0) })
     let labels = config["Labels"].assignments.filter { !image["Labels"].assignments.contains($0) }
     set("labels", labels.filter { !$0.hasPrefix("com.docker.compose.") })
     set("init", host["Init"].flag)
     set("tty", config["Tty"].flag)
     set("stdin_open", config["OpenStdin"].flag)
     set("stop_signal", config["StopSignal"].text, unless: image["StopSignal"].text)
-    set("stop_grace_period", "\(max(config["StopTimeout"].number, 0))s", unless: "0s")
+    let grace = config["StopTimeout"]
+    if grace.isNumber, grace.number >= 0 { set("stop_grace_period", "\(grace.number)s") }
   }
 
   private mutating func addPorts() {
@@ -114,26 +118,26 @@ struct ComposeWriter {
 
   private mutating func addMounts() {
     var items: [Node] = []
-    var tmpfs = host["Tmpfs"].entries.map { $0.value.text.isEmpty ? $0.key : "\($0.key):\($0.value.text)" }
     for mount in server.detail(container.id)["Mounts"].items.sorted(on: { $0["Destination"].text }) {
       let target = mount["Destination"].text
-      guard let known = container.mounts.first(where: { $0.target == target }), known.type != "tmpfs" else {
-        tmpfs.append(target)
-        continue
-      }
+      guard let known = container.mounts.first(where: { $0.target == target }) else { continue }
+      let options = host["Mounts"].items.first { $0["Target"].text == target } ?? DockerObject()
       let source = known.isAnonymous ? "" : known.volume ?? known.source ?? ""
       var item: Node.Mapping = ["type": Self.scalar(known.type)]
       if !source.isEmpty { item["source"] = Self.scalar(source) }
       item["target"] = Self.scalar(target)
       if !known.isWritable { item["read_only"] = "true" }
-      let subpath = host["Mounts"].items.first { $0["Target"].text == target }?["VolumeOptions"]["Subpath"].text ?? ""
+      let tmpfs = [("size", "SizeBytes", 10), ("mode", "Mode", 8)].filter { options["TmpfsOptions"][$0.1].number > 0 }
+        .map { (Node($0.0), Self.scalar(String(options["TmpfsOptions"][$0.1].number, radix: $0.2))) }
+      if !tmpfs.isEmpty { item["tmpfs"] = Node(tmpfs) }
+      let subpath = options["VolumeOptions"]["Subpath"].text
       if !subpath.isEmpty { item["volume"] = ["subpath": Self.scalar(subpath)] }
       let propagation = mount["Propagation"].text
       if !["", "rprivate"].contains(propagation) { item["bind"] = ["propagation": Self.scalar(propagation)] }
       items.append(.mapping(item))
     }
     if !items.isEmpty { service["volumes"] = Node(items) }
-    set("tmpfs", tmpfs)
+    set("tmpfs", host["Tmpfs"].entries.map { $0.value.text.isEmpty ? $0.key : "\($0.key):\($0.value.text)" })
   }
 
   private mutating func addNetworks() {
@@ -149,9 +153,7 @@ struct ComposeWriter {
     set("dns", host["Dns"].texts)
     set("dns_search", host["DnsSearch"].texts)
     set("dns_opt", host["DnsOptions"].texts)
-    // A link is `/OTHER:/THIS/ALIAS`.
-    let links = host["Links"].texts.map { $0.split { $0 == "/" || $0 == ":" } }.filter { $0.count == 3 }
-    if container.project == nil { set("external_links", links.map { "\($0[0]):\($0[2])" }) }
+    set("mac_address", config["MacAddress"].text)
     if Set(container.networks).isSubset(of: Self.builtInNetworks) {
       return set("network_mode", container.networks.first ?? "none", unless: "bridge")
     }
@@ -212,6 +214,13 @@ struct ComposeWriter {
     for (key, field) in numbers { set(key, "\(host[field].number)", unless: "0") }
     set("cpus", "\(Double(host["NanoCpus"].number) / 1e9)", unless: "0.0")
     set("shm_size", "\(host["ShmSize"].number)", unless: "0", "\(64 << 20)")
+    // Unless it is told otherwise, Docker allows as much swap as memory.
+    set("memswap_limit", "\(host["MemorySwap"].number)", unless: "0", "\(host["Memory"].number &* 2)")
+    set("oom_kill_disable", host["OomKillDisable"].flag)
+    // With cgroups of version 1, every container has the host's namespace.
+    if "/sys/fs/cgroup/cgroup.controllers".isExistingPath {
+      set("cgroup", host["CgroupnsMode"].text, unless: "private")
+    }
     set("cpuset", host["CpusetCpus"].text)
     set("cgroup_parent", host["CgroupParent"].text)
     let ulimits = host["Ulimits"].items.map { limit -> (Node, Node) in

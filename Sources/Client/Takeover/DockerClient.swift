@@ -64,6 +64,15 @@ struct DockerClient: Sendable {
       .filter { !$0.hasPrefix("D") }.map { String($0.dropFirst(2)) }
   }
 
+  /// A file of a container, running or not; nil if it has none there.
+  func file(_ path: String, of container: DockerContainer, scratch: String) async throws -> [UInt8]? {
+    let archive = "\(scratch)/file.tar"
+    let what = "read \(path) of \(container.name)"
+    let copy = host + ["cp", "--follow-link", "\(container.id):\(path)", "-"]
+    guard (try? await LocalProgram.writeOutput("docker", copy, toFile: archive, to: what)) != nil else { return nil }
+    return try await LocalProgram.output("tar", ["-xOf", archive], to: what)
+  }
+
   /// Writes an archive in which the image has this name. `docker save` gives none to an image that is named by its id,
   /// and a tag would change Docker's store. In a tar archive the last entry of a name counts.
   func save(_ id: String, as name: String, in directory: String) async throws -> String {

@@ -15,6 +15,7 @@ struct DockerObject: Sendable, Equatable {
   var number: Int64 { Int64(exactly: value.numberValue) ?? .max }
   var items: [DockerObject] { value.listValue.values.map(DockerObject.init) }
   var texts: [String] { items.map(\.text) }
+  var isNumber: Bool { value.kind == .numberValue(value.numberValue) }
   /// A list without items, as opposed to no list.
   var isEmptyList: Bool { value.kind == .listValue(Google_Protobuf_ListValue()) }
 

@@ -60,6 +60,7 @@ struct DockerProject {
     if containers.isEmpty { return [] }
     let text = try ComposeWriter.text(of: name, in: server, withLogging: false)
     var reader = DocumentReader.system
+    reader.environment = { _ in nil }
     reader.environmentFiles = ["/dev/null"]
     let running: DocumentSet
     do {
@@ -75,6 +76,16 @@ struct DockerProject {
       if keys.isEmpty { continue }
       found.append("Docker's \(container.name) differs from the files in: \(keys.joined(separator: ", "))")
     }
+    for network in documents.networks {
+      guard let actual = server.networks[network.name] else { continue }
+      let address = network.labels[ClusterNetwork.hostAddressLabel] ?? ""
+      let keys = [
+        ("internal", actual["Internal"].flag != network.isInternal),
+        ("host_binding_ipv4", server.hostAddress(of: [network.name]) != address),
+      ].filter(\.1).map(\.0)
+      if keys.isEmpty { continue }
+      found.append("Docker's network \(network.name) differs from the files in: \(keys.joined(separator: ", "))")
+    }
     let read = documents.sourceFiles.composeFiles.map(\.realPath)
     let others = Set(containers.flatMap(\.composeFiles)).filter { !read.contains($0.realPath) && $0.isExistingPath }
     return found + others.sorted().map { "Docker's \(name) was also made from the file \($0)" }
@@ -85,13 +96,16 @@ struct DockerProject {
   ) -> [String] {
     var actual = actual
     var keys: [String] = []
-    // Compose mounts the file of a secret or config, where Warren mounts a copy.
     for reference in declared.task.container.secretReferences.map(\.reference) {
-      guard let mount = actual.task.container.mount(at: reference.target) else { continue }
-      actual.task.container.mounts.removeAll { $0 == mount }
+      // Compose mounts the file of a secret or config, where Warren mounts a copy.
+      actual.task.container.mounts.removeAll { $0.target == reference.target }
       let data = documents.secrets.first { $0.name == reference.name }?.data
-      if data != mount.source.fileContents { keys.append("file \(reference.target)") }
+      guard container.hasEverStarted, data != server.files[container.id]?[reference.target] else { continue }
+      keys.append("file \(reference.target)")
     }
+    // Docker leaves the placeholders of Swarm as they are, and Warren fills them in.
+    let templates = declared.task.container.env.filter { $0.contains(/\{\{-?\s*(index\s+)?\.(Service|Node|Task)\./) }
+    keys += templates.map { "the placeholder in variable \($0.keyAndValue.key)" }
     let image = server.detail(container.imageID)["Config"]
     return keys
       + ServiceSettings(actual, image: image, server: server)
@@ -107,5 +121,4 @@ extension Warren_V1_Volume {
 
 extension String {
   var isExistingPath: Bool { access(self, F_OK) == 0 }
-  fileprivate var fileContents: [UInt8]? { FileManager.default.contents(atPath: self).map(Array.init) }
 }

@@ -27,9 +27,10 @@ struct DockerRecovery {
       let look = "'\(DockerClient.command) start \(name)' and its logs"
       return ("Docker's \(name) does not run as before (see \(look)); Docker has its containers back", false)
     }
-    let gone = record.containers.filter { known in !present.joined().contains { $0.id == known.id } }
+    let gone = record.containers.filter { known in known.wasRunning && !present.joined().contains { $0.id == known.id }
+    }
     guard gone.isEmpty else {
-      return ("Docker no longer has \(gone.map(\.name).joined(separator: ", ")); create that again", true)
+      return ("Docker no longer has \(gone.map(\.name).joined(separator: ", ")); create that again", false)
     }
     return (running.isEmpty ? "Docker's containers are stopped, as before" : "Docker's containers run as before", true)
   }

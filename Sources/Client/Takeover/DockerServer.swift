@@ -15,6 +15,8 @@ package struct DockerServer: Sendable {
   /// The whole output of `docker inspect`: of containers and images by id, and of networks by name.
   var details: [String: DockerObject] = [:]
   var networks: [String: DockerObject] = [:]
+  /// By container id and path: the secrets and configs that were read from containers.
+  var files: [String: [String: [UInt8]]] = [:]
   /// `DockerRootDir`.
   var root = "/var/lib/docker"
 
@@ -69,7 +71,7 @@ package struct DockerServer: Sendable {
   private func resources(of stack: String) -> Set<String> {
     let all = containers(of: stack)
     let networks = Set(all.flatMap(\.networks)).subtracting(["bridge", "host", "none"]).map { "network \($0)" }
-    let namespaces = all.map { "the network of \((networkOwner(of: $0) ?? $0).name)" }
+    let namespaces = all.flatMap { [(networkOwner(of: $0) ?? $0).name] + $0.links }.map { "the network of \($0)" }
     let volumes = all.flatMap(\.mounts).compactMap { volume($0.volume) }.filter { $0.options?.isEmpty != false }
     return Set(networks + namespaces + volumes.map { "volume \($0.name)" })
   }

@@ -97,6 +97,8 @@ struct ProjectPlan {
     } else if container.isRemovedOnStop {
       findings.obstacles.append(
         "\(name) was started with --rm, so stopping it would delete it and leave no way back; run it without --rm")
+    } else if container.project == nil, let other = container.links.first {
+      findings.obstacles.append("\(name) reaches \(other) by --link; run both with one --network in its place")
     } else if container.isPaused {
       findings.obstacles.append("\(name) is paused; run 'docker unpause' or 'docker stop' on it")
     } else if project.service(of: container) != nil {
@@ -225,7 +227,9 @@ struct ProjectPlan {
   /// - Parameter changed: what `docker diff` lists, with the directories above each entry.
   mutating func noteFiles(_ changed: [String], of container: DockerContainer) {
     let skipped = ["/tmp", "/var/tmp", "/run", "/var/run", "/var/cache", "/usr/sbin/docker-init", "/sbin/docker-init"]
-    let ignored = skipped + container.mounts.map(\.target)
+    let spec = project.service(of: container)?.spec.task.container
+    let declared = (spec?.mounts.map(\.target) ?? []) + (spec?.secretReferences.map(\.reference.target) ?? [])
+    let ignored = skipped + declared + container.mounts.map(\.target)
     let parents = Set(changed.compactMap { path in path.lastIndex(of: "/").map { String(path[..<$0]) } })
     let files = changed.filter { !parents.contains($0) && !ignored.contains(where: $0.isWithin) }.sorted()
     if files.isEmpty { return }

@@ -39,6 +39,11 @@ struct ServiceSettings {
     let directory = container.workingDirectory.isEmpty ? image["WorkingDir"].text : container.workingDirectory
     values["working_dir"] = [directory.isEmpty ? "/" : directory.normalisedPath]
     values["init"] = ["\(container.initProcess)"]
+    values["tty"] = ["\(container.options.hasTTY)"]
+    values["stdin_open"] = ["\(container.options.keepsStdinOpen)"]
+    let signal = [container.stopSignal, image["StopSignal"].text].first { !$0.isEmpty } ?? "TERM"
+    values["stop_signal"] = [String(signal.uppercased().trimmingPrefix("SIG"))]
+    values["stop_grace_period"] = ["\(container.stopGrace.components.seconds)"]
     values["healthcheck"] = task.ignoresImageHealth ? [] : Self.healthCommand(of: task, image: image)
   }
 
@@ -52,8 +57,10 @@ struct ServiceSettings {
   private mutating func addMounts(_ container: ContainerSpec) {
     for mount in container.mounts where !mount.isAnonymousVolume {
       let source = mount.kind == .bind ? mount.source.realPath : mount.source
-      let isReadOnly = mount.readOnly && mount.kind != .tmpfs
-      values["mount \(mount.target.normalisedPath)"] = ["\(mount.kind)", source, "\(isReadOnly)", mount.subpath]
+      let propagation = mount.propagation == "rprivate" ? "" : mount.propagation
+      values["mount \(mount.target.normalisedPath)"] =
+        ["\(mount.kind) \(mount.readOnly) \(mount.tmpfsSizeBytes)", source, mount.subpath, propagation]
+        + mount.tmpfsOptions.sorted()
     }
     // Only the file can choose between Warren's Docker API and the node's own socket.
     let sockets = container.mounts.filter { $0.source.hasSuffix("run/docker.sock") }.map(\.target)
@@ -76,6 +83,8 @@ struct ServiceSettings {
     if task.network == .bridge { values["hostname"] = [task.container.hostname] }
     values["extra_hosts"] = task.container.options.extraHosts.sorted()
     values["dns"] = task.container.options.dns
+    values["dns_search"] = task.container.options.dnsSearch
+    values["dns_opt"] = task.container.options.dnsOptions
   }
 
   private mutating func addPrivileges(_ task: TaskSpec) {
@@ -92,6 +101,9 @@ struct ServiceSettings {
     values["sysctls"] = options.sysctls.sorted()
     values["pid"] = ["\(options.sharesHostPID)"]
     values["ipc"] = ["\(options.sharesHostIPC)"]
+    values["pids_limit"] = ["\(task.pidsLimit)"]
+    values["cpu_shares"] = ["\(options.cpuShares)"]
+    values["oom_score_adj"] = ["\(options.oomScoreAdjust)"]
     values["mem_limit"] = ["\(task.limits.memoryBytes)"]
     // Compose keeps the number of cores as a 32-bit float.
     values["cpus"] = ["\((task.limits.nanoCPUs + 500_000) / 1_000_000)"]

@@ -18,8 +18,10 @@ struct TakeoverPlanner {
   mutating func plan(
     _ sources: [ProjectSource], in server: DockerServer, after record: TakeoverRecord?
   ) async throws -> TakeoverPlan {
+    var server = server
     var projects: [ProjectPlan] = []
     for source in sources {
+      try await readSecrets(of: source, into: &server)
       var project = try ProjectPlan(source, in: server)
       for container in project.project.containers where project.project.service(of: container) != nil {
         project.noteFiles(try await site.docker.changedPaths(of: container), of: container)
@@ -48,6 +50,18 @@ struct TakeoverPlanner {
     reservedBytes += 2 * imageBytes.reduce(0, +)
     checkSpace(for: reservedBytes + (imageBytes.max() ?? 0), &plan.findings)
     return plan
+  }
+
+  /// Compose mounts some secrets and configs, and copies others into the container, so only the container has them all.
+  private func readSecrets(of source: ProjectSource, into server: inout DockerServer) async throws {
+    for spec in source.request.documents.services.map(\.spec) {
+      for container in server.containers(of: source.stack) where container.serviceName == spec.name {
+        for path in spec.task.container.secretReferences.map(\.reference.target) {
+          let data = try await site.docker.file(path, of: container, scratch: site.scratch)
+          server.files[container.id, default: [:]][path] = data
+        }
+      }
+    }
   }
 
   private func measureImages(_ plan: inout ProjectPlan) async throws {

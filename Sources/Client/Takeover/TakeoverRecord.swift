@@ -19,7 +19,7 @@ package struct TakeoverRecord: Codable, Sendable {
 
   /// One of Docker's containers, as it was found.
   struct Container: Codable, Sendable {
-    let id: String
+    var id: String
     let name: String
     let restartPolicy: String
     let wasRunning: Bool
@@ -46,6 +46,8 @@ package struct TakeoverRecord: Codable, Sendable {
   var imageDigests: [String: String] = [:]
   /// The services that ran when the way back began. They are started again if it fails.
   var runningServices: [String] = []
+  /// By service: the volumes and paths that it wrote to then.
+  var dataMounts: [String: [String]] = [:]
   /// Warren's containers may have written.
   var hasDeployed = false
   /// Warren's containers are set up otherwise than Docker's, and the user has accepted that.
@@ -60,9 +62,20 @@ package struct TakeoverRecord: Codable, Sendable {
   package var title: String { stacks.joined(separator: ", ") }
   /// The name to give `warren takeover`.
   var name: String { stacks.first ?? "" }
+  var undoCommand: String { "warren takeover --undo \(name)" }
 
   /// In the order in which they start.
   var containersByRank: [[Container]] { Dictionary(grouping: containers, by: \.rank).sorted(on: \.key).map(\.value) }
+
+  /// Takes a container that was removed and created again under its name for the recorded one.
+  /// - Returns: whether there is such a container.
+  mutating func adoptReplacements(among present: [DockerContainer]) -> Bool {
+    let before = containers.map(\.id)
+    for (index, known) in containers.enumerated() where !present.contains(where: { $0.id == known.id }) {
+      containers[index].id = present.first { $0.name == known.name }?.id ?? known.id
+    }
+    return containers.map(\.id) != before
+  }
 
   /// - Parameter name: of the file. Version 1 has no other name of its one project.
   /// - Returns: nil if it is damaged, or of a later version.

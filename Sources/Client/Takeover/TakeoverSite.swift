@@ -89,7 +89,7 @@ package struct TakeoverSite: Sendable {
 
   /// The names of the stacks' containers that have run since the takeover stopped them, or are new.
   func restartedContainers(since record: TakeoverRecord) async throws -> [String] {
-    try await docker.containers().filter { container in
+    try await docker.containers().filter(\.hasEverStarted).filter { container in
       guard let known = record.containers.first(where: { $0.id == container.id }) else {
         return record.stacks.contains(container.stack) && container.isActive
       }

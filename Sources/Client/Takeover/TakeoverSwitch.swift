@@ -168,6 +168,7 @@ struct TakeoverSwitch {
   private mutating func finish() async throws {
     for service in try await site.services(of: record.stacks) {
       record.imageDigests[service.spec.name] = service.imageDigests[service.revision]
+      record.dataMounts[service.spec.name] = service.dataMounts
     }
     record.stage = .finished
     try site.records.write(record)
@@ -179,9 +180,9 @@ struct TakeoverSwitch {
     var lines = ["✓ Taken over from Docker: \(record.title)"]
     lines += notAwaited.map { "\($0.key) was \($0.value) on Docker, and was not waited for; see 'warren status'." }
     lines += files.map { "Keep \($0): 'warren compose' in its directory manages that container now." }
-    lines.append("Turn off any unit or cron job that starts these containers in Docker.")
-    lines += ["To go back, with the data that is written from now on:", "  warren takeover --undo \(record.name)"]
-    if !free.isEmpty { lines += ["To free Docker's copy, which ends the way back:"] + free }
+    lines.append("Turn off any unit or cron job that starts these containers in Docker, or prunes them.")
+    lines += ["To go back, with the data that is written from now on:", "  \(record.undoCommand)"]
+    if !free.isEmpty { lines += ["To free Docker's copy once you will not go back:"] + free }
     lines.forEach(Terminal.safeNote)
   }
 }

@@ -2,8 +2,6 @@ import ClientKit
 import ClusterModel
 import CommandKit
 import Deploying
-import Foundation
-import ProgramSupport
 import WarrenAPI
 import WarrenProto
 
@@ -26,8 +24,6 @@ package struct TakeoverUndo {
     self.site = site
   }
 
-  private var command: String { "warren takeover --undo \(record.name)" }
-
   /// - Returns: what it has done, for people.
   /// - Throws: an error that says which side runs now, and what to do next.
   package mutating func run() async throws -> String {
@@ -48,7 +44,7 @@ package struct TakeoverUndo {
     } catch {
       throw WarrenError(
         .failedPrecondition,
-        "the way back for \(record.title) has not ended; \(Self.text(error)); then run '\(command)' again")
+        "the way back for \(record.title) has not ended; \(Self.text(error)); then run '\(record.undoCommand)' again")
     }
     let text = result.text + (syncs.isEmpty ? "" : ", with the data that Warren's containers wrote") + trash
     guard result.isAsBefore else { throw WarrenError(.failedPrecondition, text) }
@@ -57,96 +53,13 @@ package struct TakeoverUndo {
 
   private static func text(_ error: any Error) -> String { WarrenError.message(of: error) }
 
-  /// Decides whose data counts, and changes nothing.
+  /// Changes nothing.
   /// - Returns: empty if Docker's volumes stay as they are.
-  package func volumesToCopyBack() async throws -> [VolumeSync] {
+  package mutating func volumesToCopyBack() async throws -> [VolumeSync] {
     guard record.hasDeployed, record.stage != .restarting else { return [] }
-    let server = try await site.docker.server()
-    let restarted = try await site.restartedContainers(since: record)
-    let services = try await site.services(of: record.stacks)
-    let volumes = try await site.volumes()
-    let copies = record.copies(among: volumes).filter { $0.options.isEmpty }
-    try await requireNoOtherUser(of: copies, besides: services)
-    if keeps == .docker {
-      guard record.isPartlyCopiedBack, restarted.isEmpty else { return [] }
-      throw WarrenError(.dataLoss, "Docker's volumes were partly overwritten by an earlier try; use --keep warren")
-    }
-    if let deleted = record.volumes.first(where: { name in !volumes.contains { $0.name == name } }), keeps == nil {
-      throw WarrenError(
-        .failedPrecondition,
-        "Warren no longer has volume \(deleted), so Docker would go on with its data from before the switch; nothing "
-          + "was changed; bring it back with 'warren volume undelete \(deleted)', or accept that with --keep docker")
-    }
-    let syncs = try copies.map { try sync(from: $0, to: server, savesReplacedFiles: !restarted.isEmpty) }
-    if let gone = record.containers.first(where: { known in !server.containers.contains { $0.id == known.id } }) {
-      throw refusal("Docker no longer has the container \(gone.name)")
-    }
-    if keeps == .warren { return syncs }
-    var isUnchanged = !record.isPartlyCopiedBack
-    for sync in syncs where isUnchanged { isUnchanged = try await !sync.hasChanged(since: record.switchedAtSeconds) }
-    if isUnchanged, !restarted.isEmpty { return [] }
-    guard let doubt = doubt(restarted: restarted, isUnchanged: isUnchanged, services, volumes) else { return syncs }
-    let resume =
-      record.stage == .deploying && restarted.isEmpty ? ", or go on with 'warren takeover \(record.name)'" : ""
-    throw WarrenError(
-      .failedPrecondition,
-      "\(doubt); nothing was changed; choose the data to go back with: '\(command) --keep warren' "
-        + "or '\(command) --keep docker'\(resume)")
-  }
-
-  /// Why Docker's containers might be worse off with Warren's data than with their own.
-  private func doubt(
-    restarted: [String], isUnchanged: Bool, _ services: [Warren_V1_Service], _ volumes: [Warren_V1_Volume]
-  ) -> String? {
-    if !restarted.isEmpty {
-      return "Docker's \(restarted.joined(separator: ", ")) has run since the switch, so both sides may have new data"
-    }
-    let names = Set(services.map(\.spec.name))
-    let extra = volumes.first {
-      $0.hasData_p && $0.options.isEmpty && !record.volumes.contains($0.name) && !names.isDisjoint(with: $0.services)
-    }
-    if let extra { return "volume \(extra.name) did not come from Docker, so its data would stay in Warren" }
-    // The user has already chosen Warren's data if copying it back has begun.
-    if isUnchanged || record.isPartlyCopiedBack { return nil }
-    if record.hasDifferences { return "Warren's containers were set up otherwise than Docker's, and have written data" }
-    let updated = services.first { service in
-      record.imageDigests[service.spec.name].map { $0 != service.imageDigests[service.revision] } ?? false
-    }
-    return updated.map { "\($0.spec.name) runs another image now, whose data Docker's container may not read" }
-  }
-
-  private func refusal(_ reason: String) -> WarrenError {
-    WarrenError(
-      .failedPrecondition,
-      "\(reason), so Warren's data cannot go back; nothing was changed; save it with 'warren volume export', "
-        + "and leave Warren without it with '\(command) --keep docker'")
-  }
-
-  private func sync(from copy: Warren_V1_Volume, to server: DockerServer, savesReplacedFiles: Bool) throws -> VolumeSync
-  {
-    guard let original = server.volumes.first(where: copy.isCopy) else {
-      throw refusal("Docker no longer has volume \(copy.name)")
-    }
-    var sync = VolumeSync(source: try site.directory(of: copy), destination: original.mountpoint, title: copy.name)
-    if savesReplacedFiles {
-      sync.replacedFiles = "\(original.mountpoint).replaced-\(Int(Date().timeIntervalSince1970))"
-    }
-    return sync
-  }
-
-  /// Another stack would go on writing to a volume that Docker's containers no longer see, and so would a run.
-  private func requireNoOtherUser(of copies: [Warren_V1_Volume], besides services: [Warren_V1_Service]) async throws {
-    for volume in copies {
-      guard let other = Set(volume.services).subtracting(services.map(\.spec.name)).min() else { continue }
-      throw WarrenError(
-        .failedPrecondition, "service \(other) uses volume \(volume.name) too; nothing was changed; delete that first")
-    }
-    let tasks = try await site.client.allTasks(service: "", currentOnly: false, site.options.callOptions)
-    for task in try tasks.map(ClusterTask.init(wire:)) where task.isOneOff && !task.status.state.isTerminal {
-      guard services.contains(where: { $0.id == task.serviceID.rawValue }) else { continue }
-      throw WarrenError(
-        .failedPrecondition, "a one-off command of \(task.serviceName) still runs; nothing was changed; wait for it")
-    }
+    let decision = try await UndoDecision(record, at: site)
+    record = decision.record
+    return try await decision.volumesToCopyBack(keeping: keeps)
   }
 
   /// Warren's services are only stopped, so that they can serve again if the copy fails.
@@ -179,7 +92,7 @@ package struct TakeoverUndo {
         .failedPrecondition,
         "the takeover of \(record.title) is not undone; \(Self.text(error)); Warren has all the data, and its "
           + "containers \(isServing ? "run again" : "may be stopped"); do not start Docker's, whose volumes are "
-          + "incomplete; correct that, and run '\(command)'")
+          + "incomplete; correct that, and run '\(record.undoCommand)'")
     }
   }
 

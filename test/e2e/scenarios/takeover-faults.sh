@@ -28,6 +28,9 @@ services:
     depends_on: {db: {condition: service_healthy}}
     volumes: [/cache, uploads:/uploads]
     networks: [default, proxy]
+    configs: [note]
+configs:
+  note: {content: "${NOTE:-first}"}
 volumes:
   rows:
   uploads: {external: true}
@@ -44,6 +47,7 @@ dock exec shop-web-1 sh -c 'echo anonymous >/cache/file; echo external >/uploads
 serves='/shop-db-1 true always /shop-web-1 true on-failure'
 is_undone() { docker_is "$serves" && has_no_service && has_no_volume; }
 # The tag moves on, as after a pull.
+dock tag postgres:debian postgres:kept
 dock tag box:1 postgres:debian
 
 check "an image counts with its unpacked size" \
@@ -54,6 +58,8 @@ check "a volume that another container uses is refused" refuses 1 'other shares 
 dock rm -f other >/dev/null
 check "and so is a forgotten variable" refuses 1 'variable POSTGRES_PASSWORD' \
   in_project PASSWORD=other "$WARREN" compose up -d --from-docker
+check "and a config that Compose has copied into the container" refuses 1 'file /note' \
+  in_project NOTE=other "$WARREN" compose up -d --from-docker
 check "and another command" refuses 1 'differs from the files in: command' \
   in_project COMMAND=missing "$WARREN" compose up -d --from-docker
 check "a deploy that fails with accepted differences does not go back by itself" refuses 1 'were set up otherwise' \
@@ -98,7 +104,20 @@ check "and Warren" warren_start
 check "Warren serves" eventually 120 has_data 100002
 check "alone" docker_is '/shop-db-1 false no /shop-web-1 false no'
 
-compose down --volumes >/dev/null 2>&1
+echo "  -- the way back, after changes on both sides"
+compose exec -T web sh -c 'echo new >/cache/file' </dev/null
+in_project docker-compose down 2>/dev/null
+check "needs Docker's containers" refuses 1 'no longer has the container shop-db-1' takeover --undo shop
+dock tag postgres:kept postgres:debian
+check "which its advice creates" in_project docker-compose create
+echo 'services: {web: {volumes: [./more:/more]}}' >"$PROJECT/more.yaml"
+check "a service gets a new path" compose -f compose.yaml -f more.yaml up -d --wait
+check "whose data would stay behind" refuses 1 'more at /more' takeover --undo shop
+check "the owner chooses Warren's volumes" says "run as before" takeover --undo shop --keep warren
+check "Docker has every row" equal "$(dock exec shop-db-1 "${SQL[@]}" 'select count(*) from rows')" 100002
+check "and the anonymous volume's data in its new one" equal "$(dock exec shop-web-1 cat /cache/file)" new
+in_project docker-compose down 2>/dev/null
+
 kill_processes dockerd
 eventually 60 refuses 1 'docker.sock' dock info
 # Where rootless Docker has its files. The test machine shares /etc and /var/lib with the real one.

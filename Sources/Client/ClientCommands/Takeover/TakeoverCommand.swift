@@ -61,8 +61,7 @@ struct TakeoverCommand: AsyncParsableCommand {
       reading: { group, server in
         try group.stacks.map { stack in
           var source = try ProjectSource(finding: stack, in: server, orIn: directory.realPath)
-          source.request.ignoresUnsupported = ignoreUnsupported
-          try source.request.check()
+          try source.check(ignoringUnsupported: ignoreUnsupported)
           return source
         }
       })

@@ -47,6 +47,8 @@ package struct DockerContainer: Sendable {
   package var isRemovedOnStop: Bool
   /// The id or name of the container whose network namespace it shares.
   package var networkOwner: String?
+  /// The names of the containers that it reaches with `--link`.
+  package var links: [String]
   /// As `docker update --restart` takes it.
   package var restartPolicy: String
   /// Only the daemon's files say.
@@ -77,6 +79,8 @@ package struct DockerContainer: Sendable {
     return restartPolicy != "no"
   }
 
+  package var hasEverStarted: Bool { !startedAt.hasPrefix("0001-") }
+
   package var isActive: Bool { isRunning || startsAtBoot }
 
   /// Reads the output of `docker container inspect`.
@@ -104,6 +108,8 @@ package struct DockerContainer: Sendable {
     startedAt = document.State.StartedAt
     isRemovedOnStop = host?.AutoRemove == true
     networkOwner = host?.NetworkMode?.wholeMatch(of: /container:(.+)/).map { String($0.1) }
+    // A link is `/OTHER:/THIS/ALIAS`.
+    links = (host?.Links ?? []).map { String($0.dropFirst().prefix { $0 != ":" }) }
     wasStoppedManually = document.HasBeenManuallyStopped
     let policy = host?.RestartPolicy?.Name ?? ""
     let retries = host?.RestartPolicy?.MaximumRetryCount ?? 0
@@ -176,6 +182,7 @@ package struct DockerContainer: Sendable {
     let RestartPolicy: Policy?
     let AutoRemove: Bool?
     let NetworkMode: String?
+    let Links: [String]?
     let PortBindings: [String: [Binding]?]?
   }
 }

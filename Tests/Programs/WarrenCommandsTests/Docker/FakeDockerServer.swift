@@ -11,7 +11,7 @@ import WarrenProto
 struct FakeDockerServer {
   static let anonymous = String(repeating: "a", count: 64)
 
-  private(set) var server = DockerServer(
+  var server = DockerServer(
     volumes: ["shop_data", "old", anonymous].map { DockerVolume(name: $0, mountpoint: "/docker/volumes/\($0)/_data") },
     root: "/docker")
 

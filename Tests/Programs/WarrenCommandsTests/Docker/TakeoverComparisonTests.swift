@@ -14,6 +14,9 @@ struct TakeoverComparisonTests {
     (#""User": "1000""#, "", "user: '1000'", "user: '0'", "user"),
     (#""Cmd": ["a", "$b"]"#, "", "command: [a, $$b]", "command: [a]", "command"),
     (#""Labels": {"rule": "Host(a)"}"#, "", "labels: [rule=Host(a)]", "labels: [rule=Host()]", "label rule"),
+    (#""StopTimeout": 300"#, "", "stop_grace_period: 5m", "init: false", "stop_grace_period"),
+    (#""StopSignal": "SIGINT""#, "", "stop_signal: INT", "init: false", "stop_signal"),
+    ("", #""Tmpfs": {"/t": "size=2m"}"#, "tmpfs: '/t:size=2m'", "tmpfs: /t", "mount /t"),
     ("", port, "ports: ['127.0.0.1:8010:80']", "ports: ['8010:80']", "ports"),
     ("", #""Privileged": false"#, "privileged: false", "privileged: true", "privileged"),
     ("", #""CapDrop": ["CAP_NET_RAW"]"#, "cap_drop: [NET_RAW]", "cap_drop: []", "cap_drop"),
@@ -36,6 +39,36 @@ struct TakeoverComparisonTests {
     #expect(
       try docker.project("db: {image: 'box:1', volumes: ['/srv/b:/conf:ro']}").findings.differences
         == ["Docker's shop-db-1 differs from the files in: alias db in web, mount /conf, network web"])
+  }
+
+  @Test func `A secret and a network's settings from the owner's shell are differences`() throws {
+    var docker = try FakeDockerServer().adding("db", networks: ["shop_default"])
+    docker.server.files["shop-db-1"] = ["/run/secrets/key": Array("real".utf8)]
+    let options = #"{"Internal": true, "Options": {"com.docker.network.bridge.host_binding_ipv4": "127.0.0.1"}}"#
+    docker.server.networks["shop_default"] = try DockerObject(json: Array(options.utf8))
+    let plan = try docker.project("db: {image: 'box:1', secrets: [key]}", top: "secrets: {key: {content: changeme}}")
+    #expect(
+      plan.findings.differences == [
+        "Docker's shop-db-1 differs from the files in: file /run/secrets/key",
+        "Docker's network shop_default differs from the files in: internal, host_binding_ipv4",
+      ])
+  }
+
+  @Test func `A placeholder that Warren would fill in is a difference`() throws {
+    let docker = try FakeDockerServer().adding("db", config: #""Env": ["A={{.Node.ID}}", "B={{.Name}}"]"#)
+    #expect(
+      try docker.project("db: {image: 'box:1', environment: ['A={{.Node.ID}}', 'B={{.Name}}']}").findings.differences
+        == ["Docker's shop-db-1 differs from the files in: the placeholder in variable A"])
+  }
+
+  @Test func `Containers that are tied by a link or a network namespace are refused together`() throws {
+    let server = try FakeDockerServer().adding("db", of: nil).adding("app", of: nil, host: #""Links": ["/db:/app/db"]"#)
+      .adding("tor", of: nil, networks: [], host: #""NetworkMode": "container:db""#).server
+    #expect(server.groups(of: ["db"]).map(\.stacks) == [["db", "app", "tor"]])
+    let linked = try ProjectPlan(ProjectSource(finding: "app", in: server, orIn: "/nowhere"), in: server)
+    #expect(linked.findings.obstacles.first?.contains("by --link") == true)
+    let error = #expect(throws: WarrenError.self) { try ProjectSource(finding: "tor", in: server, orIn: "/nowhere") }
+    #expect(error?.message.contains("uses the network of db") == true)
   }
 
   @Test(arguments: ["", ", user: app, command: serve, environment: [A=image]"])

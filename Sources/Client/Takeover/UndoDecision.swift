@@ -1,0 +1,141 @@
+import ClientKit
+import ClusterModel
+import Foundation
+import ProgramSupport
+import WarrenAPI
+import WarrenProto
+
+/// Decides which side's data Docker goes on with when a takeover is undone. It changes nothing.
+struct UndoDecision {
+  /// With the ids that Docker's containers have now.
+  private(set) var record: TakeoverRecord
+  private let site: TakeoverSite
+  private let server: DockerServer
+  private let hasReplacements: Bool
+  /// Docker's containers that have run since the switch.
+  private let restarted: [String]
+  private let services: [Warren_V1_Service]
+  private let volumes: [Warren_V1_Volume]
+
+  private var copies: [Warren_V1_Volume] { record.copies(among: volumes).filter { $0.options.isEmpty } }
+
+  init(_ record: TakeoverRecord, at site: TakeoverSite) async throws {
+    var record = record
+    server = try await site.docker.server()
+    hasReplacements = record.adoptReplacements(among: server.containers)
+    restarted = try await site.restartedContainers(since: record)
+    services = try await site.services(of: record.stacks)
+    volumes = try await site.volumes()
+    self.record = record
+    self.site = site
+  }
+
+  /// - Parameter side: the user's choice.
+  /// - Returns: empty if Docker's volumes stay as they are.
+  /// - Throws: if there is no way back, or the user has to choose.
+  func volumesToCopyBack(keeping side: TakeoverUndo.Side?) async throws -> [VolumeSync] {
+    try await requireNoOtherUser()
+    let ids = server.containers.map(\.id)
+    if let gone = record.containers.first(where: { $0.wasRunning && !ids.contains($0.id) }) {
+      throw missingInDocker("the container \(gone.name)")
+    }
+    if side == .docker {
+      guard record.isPartlyCopiedBack, restarted.isEmpty else { return [] }
+      throw WarrenError(.dataLoss, "Docker's volumes were partly overwritten by an earlier try; use --keep warren")
+    }
+    let syncs = try copies.map(sync)
+    if side == .warren { return syncs }
+    if let deleted = record.volumes.first(where: { name in !volumes.contains { $0.name == name } }) {
+      throw WarrenError(
+        .failedPrecondition,
+        "Warren no longer has volume \(deleted), so Docker would go on with its data from before the switch; nothing "
+          + "was changed; bring it back with 'warren volume undelete \(deleted)', or accept that with --keep docker")
+    }
+    // A new container may have new, empty volumes.
+    var isUnchanged = !record.isPartlyCopiedBack && !hasReplacements
+    for sync in syncs where isUnchanged { isUnchanged = try await !sync.hasChanged(since: record.switchedAtSeconds) }
+    guard let doubt = dataOutsideCopies ?? (isUnchanged ? nil : doubtAboutCopies) else {
+      return restarted.isEmpty ? syncs : []
+    }
+    let command = record.undoCommand
+    let canResume = record.stage == .deploying && restarted.isEmpty
+    throw WarrenError(
+      .failedPrecondition,
+      "\(doubt); nothing was changed; choose the volumes to go back with: '\(command) --keep warren' "
+        + "or '\(command) --keep docker'" + (canResume ? ", or go on with 'warren takeover \(record.name)'" : ""))
+  }
+
+  /// Names data of Warren's services that Docker's containers would not get.
+  private var dataOutsideCopies: String? {
+    for service in services where record.stage == .finished {
+      let before = record.dataMounts[service.spec.name] ?? []
+      guard let mount = service.dataMounts.first(where: { !before.contains($0) }) else { continue }
+      return "\(service.spec.name) now writes to \(mount), and Docker's container would not get that data"
+    }
+    let names = Set(services.map(\.spec.name))
+    let extra = volumes.first {
+      $0.hasData_p && $0.options.isEmpty && !record.volumes.contains($0.name) && !names.isDisjoint(with: $0.services)
+    }
+    return extra.map { "volume \($0.name) did not come from Docker, so its data would stay in Warren" }
+  }
+
+  /// Says why Docker's containers might be worse off with what Warren's wrote than with their own data.
+  private var doubtAboutCopies: String? {
+    if !restarted.isEmpty {
+      return "Docker's \(restarted.joined(separator: ", ")) has run since the switch, so both sides may have new data"
+    }
+    // The user has already chosen Warren's data if copying it back has begun.
+    if record.isPartlyCopiedBack { return nil }
+    if record.hasDifferences { return "Warren's containers were set up otherwise than Docker's, and have written data" }
+    let updated = services.first { service in
+      record.imageDigests[service.spec.name].map { $0 != service.imageDigests[service.revision] } ?? false
+    }
+    return updated.map { "\($0.spec.name) runs another image now, whose data Docker's container may not read" }
+  }
+
+  private func missingInDocker(_ what: String) -> WarrenError {
+    WarrenError(
+      .failedPrecondition,
+      "Docker no longer has \(what); nothing was changed; create it again without starting it, with "
+        + "'\(DockerClient.command) compose create' or 'docker create', and run '\(record.undoCommand)' again")
+  }
+
+  private func sync(from copy: Warren_V1_Volume) throws -> VolumeSync {
+    guard let original = original(of: copy) else { throw missingInDocker("volume \(copy.name)") }
+    var sync = VolumeSync(source: try site.directory(of: copy), destination: original.mountpoint, title: copy.name)
+    if !restarted.isEmpty {
+      sync.replacedFiles = "\(original.mountpoint).replaced-\(Int(Date().timeIntervalSince1970))"
+    }
+    return sync
+  }
+
+  /// An anonymous volume is found through its container, which gets a new one when it is created again.
+  private func original(of copy: Warren_V1_Volume) -> DockerVolume? {
+    guard copy.hasOwner else { return server.volume(copy.name) }
+    let replicas = server.containers.filter { $0.serviceName == copy.owner.serviceName && !$0.isOneOff }
+    let container = replicas.sorted(on: \.number).dropFirst(max(Int(copy.owner.slot) - 1, 0)).first
+    return server.volume(container?.mounts.first { $0.target.normalisedPath == copy.owner.target }?.volume)
+  }
+
+  /// Another stack would go on writing to a volume that Docker's containers no longer see, and so would a run.
+  private func requireNoOtherUser() async throws {
+    for volume in copies {
+      guard let other = Set(volume.services).subtracting(services.map(\.spec.name)).min() else { continue }
+      throw WarrenError(
+        .failedPrecondition, "service \(other) uses volume \(volume.name) too; nothing was changed; delete that first")
+    }
+    let tasks = try await site.client.allTasks(service: "", currentOnly: false, site.options.callOptions)
+    for task in try tasks.map(ClusterTask.init(wire:)) where task.isOneOff && !task.status.state.isTerminal {
+      guard services.contains(where: { $0.id == task.serviceID.rawValue }) else { continue }
+      throw WarrenError(
+        .failedPrecondition, "a one-off command of \(task.serviceName) still runs; nothing was changed; wait for it")
+    }
+  }
+}
+
+extension Warren_V1_Service {
+  /// The named volumes and the paths that its containers write to, each with its target.
+  var dataMounts: [String] {
+    spec.task.container.mounts.filter { !$0.readOnly && !$0.source.isEmpty }.map { "\($0.source) at \($0.target)" }
+  }
+}
