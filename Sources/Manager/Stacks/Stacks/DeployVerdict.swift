@@ -119,8 +119,11 @@ package struct DeployVerdict {
         Problem(name: rollout.failedTaskName, message: text, lastLines: rollout.lastLines, isComplete: true))
     } else if rollout.state == .promoted, let task = tasks.first(where: { $0.isStandby || $0.status.isStandby }) {
       waiting.append(Problem(name: task.displayName, message: "has not taken over yet"))
-    } else if rollout.state == .promoted, !isDeclared, let task = tasks.first(where: { !$0.status.isUp }) {
-      waiting.append(Problem(name: task.displayName, message: task.delayText))
+    } else if rollout.promotedAt != nil, !isDeclared,
+      let task = tasks.first(where: { isAway($0) ? !$0.status.isUp : settledAt($0, of: service) == nil })
+    {
+      // The rollout no longer monitors a promoted task, and one that keeps crashing is up between its crashes.
+      waiting.append(Problem(name: task.displayName, message: task.delayText, lastLines: task.lastLines))
     } else if outcome == nil || isDeclared && (!isLenient || jobs.contains(name)) {
       judgeTasks(of: service)
     } else if rollout.state == .running {

@@ -245,6 +245,11 @@ import WarrenProto
     try report(slot: 1, revision: 2) { $0.isStandby = false }
     #expect(outcome == "ok")
     try crash(slot: 1, revision: 2)
-    #expect(outcome == "waits")
+    #expect(outcome == "waits" && verdict.waiting.map(\.lastLines) == [["no password"]])
+    try report(slot: 1, revision: 2) { $0.state = .running }
+    try cluster.advance(.seconds(4))
+    #expect(outcome == "waits", "it may crash again")
+    try cluster.advance(.seconds(1))
+    #expect(outcome == "ok")
   }
 }
