@@ -41,9 +41,12 @@ struct ServiceScale: AsyncParsableCommand {
       let wait = try await waiting.serviceWait(client, options.settings)
       // A wrong name is reported before anything is scaled.
       for target in targets.dropFirst() { _ = try await client.service(target.name, options.callOptions) }
+      var notes: [String] = []
+      for target in targets { notes += try await wait?.notesOnDownNodes(ofService: target.name) ?? [] }
       var services: [Warren_V1_Service] = []
       for target in targets { services.append(try await scale(target.name, to: target.replicas, client)) }
       for service in services { try await wait?.forReplicas(of: service) }
+      Terminal.notes(notes)
     }
   }
 

@@ -86,6 +86,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     _ old: ClusterService, to spec: ServiceSpec, force: Bool, from localNodeID: String, _ wait: ServiceWait?,
     _ client: WarrenClient
   ) async throws {
+    let notes = spec.mode == old.spec.mode ? nil : try await wait?.notesOnDownNodes(ofService: old.spec.name)
     var request = Warren_V1_UpdateServiceRequest()
     request.id = old.id.rawValue
     request.version = old.meta.version
@@ -108,6 +109,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
       } else if spec.mode != old.spec.mode || releasePins {
         try await wait.forReplicas(of: service)
       }
+      Terminal.notes(notes ?? [])
       if isRollout || spec != old.spec {
         try await client.reportStartedTasks(of: [service], after: findings, options.callOptions)
         await client.noteHTTPS(of: [service], after: findings, options.callOptions)

@@ -27,6 +27,20 @@ package struct ServiceWait {
     }
   }
 
+  /// Returns a note for each node that is down and has a task of the service, because scaling does not wait for it.
+  /// Call it before the change: the managers forget a surplus task on such a node at once.
+  package func notesOnDownNodes(ofService name: String) async throws -> [String] {
+    let down = Set(nodes.filter { $0.state == .down }.map(\.id.rawValue))
+    if down.isEmpty { return [] }
+    let tasks = try await unlessMissing {
+      try await client.allTasks(service: name, currentOnly: true, options.callOptions)
+    }
+    return down.intersection((tasks ?? []).map(\.nodeID)).sorted().map {
+      "node \($0) is down, so the count of \(name) may be wrong: a task there counts as last reported, "
+        + "and a surplus one may run until the node is back"
+    }
+  }
+
   /// Waits until each replica is up, and the surplus ones have stopped.
   package func forReplicas(of service: Warren_V1_Service) async throws {
     if service.control.stopped { return Terminal.note(service.stoppedNote) }
