@@ -128,6 +128,9 @@ package struct DeployVerdict {
       judgeTasks(of: service)
     } else if rollout.state == .running {
       waiting.append(Problem(name: unsettled?.displayName ?? name, message: unsettled?.delayText ?? "is being updated"))
+    } else if rollout.failures > 0 {
+      let count = rollout.failures == 1 ? "1 new task" : "\(rollout.failures) new tasks"
+      notes.append("\(count) of \(name) failed, which its policy tolerates; see 'warren service ps \(name)'")
     }
   }
 

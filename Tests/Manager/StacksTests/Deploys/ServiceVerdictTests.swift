@@ -252,4 +252,14 @@ import WarrenProto
     try cluster.advance(.seconds(1))
     #expect(outcome == "ok")
   }
+
+  @Test mutating func anUpdateThatContinuesSaysHowManyTasksFailed() throws {
+    try create(replicas: 1) { $0.update.failureAction = .proceed }
+    try run(slots: 1)
+    try beginUpdate()
+    awaitRollout()
+    try crash(slot: 1, revision: 2)
+    #expect(outcome == "ok")
+    #expect(verdict.notes == ["1 new task of web failed, which its policy tolerates; see 'warren service ps web'"])
+  }
 }
