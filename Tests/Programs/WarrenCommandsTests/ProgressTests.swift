@@ -50,7 +50,7 @@ import WarrenProto
     for _ in 1...2 { display.show(.with { $0.progress = [progress] }) }
     let lines = ["web.1: preparing", "web.2: waiting", "  web.2 | no password", "web: 0/2 running"]
     #expect(written.withLock { $0 } == lines.map { $0 + "\n" }.joined())
-    #expect(display.printedLogs == [["  web.2 | no password"]])
+    #expect(display.printedLogLines == ["  web.2 | no password"])
   }
 
   @Test func `A task that is tried again says what went wrong before`() {

@@ -9,7 +9,7 @@ struct VerdictDisplay {
   private var printers: [String: ProgressPrinter] = [:]
   /// The lines that were shown, and the names of the tasks whose logs were.
   private var shown: Set<String> = []
-  private(set) var printedLogs: Set<[String]> = []
+  private(set) var printedLogLines: Set<String> = []
 
   init(isForOneService: Bool, makeBoard: @escaping (_ count: Int) -> ProgressBoard = ProgressBoard.standardError) {
     self.isForOneService = isForOneService
@@ -28,7 +28,7 @@ struct VerdictDisplay {
       for setback in service.setbacks where shown.insert(setback.text).inserted {
         let log = !setback.lastLines.isEmpty && shown.insert(setback.name).inserted ? setback.logLines : []
         for line in [setback.text] + log { printer.change(line, matters: true) }
-        printedLogs.insert(log)
+        printedLogLines.formUnion(log)
       }
       let delay = isForOneService ? verdict.waiting.first?.text : nil
       printer.show(

@@ -67,13 +67,13 @@ package struct VerdictWait {
 
   private struct Seen {
     var verdict = Verdict()
-    var printedLogs: Set<[String]> = []
+    var printedLogLines: Set<String> = []
   }
 
   /// A deploy repeats a log that it has printed, because the lines of other services have come in between.
   private func printLogs(of problems: [Warren_V1_DeployProblem], after seen: Seen) {
-    for log in problems.map(\.logLines) where subject.service == nil || !seen.printedLogs.contains(log) {
-      log.forEach(Terminal.note)
+    for line in problems.flatMap(\.logLines) where subject.service == nil || !seen.printedLogLines.contains(line) {
+      Terminal.note(line)
     }
   }
 
@@ -115,7 +115,7 @@ package struct VerdictWait {
       if let verdict = try await ask(request) {
         if !request.hasSince { request.since = verdict.checkedAt }
         display.show(verdict)
-        observe(Seen(verdict: verdict, printedLogs: display.printedLogs))
+        observe(Seen(verdict: verdict, printedLogLines: display.printedLogLines))
         if verdict.waiting.isEmpty || !verdict.failures.isEmpty && !verdict.keepWaiting { return }
       }
       pause = wake == .change ? Self.firstPause : min(pause + Self.firstPause, Self.longestPause)

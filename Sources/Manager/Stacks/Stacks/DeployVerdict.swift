@@ -2,6 +2,8 @@ package import ClusterModel
 package import ClusterStore
 import ManagerCore
 import Orchestration
+import WarrenAPI
+import WarrenProto
 
 /// Whether the services of a deploy run, and whether waiting can still help. It is a pure function of the store, so
 /// every manager gives the same answer.
@@ -339,7 +341,8 @@ extension ClusterTask {
 
   fileprivate var delayText: String {
     guard status.state == .running else {
-      return "is \(status.state)" + (status.message.isEmpty ? "" : ": \(status.message)")
+      let explanation = status.wire.explanation
+      return "is \(status.state)" + (explanation.isEmpty ? "" : ": \(explanation)")
     }
     if let health = status.health, !health.isReady { return "is not healthy yet: \(health.output)" }
     return awaitsPostStart ? "runs its post_start hooks" : "has not run for long enough yet"

@@ -262,4 +262,14 @@ import WarrenProto
     #expect(outcome == "ok")
     #expect(verdict.notes == ["1 new task of web failed, which its policy tolerates; see 'warren service ps web'"])
   }
+
+  @Test mutating func aTaskThatIsTriedAgainIsAwaitedWithItsLastFailure() throws {
+    try create(replicas: 1)
+    try crash(slot: 1)
+    try report(slot: 1) {
+      $0.state = .preparing
+      $0.message = ""
+    }
+    #expect(verdict.waiting.map(\.message) == ["is preparing: before: exited with 1"])
+  }
 }
