@@ -46,6 +46,8 @@ package struct ServiceWait {
     if service.control.stopped { return Terminal.note(service.stoppedNote) }
     var wait = VerdictWait(for: [service], client, options)
     wait.subject = .replicas(service)
+    // A scheduled job has no task between its runs, so its count would stay incomplete.
+    wait.showsProgress = !service.spec.hasSchedule
     wait.request.watch.lenient = true
     wait.request.watch.onlyReplicas = true
     let verdict = try await noticingDeletion(of: service) { try await wait.successfulVerdict() }
@@ -63,7 +65,7 @@ package struct ServiceWait {
       wait.subject = .rollout(service)
       try await noticingDeletion(of: service) { try await wait.wait { latest = $0.service } }
     }
-    if latest.control.stopped { Terminal.note(latest.stoppedNote) }
+    latest.printWhyIdle()
     return latest
   }
 

@@ -21,6 +21,7 @@ package struct VerdictWait {
   /// False for a caller that handles SIGINT and SIGTERM itself.
   package var endsOnSignal = true
   var subject = VerdictSubject.deploy
+  var showsProgress = true
 
   package init(
     for services: [Warren_V1_Service] = [], rolling: [ApplyResult] = [], _ client: WarrenClient,
@@ -114,7 +115,7 @@ package struct VerdictWait {
       timer?.cancel()
       if let verdict = try await ask(request) {
         if !request.hasSince { request.since = verdict.checkedAt }
-        display.show(verdict)
+        if showsProgress { display.show(verdict) }
         observe(Seen(verdict: verdict, printedLogLines: display.printedLogLines))
         if verdict.waiting.isEmpty || !verdict.failures.isEmpty && !verdict.keepWaiting { return }
       }

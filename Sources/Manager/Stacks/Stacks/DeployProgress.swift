@@ -25,7 +25,10 @@ package struct DeployProgress {
     wire.done = UInt32(clamping: Set(settled.filter { outcome == nil || $0.provenAt != nil }.map(\.displayName)).count)
     let hasEnded = !settled.isEmpty && wanted.allSatisfy(\.status.state.isTerminal)
     wire.verb = outcome.map { $0.isUndone ? "rolled back" : "updated" } ?? (hasEnded ? "ended" : "running")
-    if hasSucceeded { return }
+    if hasSucceeded {
+      if outcome != nil { completeCount(of: service, wanted) }
+      return
+    }
     let blockers = StartGate.blockers(of: service, in: view)
     if !blockers.isEmpty { wire.steps = ["\(name): starts after \(blockers.joined(separator: ", "))"] }
     if outcome?.isUndone == true, let rollout = service.rollout {
@@ -39,6 +42,17 @@ package struct DeployProgress {
         describe(task, lastLines: showsLogs ? task.lastLines : [])
       }
     }
+  }
+
+  /// A rollout can succeed without a proven task in every slot: a job has none between its runs, a failure may be
+  /// tolerated, and scaling may have just added one. Only a staged canary has left slots out.
+  private mutating func completeCount(of service: ClusterService, _ wanted: [ClusterTask]) {
+    if let rollout = service.rollout, rollout.state == .staged, !rollout.isBlueGreen { return }
+    if service.spec.mode == .global {
+      // A node that is down is updated when it returns.
+      wire.total = UInt32(clamping: Set(wanted.filter { $0.revision == service.revision }.map(\.nodeID)).count)
+    }
+    wire.done = wire.total
   }
 
   private mutating func describe(_ task: ClusterTask, lastLines: [String]) {

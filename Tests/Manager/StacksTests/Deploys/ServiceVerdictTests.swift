@@ -259,7 +259,7 @@ import WarrenProto
     try beginUpdate()
     awaitRollout()
     try crash(slot: 1, revision: 2)
-    #expect(outcome == "ok")
+    #expect(outcome == "ok" && count == "1/1")
     #expect(verdict.notes == ["1 new task of web failed, which its policy tolerates; see 'warren service ps web'"])
   }
 
@@ -271,5 +271,13 @@ import WarrenProto
       $0.message = ""
     }
     #expect(verdict.waiting.map(\.message) == ["is preparing: before: exited with 1"])
+  }
+
+  @Test mutating func anUpdateOfAScheduledJobEndsOnACompleteCount() throws {
+    try create(replicas: 1) { $0.schedule = JobSchedule("0 3 * * *") }
+    try cluster.work()
+    try beginUpdate()
+    awaitRollout()
+    #expect(outcome == "ok" && count == "1/1")
   }
 }
