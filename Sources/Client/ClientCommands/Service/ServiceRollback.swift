@@ -31,12 +31,12 @@ struct ServiceRollback: AsyncParsableCommand {
       let wait = try await waiting.serviceWait(client, options.settings)
       let old = try await client.service(name, options.callOptions)
       let answer = try await client.changeRollout(name, .rollBackTo(to ?? 0), options.callOptions)
-      let service = answer.service
+      var service = answer.service
       let findings = try [Finding](wire: answer.findings)
       findings.printAboutData()
       try await noteHeldDependants(of: service, client)
       if let wait {
-        try await wait.forRollout(of: service)
+        service = try await wait.forRollout(of: service)
         try await client.reportStartedTasks(of: [service], after: findings, options.callOptions)
       }
       let head =

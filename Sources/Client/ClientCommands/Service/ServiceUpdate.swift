@@ -108,6 +108,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
         service = try await wait.forRollout(of: service)
       } else if spec.mode != old.spec.mode || releasePins {
         try await wait.forReplicas(of: service)
+        service = try await client.service(service.id, options.callOptions)
       }
       Terminal.notes(notes ?? [])
       if isRollout || spec != old.spec {

@@ -57,7 +57,6 @@ package struct ServiceWait {
 
   /// Waits until the service's rollout has ended, or waits to be promoted.
   /// - Returns: the service as it is then.
-  @discardableResult
   package func forRollout(of service: Warren_V1_Service) async throws -> Warren_V1_Service {
     var latest = service
     if !service.control.stopped {

@@ -96,6 +96,6 @@ extension ContainerIndex {
     Terminal.warn("the containers of \(spec.name) are replaced, and lose the files that are not in volumes")
     if spec.stack != nil { Terminal.warn("the next 'compose up' undoes this, unless you change the file too") }
     try [Finding](wire: answer.findings).printAboutData()
-    try await wait.forRollout(of: answer.service)
+    _ = try await wait.forRollout(of: answer.service)
   }
 }
