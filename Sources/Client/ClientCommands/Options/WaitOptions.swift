@@ -9,6 +9,6 @@ struct WaitOptions: ParsableArguments {
 
   /// Returns nil with `--detach`. Call it before the change, because it refuses managers that are too old to wait for.
   func serviceWait(_ client: WarrenClient, _ options: ClientSettings) async throws -> ServiceWait? {
-    detach ? nil : try await ServiceWait(client, options)
+    detach ? nil : try await ServiceWait(client, options, canDetach: true)
   }
 }

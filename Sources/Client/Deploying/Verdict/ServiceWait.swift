@@ -15,14 +15,16 @@ package struct ServiceWait {
   private let options: ClientSettings
   package let nodes: [ClusterNode]
 
+  /// - Parameter canDetach: whether the command has `--detach`, which the error then suggests.
   /// - Throws: `failedPrecondition` naming the managers to upgrade.
-  package init(_ client: WarrenClient, _ options: ClientSettings) async throws {
+  package init(_ client: WarrenClient, _ options: ClientSettings, canDetach: Bool) async throws {
     self.client = client
     self.options = options
     nodes = try await client.clusterNodes(options.callOptions)
     do {
       try FeatureLevel.verification.require(ofManagersAmong: nodes)
     } catch {
+      guard canDetach else { throw error }
       throw WarrenError(error.code, "\(error.message), or add --detach to go on without waiting", reason: error.reason)
     }
   }
