@@ -426,6 +426,7 @@ let package = Package(
         "Orchestration", "Protection", "Raft", "RaftStorage", "Restic", "Stacks", "TestKit", "WarrenAPI", "WarrenProto",
         .crypto, .grpc, .grpcTransport, .logging, .nioConcurrency, .nioCore, .protobuf,
       ]),
+    tests("Support/ManifestTestKit", ["ClusterModel", "Manifests"]),
 
     tests("Support/ChildProcessTests", ["ChildProcess", "ClusterModel"]),
     tests("Support/ImageArchivesTests", ["ImageArchives", "ClusterModel", "OCI", "TestKit"]),
@@ -473,6 +474,14 @@ let package = Package(
     tests(
       "Client/DashboardTests",
       ["Dashboard", "WarrenAPI", "WarrenProto", "ClusterModel", .httpTypes, .hummingbird, .nioCore, .protobuf]),
+    tests("Client/ManifestsTests", ["ClusterModel", "Manifests", "ManifestTestKit", "OCI", "TestKit"]),
+    tests(
+      "Client/ClientTests",
+      [
+        "ClientKit", "ClusterModel", "CommandKit", "Deploying", "DockerCommands", "FileCopy", "Machines", "Manifests",
+        "ManifestTestKit", "OCI", "ProgramSupport", "Takeover", "WarrenAPI", "WarrenProto",
+        .argumentParser, .nioConcurrency, .protobuf,
+      ]),
     tests("Worker/DockerAPITests", ["DockerAPI", "ClusterModel"]),
     tests("Worker/ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),
     tests(
@@ -559,10 +568,10 @@ let package = Package(
       "Programs/WarrenCommandsTests",
       [
         "WarrenCommands", "ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", "WarrenAPI", "Manifests",
-        "ClientKit", "Deploying", "DockerCommands", "Machines", "Takeover",
+        "ClientKit", "Deploying", "DockerCommands", "ManifestTestKit",
         "NodeDaemon", "Observability", "HTTPServing", "ClusterModel", "HostNetwork", "Raft", "RaftStorage",
         "ClusterSecurity", "TestKit", "Conditions", "Ingress", "NodeMembership", "Dispatching", "ClusterStore",
-        "ClusterTLS", "Consensus", "FileCopy", "OCI", "WarrenProto", "Worker", .hummingbird, .coreMetrics, .logging,
+        "ClusterTLS", "Consensus", "WarrenProto", "Worker", .hummingbird, .coreMetrics, .logging,
         .nioCore, .nioPosix, .nioHTTP1,
       ]),
     tests(

@@ -3,6 +3,8 @@ import Ingress
 import Manifests
 import Testing
 
+@testable import ManifestTestKit
+
 @Suite struct ComposeHTTPSTests {
   private func https(_ value: String) throws -> [String] {
     let spec = try Documents().stack("services: {web: {image: app, x-warren: {https: \(value)}}}").services[0].spec

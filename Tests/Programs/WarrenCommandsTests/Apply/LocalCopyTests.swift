@@ -7,6 +7,7 @@ import WarrenProto
 @testable import ClientCommands
 @testable import ClientKit
 @testable import Deploying
+@testable import ManifestTestKit
 @testable import Manifests
 
 @Suite final class LocalCopyTests {

@@ -5,6 +5,7 @@ import Testing
 
 @testable import ClientCommands
 @testable import ClientKit
+@testable import ManifestTestKit
 @testable import Manifests
 @testable import WarrenCommands
 

@@ -2,6 +2,7 @@ import ClusterModel
 import TestKit
 import Testing
 
+@testable import ManifestTestKit
 @testable import Manifests
 
 @Suite struct StackTests {

@@ -1,6 +1,7 @@
 import ClusterModel
 import Testing
 
+@testable import ManifestTestKit
 @testable import Manifests
 
 /// Services that refer to other services and files.

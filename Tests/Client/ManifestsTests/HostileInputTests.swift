@@ -3,6 +3,7 @@ import OCI
 import TestKit
 import Testing
 
+@testable import ManifestTestKit
 @testable import Manifests
 
 @Suite struct HostileInputTests {

@@ -3,6 +3,7 @@ import Foundation
 import Testing
 
 @testable import ClientKit
+@testable import ManifestTestKit
 @testable import Manifests
 
 @Suite struct LocalPathsTests {

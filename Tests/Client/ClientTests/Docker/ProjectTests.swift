@@ -8,6 +8,7 @@ import WarrenProto
 @testable import ClientKit
 @testable import Deploying
 @testable import DockerCommands
+@testable import ManifestTestKit
 @testable import Manifests
 
 struct ProjectTests {

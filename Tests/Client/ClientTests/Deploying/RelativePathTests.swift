@@ -6,6 +6,7 @@ import WarrenProto
 
 @testable import ClientKit
 @testable import Deploying
+@testable import ManifestTestKit
 @testable import Manifests
 
 @Suite struct RelativePathTests {

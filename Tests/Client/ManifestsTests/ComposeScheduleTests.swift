@@ -2,6 +2,8 @@ import ClusterModel
 import Manifests
 import Testing
 
+@testable import ManifestTestKit
+
 @Suite struct ComposeScheduleTests {
   private func schedule(_ keys: String) throws -> JobSchedule? {
     try Documents().stack("services: {job: {image: app, x-warren: {\(keys)}}}").services[0].spec.schedule

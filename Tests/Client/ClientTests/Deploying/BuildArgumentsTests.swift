@@ -3,6 +3,7 @@ import Manifests
 import Testing
 
 @testable import Deploying
+@testable import ManifestTestKit
 
 struct BuildArgumentsTests {
   @Test(arguments: ["HOME", "PATH", "TMPDIR", "DOCKER_HOST", "http_proxy", "LD_LIBRARY_PATH", "XDG_DATA_HOME"])

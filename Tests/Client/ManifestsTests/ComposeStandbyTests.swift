@@ -2,6 +2,8 @@ import ClusterModel
 import Manifests
 import Testing
 
+@testable import ManifestTestKit
+
 @Suite struct ComposeStandbyTests {
   @Test func volumesAndMountsHavePolicies() throws {
     let file = """

@@ -2,6 +2,8 @@ import ClusterModel
 import Manifests
 import Testing
 
+@testable import ManifestTestKit
+
 @Suite struct ComposeBackupTests {
   @Test func servicesMountsAndVolumesHavePolicies() throws {
     let file = """

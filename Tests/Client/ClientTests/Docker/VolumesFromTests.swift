@@ -3,6 +3,7 @@ import Testing
 
 @testable import ClientKit
 @testable import DockerCommands
+@testable import ManifestTestKit
 @testable import Manifests
 
 /// `volumes_from` of a Compose file, and `docker run --volumes-from`.

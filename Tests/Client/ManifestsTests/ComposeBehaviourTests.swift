@@ -1,6 +1,7 @@
 import ClusterModel
 import Testing
 
+@testable import ManifestTestKit
 @testable import Manifests
 
 /// What the forms of test/compose cannot show: warnings, refusals, override files, and what `apply` keeps.

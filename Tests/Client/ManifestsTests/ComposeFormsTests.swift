@@ -10,7 +10,7 @@ struct ComposeFormsTests {
   private typealias Object = [String: Any]
 
   private let forms = URL(filePath: #filePath).deletingLastPathComponent()
-    .appending(path: "../../../../test/compose/forms").standardized.path
+    .appending(path: "../../../test/compose/forms").standardized.path
 
   private func read(_ form: String) throws -> (set: DocumentSet, config: Object) {
     let text = try String(contentsOfFile: "\(forms)/expected.json", encoding: .utf8).replacing("@ROOT@", with: forms)

@@ -1,6 +1,7 @@
 import ClusterModel
 import Testing
 
+@testable import ManifestTestKit
 @testable import Manifests
 
 @Suite struct ComposeTests {
