@@ -109,3 +109,5 @@ has_no_drill() {
   for noun in service volume network; do lacks drill- api $noun list -o json || return 1; done
   finds_nothing on "$API" grep -rl --include name --include record.json drill- /var/lib/warren/volumes
 }
+# shop_sql STATEMENT: runs it in the PostgreSQL of the stack shop.
+shop_sql() { api service exec --timeout 30s shop_db -- psql -U postgres -qAtc "$1" </dev/null; }

@@ -59,7 +59,6 @@ create() {
 # put HOST FILE TEXT: writes a file below /srv.
 put() { install -D -m 644 /dev/stdin "$(disk "$1")/srv/$2" <<<"$3"; }
 
-prints() { equal "$(run "$1" "$2")" "$3"; }
 # mark SERVICE DIRECTORY MARKER
 mark() { run "$1" "echo $3 >$2/marker"; }
 # has SERVICE DIRECTORY MARKER: "none" stands for a directory without a marker.

@@ -112,6 +112,9 @@ on() (
 
 # The words that begin a daemon's command line on a host; scenarios may have others.
 program_on() { echo "$WARREN"; }
+# From now on each host runs its own copy, which a scenario can replace to upgrade that host.
+# shellcheck disable=SC2317 # launches calls it
+use_programs_per_host() { program_on() { echo "$FLEET/bin/$1/warren"; }; }
 # launches HOST ARGUMENTS...: a daemon there.
 launches() {
   local host=$1
@@ -151,6 +154,9 @@ w() { on "$1" "$WARREN" "${@:2}"; }
 c() { on "$1" ctr --address /var/lib/warren/containerd/containerd.sock --namespace warren "${@:2}"; }
 # Containers that run there, with their processes.
 runs() { c "$1" tasks list | awk '$3 == "RUNNING" { print $1, $2 }' | sort; }
+# The same for the workers h4 and h5 of a fleet with three managers: by host, and as one sorted list.
+workers_run() { runs h4 && runs h5; }
+containers() { workers_run | sort; }
 
 # still_run HOST CONTAINERS: the same, with the same processes. Nothing can be said while containerd comes back with its daemon.
 still_run() { equal "$(runs "$1")" "$2"; }

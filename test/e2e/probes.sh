@@ -83,6 +83,8 @@ debian_image() {
 
 # run SERVICE SCRIPT: in one of its containers.
 run() { api service exec "$1" -- sh -c "$2" </dev/null; }
+# prints SERVICE SCRIPT TEXT: the script prints exactly this text.
+prints() { equal "$(run "$1" "$2")" "$3"; }
 # prints_words SERVICE SCRIPT WORDS: the script prints these words, on one line or several.
 prints_words() { equal "$(run "$1" "$2" | xargs)" "$3"; }
 # names LIST-ARGUMENTS...: the names in that list, on one line.

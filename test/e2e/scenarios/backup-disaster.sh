@@ -9,8 +9,7 @@ done
 fleet_up h1 h2 new store
 repository=s3:http://store:9000/bucket
 credentials=(--password-file "$FLEET/password" --env-file "$FLEET/s3.env")
-sql() { api service exec --timeout 30s shop_db -- psql -U postgres -qAtc "$1" </dev/null; }
-selects() { equal "$(sql "$1")" "$2"; }
+selects() { equal "$(shop_sql "$1")" "$2"; }
 
 # Plain HTTP is for loopback only, so each host serves the same registry directory.
 echo "{version: 0.1, storage: {filesystem: {rootdirectory: $FLEET/registry}}, http: {addr: '127.0.0.1:5000'}}" \
@@ -34,14 +33,14 @@ compose h1:shop "$(IMAGE=127.0.0.1:5000/web svc web ./uploads:/uploads '' 'secre
   'volumes: {rows: {external: true}}' 'secrets: {password: {file: ./password}}'
 check "a stack with PostgreSQL" api stack deploy -c /srv/shop/compose.yaml shop --timeout 5m
 mark shop_web /uploads photo
-sql 'create table orders as select generate_series(1, 1000) as number'
+shop_sql 'create table orders as select generate_series(1, 1000) as number'
 check "a destination" api backup add offsite "$repository" "${credentials[@]}"
 api service exec shop_db -- psql -U postgres -c 'do $$ begin loop
   insert into orders select max(number) + 1 from orders; commit; perform pg_sleep(0.05); end loop; end $$' \
   </dev/null >/dev/null 2>&1 &
 disown
 check "a client writes" eventually 30 selects 'select count(*) > 1000 from orders' t
-acknowledged=$(sql 'select count(*) from orders')
+acknowledged=$(shop_sql 'select count(*) from orders')
 check "a backup meanwhile" api backup run
 
 for host in h1 h2; do
@@ -62,6 +61,6 @@ alone() {
     -r "$repository/volumes" --password-file "$FLEET/password" "$@"
 }
 check "it prints one file" \
-  equal "$(alone dump --host rows latest /data/PG_VERSION)" "$(sql 'show server_version_num' | cut -c-2)"
+  equal "$(alone dump --host rows latest /data/PG_VERSION)" "$(shop_sql 'show server_version_num' | cut -c-2)"
 check "it restores a volume" alone restore --host "$(volume ./uploads .name)" latest --target "$FLEET/out"
 check "as a directory" equal "$(cat "$FLEET/out/data/marker")" photo

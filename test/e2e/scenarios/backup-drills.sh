@@ -10,7 +10,6 @@ done
 fleet_up h1 store
 mount_srv h1
 backup_password
-sql() { api service exec --timeout 30s shop_db -- psql -U postgres -qAtc "$1" </dev/null; }
 check "an S3 server" s3_up store
 check "a receiver of alerts" start_receiver store
 check "a cluster" starts h1 cluster init --node-id h1
@@ -27,7 +26,7 @@ volumes:
       backup:
         verify: psql -U postgres -qAtc "select 1 / (count(*) = 100000)::int from orders"'
 check "a stack" api stack deploy -c /srv/shop/compose.yaml shop --timeout 5m
-check "with rows" sql 'create table orders as select md5(n::text) from generate_series(1, 100000) n; checkpoint'
+check "with rows" shop_sql 'create table orders as select md5(n::text) from generate_series(1, 100000) n; checkpoint'
 check "an alert" api alert add phone http://store:8000/json/hook --after 0s
 check "a destination" api backup add offsite s3:http://store:9000/bucket --password-file "$FLEET/password" \
   --env-file "$FLEET/s3.env" --schedule '0 0 29 2 *' --verify-every 60s
@@ -57,7 +56,7 @@ check "it leaves nothing" has_no_drill
 
 # The first receiver holds back the end of a condition that has returned.
 api alert add second http://store:8000/json/hook --after 0s >/dev/null
-check "rows are lost, and backed up" sql 'delete from orders; checkpoint'
+check "rows are lost, and backed up" shop_sql 'delete from orders; checkpoint'
 api backup run >/dev/null
 check "drills on a schedule" api backup update offsite --drill '* * * * *'
 check "find that" eventually 240 backup_conditions backup-drill-failed

@@ -11,7 +11,7 @@ released=$("$E2E/../compatibility/released-binary.sh" 0.2.0)
 fleet_up h1 h2
 API=h1
 for host in h1 h2; do install -D -m 755 "$released" "$FLEET/bin/$host/warren"; done
-program_on() { echo "$FLEET/bin/$1/warren"; }
+use_programs_per_host
 upgrade() {
   install -m 755 "$WARREN" "$FLEET/bin/$1/warren.new"
   mv "$FLEET/bin/$1/warren.new" "$FLEET/bin/$1/warren"

@@ -5,7 +5,6 @@ machine_power_off
 # shellcheck source=test/e2e/fleet.sh
 source "$E2E/fleet.sh"
 fleet_up h1 h2 h3 h4 h5
-workers_run() { runs h4 && runs h5; }
 as_before() { equal "$(workers_run)" "$before"; }
 # another_leads HOST OLD
 another_leads() {

@@ -18,7 +18,6 @@ for host in h4 h5; do
 done
 load_image h4 h5 >/dev/null
 
-prints() { equal "$(run "$1" "$2")" "$3"; }
 newest() { api operation list -o json | jq -r ".[0].$1"; }
 newest_is() { equal "$(newest "$1")" "$2"; }
 directories() { on "$1" ls /var/lib/warren/volumes | xargs; }

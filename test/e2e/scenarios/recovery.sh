@@ -5,7 +5,6 @@ machine_power_off
 # shellcheck source=test/e2e/fleet.sh
 source "$E2E/fleet.sh"
 fleet_up h1 h2 h3 h4 h5 h6 h7
-workers_run() { runs h4 && runs h5; }
 # fails_in_one_line PATTERN COMMAND...: says so in one line, and exits with an error.
 fails_in_one_line() {
   local pattern=$1

@@ -11,7 +11,6 @@ REPLICAS=4
 # The host of the manager that leads; on a busy machine there may be none for a moment.
 leading() { eventually 30 leads "$1" && cat "$log/leading"; }
 leads() { w "$1" cluster info | awk '/Leader ID:/ { sub("m", "h", $3); print $3 }' >"$log/leading" && grep -q '^h[123]$' "$log/leading"; }
-containers() { { runs h4 && runs h5; } | sort; }
 rollout() { w "$1" service inspect web -o json | jq -r '.rollout | "\(.kind) \(.state)" | ascii_downcase | gsub("rollout_(kind|state)_"; "")'; }
 is_rollout() { equal "$(rollout "$1")" "$2"; }
 why() { w "$1" service inspect web -o json | jq -r .rollout.message; }

@@ -7,7 +7,6 @@ machine_power_off
 # shellcheck source=test/e2e/fleet.sh
 source "$E2E/fleet.sh"
 fleet_up h1 h2 h3 h4 h5
-containers() { { runs h4 && runs h5; } | sort; }
 # Any moment of a rollout that takes about that long.
 moment() { sleep "$((RANDOM % 4)).$(printf '%03d' $((RANDOM % 1000)))"; }
 running() { equal "$(containers | wc -l)" "$1"; }

@@ -7,7 +7,7 @@ fleet_up h1 h2 h3 h4
 # What is installed on each machine, and what comes: two files, as it would be.
 for file in old new; do install -D -m 755 "$WARREN" "$FLEET/bin/$file"; done
 for host in h1 h2 h3 h4; do mkdir "$FLEET/bin/$host" && ln "$FLEET/bin/old" "$FLEET/bin/$host/warren"; done
-program_on() { echo "$FLEET/bin/$1/warren"; }
+use_programs_per_host
 leads() { w "$1" cluster info | sed -n 's/^  Leader ID: m/h/p'; }
 # All vote, none is away or behind.
 whole() { equal "$(w "$1" cluster info | grep -c -e 'Suffrage: Voter' -e 'Status:' -e 'Behind:')" 3; }

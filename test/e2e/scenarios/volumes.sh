@@ -14,7 +14,6 @@ for host in h2 h3; do
   check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
   for image in web volume; do c $host images import "$MACHINE/$image.tar" >/dev/null; done
 done
-prints() { equal "$(run "$1" "$2")" "$3"; }
 create() { api service create "$1" --image "${IMAGE:-web:demo}" --stop-timeout 0s --update-monitor 0s --restart-delay 200ms "${@:2}"; }
 
 echo "  -- named volumes"
