@@ -478,8 +478,8 @@ let package = Package(
     tests(
       "Client/ClientTests",
       [
-        "ClientKit", "ClusterModel", "CommandKit", "Deploying", "DockerCommands", "FileCopy", "Machines", "Manifests",
-        "ManifestTestKit", "OCI", "ProgramSupport", "Takeover", "WarrenAPI", "WarrenProto",
+        "ClientKit", "ClusterModel", "CommandKit", "Deploying", "DockerCommands", "FileCopy", "ImageArchives",
+        "Machines", "Manifests", "ManifestTestKit", "OCI", "ProgramSupport", "Takeover", "WarrenAPI", "WarrenProto",
         .argumentParser, .nioConcurrency, .protobuf,
       ]),
     tests("Worker/DockerAPITests", ["DockerAPI", "ClusterModel"]),

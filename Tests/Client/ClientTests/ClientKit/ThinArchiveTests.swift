@@ -1,3 +1,4 @@
+import ImageArchives
 import OCI
 import Testing
 
