@@ -30,7 +30,7 @@ cluster-down: ## remove these hosts and every trace of them
 test: ## the gate that CI runs: lint, strict build, unit, simulator, integration and end-to-end tests; as root
 	@scripts/test.sh
 
-test-unit: ## the Swift tests that need neither root nor containers; FILTER=StoreTests runs only those
+test-unit: ## the Swift tests that need neither root nor containers; FILTER=SchedulerTests runs only those
 	@scripts/dependencies.sh build
 	@WARREN_STRICT=1 scripts/build-tests.sh
 	@scripts/swift-tests.sh unit $(if $(FILTER),--filter '$(FILTER)')

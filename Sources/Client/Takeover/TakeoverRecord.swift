@@ -50,7 +50,7 @@ package struct TakeoverRecord: Codable, Sendable {
   var dataMounts: [String: [String]] = [:]
   /// Warren's containers may have written.
   var hasDeployed = false
-  /// Warren's containers are set up otherwise than Docker's, and the user has accepted that.
+  /// Warren's containers have other settings than Docker's, and the user has accepted that.
   var hasDifferences = false
   /// Copying back has begun and not ended, so Docker's volumes are a mix of two states.
   var isPartlyCopiedBack = false

@@ -68,37 +68,45 @@ package struct TakeoverRun {
     try await site.exclusively { flag in
       let named = try choose(try await survey())
       try await settleUnfinished(among: named)
-      let server = try await survey()
-      let unfinished = try site.records.unfinished()
-      var done: [String] = []
-      for stack in server.groups(of: named).flatMap(\.stacks)
-      where !unfinished.contains(where: { $0.stacks.contains(stack) }) {
-        if try await isDone(stack, in: server) { done.append(stack) }
-      }
-      var planner = TakeoverPlanner(site, flag: flag)
-      var moves: [(plan: TakeoverPlan, record: TakeoverRecord)] = []
-      for var group in server.groups(of: named.filter { !done.contains($0) }) {
-        let earlier = unfinished.first { !Set($0.stacks).isDisjoint(with: group.stacks) }
-        if let earlier { group = DockerServer.Group(stacks: earlier.stacks) }
-        if moves.contains(where: { $0.record.stacks == group.stacks }) { continue }
-        do {
-          let plan = try await planner.plan(try read(group, server), in: server, after: earlier)
-          if earlier?.hasDeployed != true || isDryRun { try present(plan, of: group) }
-          if let earlier { try requireFeasible([plan.findings], accepted: earlier.hasDifferences) }
-          moves.append((plan, earlier ?? TakeoverRecord(stacks: group.stacks)))
-        } catch {
-          // Docker's containers must not stay stopped for a takeover that cannot go on.
-          if let earlier, !earlier.hasDeployed, !isDryRun { try await undoEarlier(earlier) }
-          throw error
-        }
-      }
-      try requireFeasible(moves.filter { !$0.record.hasDifferences }.map(\.plan.findings))
+      let moves = try await plan(named, reading: read, flag)
+      try requireFeasible(moves.map(\.plan.findings))
       for move in moves where !isDryRun {
         var change = try await TakeoverSwitch(move.plan, move.record, at: site, flag: flag, waitOptions: waitOptions)
         try await change.run()
       }
       return !moves.isEmpty
     }
+  }
+
+  /// - Returns: for each group that still has to move, its plan and the record to begin or to go on with.
+  private func plan(
+    _ stacks: [String], reading read: (DockerServer.Group, DockerServer) throws -> [ProjectSource],
+    _ flag: InterruptFlag
+  ) async throws -> [(plan: TakeoverPlan, record: TakeoverRecord)] {
+    let server = try await survey()
+    let unfinished = try site.records.unfinished()
+    var pending = stacks
+    for stack in server.groups(of: stacks).flatMap(\.stacks) where !unfinished.flatMap(\.stacks).contains(stack) {
+      if try await isDone(stack, in: server) { pending.removeAll { $0 == stack } }
+    }
+    var planner = TakeoverPlanner(site, flag: flag)
+    var moves: [(plan: TakeoverPlan, record: TakeoverRecord)] = []
+    for var group in server.groups(of: pending) {
+      let earlier = unfinished.first { !Set($0.stacks).isDisjoint(with: group.stacks) }
+      if let earlier { group = DockerServer.Group(stacks: earlier.stacks) }
+      if moves.contains(where: { $0.record.stacks == group.stacks }) { continue }
+      do {
+        let plan = try await planner.plan(try read(group, server), in: server, after: earlier)
+        if earlier?.hasDeployed != true || isDryRun { try present(plan, of: group) }
+        if earlier != nil { try requireFeasible([plan.findings]) }
+        moves.append((plan, earlier ?? TakeoverRecord(stacks: group.stacks)))
+      } catch {
+        // Docker's containers must not stay stopped for a takeover that cannot go on.
+        if let earlier, !earlier.hasDeployed, !isDryRun { try await undoEarlier(earlier) }
+        throw error
+      }
+    }
+    return moves
   }
 
   /// Shows the containers that an unfinished takeover has stopped as it found them, because that is the state to reach.
@@ -140,8 +148,8 @@ package struct TakeoverRun {
     let containers = server.containers(of: stack)
     let active = containers.filter(\.isActive).map(\.name).joined(separator: " ")
     let own = try await DockerGuard.volumesWithData(on: site.node, site.client, site.options)
-    let mounted = containers.filter { specs.map(\.name).contains($0.serviceName) }.flatMap(\.mounts).compactMap(
-      \.volume)
+    let counterparts = containers.filter { specs.map(\.name).contains($0.serviceName) }
+    let mounted = counterparts.flatMap(\.mounts).compactMap(\.volume)
     let leftBehind = Set(mounted + specs.flatMap(\.task.namedVolumes).map(\.source)).sorted().compactMap(server.volume)
       .filter { volume in volume.mayHaveData && !own.contains { $0.isCopy(of: volume) } }
     if active.isEmpty, leftBehind.isEmpty {
@@ -176,9 +184,8 @@ package struct TakeoverRun {
     Terminal.warnings(plan.findings.warnings + (acceptsDifferences ? plan.findings.differences : []))
   }
 
-  /// - Parameter accepted: the differences were accepted in the run that this one resumes.
-  private func requireFeasible(_ all: [TakeoverFindings], accepted: Bool = false) throws {
-    let differences = acceptsDifferences || accepted ? [] : all.flatMap(\.differences)
+  private func requireFeasible(_ all: [TakeoverFindings]) throws {
+    let differences = acceptsDifferences ? [] : all.flatMap(\.differences)
     let obstacles = all.flatMap(\.obstacles)
     if differences.isEmpty, obstacles.isEmpty { return }
     for line in differences + obstacles { Terminal.safeNote("error: \(line)") }

@@ -79,14 +79,14 @@ struct UndoDecision {
     return extra.map { "volume \($0.name) did not come from Docker, so its data would stay in Warren" }
   }
 
-  /// Says why Docker's containers might be worse off with what Warren's wrote than with their own data.
+  /// Says why Docker's containers might be worse off with the copies' data than with their own.
   private var doubtAboutCopies: String? {
     if !restarted.isEmpty {
       return "Docker's \(restarted.joined(separator: ", ")) has run since the switch, so both sides may have new data"
     }
     // The user has already chosen Warren's data if copying it back has begun.
     if record.isPartlyCopiedBack { return nil }
-    if record.hasDifferences { return "Warren's containers were set up otherwise than Docker's, and have written data" }
+    if record.hasDifferences { return "Warren's containers had other settings than Docker's, and have written data" }
     let updated = services.first { service in
       record.imageDigests[service.spec.name].map { $0 != service.imageDigests[service.revision] } ?? false
     }

@@ -62,7 +62,7 @@ check "and a config that Compose has copied into the container" refuses 1 'file 
   in_project NOTE=other "$WARREN" compose up -d --from-docker
 check "and another command" refuses 1 'differs from the files in: command' \
   in_project COMMAND=missing "$WARREN" compose up -d --from-docker
-check "a deploy that fails with accepted differences does not go back by itself" refuses 1 'were set up otherwise' \
+check "a deploy that fails with accepted differences does not go back by itself" refuses 1 'had other settings' \
   in_project COMMAND=missing "$WARREN" compose up -d --from-docker --ignore-unsupported
 check "its advice" says "Docker's containers run as before" on_host "$WARREN" takeover --undo shop --keep docker
 check "undoes it" is_undone
