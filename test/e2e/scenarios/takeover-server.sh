@@ -18,12 +18,11 @@ install /dev/stdin "$MACHINE/site/cgi-bin/add" <<'END'
 psql -h db -U postgres -qc "insert into rows values ($QUERY_STRING)" >&2 && echo "$QUERY_STRING" >>/uploads/log &&
   printf 'Content-Type: text/plain\n\nstored\n'
 END
-# nginx exits if it starts before the applications, and nothing but the takeover starts it again.
 cat >"$MACHINE/proxy/compose.yaml" <<'END'
 services:
   nginx:
     image: nginx:debian
-    restart: "no"
+    restart: unless-stopped
     ports: ["8000:80"]
     volumes: [./site.conf:/etc/nginx/conf.d/site.conf:ro]
     networks: [web]
@@ -173,6 +172,10 @@ check "the next run finishes it" says "run as before, with the data" takeover --
 check "and Docker has every row" is_back
 
 echo "  -- Docker's copy is started out of habit"
+# nginx exits if it starts before the applications. From here on only the takeover can start it again.
+sed -i 's/unless-stopped/"no"/' "$MACHINE/proxy/compose.yaml"
+dock update --restart no proxy-nginx-1 >/dev/null
+as_before=$(docker_state)
 check "the server moves again" says 'Taken over from Docker' takeover proxy
 check "Warren takes writes" client_writes
 docker_compose shop up -d db 2>/dev/null
