@@ -33,12 +33,12 @@ import Testing
     #expect(left.withLockedValue { $0 } == [["parts": "Deaf", "after": "0.001 seconds"]])
   }
 
-  @Test func thoseThatStopAreWaitedFor() async throws {
+  @Test func aSlowPartIsWaitedFor() async throws {
     let hasEnded = NIOLockedValueBox(false)
     let slow = Works {
       try? await gracefulShutdown()
-      // Everybody else has had time to end.
-      for _ in 0..<1000 { await Task.yield() }
+      // The other parts end meanwhile. The sleep is in a task of its own, because this one has been cancelled.
+      await Task { try? await Task.sleep(for: .milliseconds(50)) }.value
       hasEnded.withLockedValue { $0 = true }
     }
     let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }

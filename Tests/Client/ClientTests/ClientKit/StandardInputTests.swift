@@ -22,8 +22,8 @@ struct StandardInputTests {
       #expect(chunk == Array(text.utf8))
     }
     type("c")
-    // Time for a thread that would not wait.
-    for _ in 0..<1000 { await Task.yield() }
+    // The reading thread gets time to send "c" by itself, which it must not do.
+    try await Task.sleep(for: .milliseconds(20))
     type("d")
     input.sent()
     let both = await chunks.next()
