@@ -37,6 +37,10 @@ package struct NodeDeparture: Sendable {
   package func run() async throws -> Bool {
     let directory = DataDirectory(dataDir)
     let own = try credentials(directory)
+    if (try? SupersededMark(directory.path).check()) == nil {
+      // The daemon of a superseded manager ends by itself, and may still be stopping.
+      for _ in 0..<300 where try directory.isInUse() { try await Task.sleep(for: .milliseconds(100)) }
+    }
     let isServed = try directory.isInUse()
     guard isServed || force else {
       throw WarrenError(
