@@ -33,7 +33,21 @@ package struct TaskTemplate {
 
   package func expand(_ text: String) -> String {
     guard text.utf8.contains(UInt8(ascii: "{")) else { return text }
-    return text.replacing(/\{\{ *(\.[A-Za-z.]+) *\}\}/) { values[String($0.1)] ?? String($0.0) }
+    // Not a regular expression, which would be compiled for each mount of each slot that is placed.
+    var expanded = ""
+    var rest = text[...]
+    while let close = rest.firstRange(of: "}}") {
+      let inner = rest[..<close.lowerBound].split(separator: "{", omittingEmptySubsequences: false).last ?? rest
+      let before = rest[..<inner.startIndex]
+      let words = inner.split(separator: " ")
+      if before.hasSuffix("{{"), words.count == 1, let value = values[String(words[0])] {
+        expanded += before.dropLast(2) + value
+      } else {
+        expanded += rest[..<close.upperBound]
+      }
+      rest = rest[close.upperBound...]
+    }
+    return expanded + rest
   }
 
   /// The expanded text, or nil if a placeholder remains in it.

@@ -32,7 +32,14 @@ extension String {
   }
 
   /// The path in canonical form: without doubled or trailing slashes, and without `.` components.
-  package var normalisedPath: String { "/" + split(separator: "/").filter { $0 != "." }.joined(separator: "/") }
+  package var normalisedPath: String {
+    let slash = UInt8(ascii: "/")
+    // Placement asks this of every mount many times, and nearly all of them are normalised already.
+    let isNormal =
+      utf8.first == slash && utf8.last != slash
+      && !zip(utf8, utf8.dropFirst()).contains { $0 == slash && ($1 == slash || $1 == UInt8(ascii: ".")) }
+    return isNormal ? self : "/" + split(separator: "/").filter { $0 != "." }.joined(separator: "/")
+  }
 
   /// Why the string is not valid as a service name or a container's host name; nil if it is valid. Dots and underscores
   /// are allowed, as in Compose.
