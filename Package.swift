@@ -504,7 +504,7 @@ let package = Package(
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "DataRules", "Dispatching", "ManagerCore", "ManagerTestKit",
         "NodeMembership", "Orchestration", "Protection", "Stacks", "TestKit", "WarrenAPI", "WarrenProto", .grpc,
-      ]),
+      ], exclude: ["Traces"]),
     tests(
       "Manager/IngressTests",
       [

@@ -95,7 +95,7 @@ extension DataCluster {
   private func finish(_ id: OperationID, replacing records: [ClusterVolume], warnings: [Finding]) throws {
     let operation = try view.findOperation(id.rawValue)
     let findings = operation.findings + warnings
-    trace += findings.map { "    \($0.kind): \($0.text)" }
+    trace += findings.map { "#   \($0.kind): \($0.text)" }
     for location in operation.garbage { dispose(of: location) }
     for old in records {
       guard let new = view.volume(old.id), let target = reach(new.nodeID) else { continue }

@@ -136,7 +136,7 @@ extension DataCluster {
     let before = view
     let hidden: Finding.Kind? = bug == .hidesLeftBehind ? .dataLeftBehind : bug == .hidesSharing ? .dataShared : nil
     let findings = try body().filter { $0.kind != hidden }
-    trace += findings.filter(\.isAboutData).map { "    \($0.kind): \($0.text)" }
+    trace += findings.filter(\.isAboutData).map { "#   \($0.kind): \($0.text)" }
     try judge.checkChange(
       .init(services: names, before: before, after: view, findings: findings, isDeploy: isDeploy, givesUp: givesUp))
     return findings

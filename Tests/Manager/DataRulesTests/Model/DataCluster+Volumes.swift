@@ -61,7 +61,7 @@ extension DataCluster {
 
   /// `volume adopt NODE:PATH`.
   func choose(_ choice: PathChoice, on number: Int) throws {
-    trace.append("    chooses machine \(number) for \(choice.path) of \(choice.service).\(choice.slot)")
+    trace.append("#   chooses machine \(number) for \(choice.path) of \(choice.service).\(choice.slot)")
     if machine(number).disk.unmounted == nil { machine(number).disk.make(choice.path) }
     try update { _ = try choice.choose(machine(number).id, survey([choice.path]), in: &$0) }
   }

@@ -29,6 +29,8 @@ final class DataCluster {
   var snapshots: [BackupSnapshot] = []
   /// What has happened, for people.
   var trace: [String] = []
+  /// The label of what the last step has picked.
+  var picked = ""
   /// Each start of a container, with its node and its markers.
   private(set) var starts: [String] = []
   private var agenda = Agenda()
@@ -120,7 +122,7 @@ final class DataCluster {
     defer {
       let markers = container.markers.sorted { $0.key < $1.key }.map { "\($0.key) #\($0.value)" }
       starts.append("\(container.task.displayName) starts on \(machine.id): \(markers.joined(separator: ", "))")
-      trace.append("    \(starts[starts.count - 1]) \(container.task.volumeNote)")
+      trace.append("#   \(starts[starts.count - 1]) \(container.task.volumeNote)")
     }
     try judge.checkStart(of: &container, on: machine)
   }
@@ -185,7 +187,7 @@ final class DataCluster {
       findings += try update { try repair.repair(subject, in: &$0) }
     }
     while try !update({ try DataUpkeep.endVerification(in: &$0) }) {}
-    trace += findings.map { "    \($0.kind): \($0.text)" }
+    trace += findings.map { "#   \($0.kind): \($0.text)" }
     return findings
   }
 

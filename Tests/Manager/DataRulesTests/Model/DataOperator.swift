@@ -53,7 +53,7 @@ struct DataOperator {
   private mutating func act() {
     let file = pick([0, 0, 0, 0, 1, 1, 2, 3])
     let stack = pick(["shop", "shop", "blog"])
-    let choice = number(0...999)
+    let choice = DataStep.Pick.number(number(0...999))
     let machine = number(1...Self.machines)
     switch number(0...115) {
     case 0..<22:

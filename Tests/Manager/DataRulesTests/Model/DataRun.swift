@@ -17,18 +17,21 @@ struct DataRun {
   }
 
   init(_ steps: [DataStep], bug: SeededDataBug? = nil, traces: Bool = false) throws {
-    cluster = try DataCluster(machines: DataOperator.machines, isOld: steps.contains(.upgrade), bug: bug)
+    let cluster = try DataCluster(machines: DataOperator.machines, isOld: steps.contains(.upgrade), bug: bug)
+    self.cluster = cluster
     var done: [DataStep] = []
     for step in steps where violation == nil {
       done.append(step)
-      if traces { cluster.trace.append("\(step)".replacing("DataRulesTests.", with: "")) }
+      let line = cluster.trace.count
+      defer { if traces { cluster.trace.insert("\(step)".replacing(/\?\d+/, with: cluster.picked), at: line) } }
+      cluster.picked = "nothing"
       do {
         try step.perform(on: cluster)
         try cluster.judge.checkDisks()
         if case .wait = step { try cluster.checkGroups() }
         performed.append(step)
       } catch let error as WarrenError {
-        cluster.trace.append("    refused: \(error)")
+        cluster.trace.append("#   refused: \(error)")
         // The store's own refusals mean that a plan has contradicted itself.
         let isRefusal = [.failedPrecondition, .notFound, .alreadyExists].contains(error.code)
         if !isRefusal || error.message.contains("(id ") {
@@ -41,7 +44,7 @@ struct DataRun {
     self.steps = done
   }
 
-  /// The trace of the fewest of its steps that still break the same rule.
+  /// The trace of the fewest of its steps that still break the same rule, in the form of `Traces/`.
   func shortestTrace() throws -> String {
     var steps = steps
     var length = max(1, steps.count / 4)

@@ -7,25 +7,47 @@ import ClusterModel
 
 /// One thing that the operator does, or that happens to a machine. A `pick` chooses among what exists by then.
 enum DataStep: Hashable {
+  /// A seed picks by number. A stored trace has the label of what was picked, so that it keeps its meaning.
+  enum Pick: Hashable, CustomStringConvertible {
+    case number(Int)
+    case label(String)
+
+    var description: String {
+      switch self {
+      case .number(let number): "?\(number)"
+      case .label(let label): label
+      }
+    }
+
+    /// Data that is on another node than the label says is still picked.
+    func index(among labels: [String]) -> Int? {
+      switch self {
+      case .number(let number): labels.isEmpty ? nil : number % labels.count
+      case .label(let label):
+        labels.firstIndex(of: label) ?? labels.firstIndex { $0.prefix { $0 != "@" } == label.prefix { $0 != "@" } }
+      }
+    }
+  }
+
   case deploy(DataFile, DataClient, prunes: Bool, usesLocal: Bool)
   case rollBackStack(String)
   case deleteStack(String, withVolumes: Bool, now: Bool)
-  case scale(pick: Int, to: Int)
-  case restart(pick: Int)
-  case renew(pick: Int, now: Bool)
-  case rollBackService(pick: Int)
-  case deleteService(pick: Int)
-  case deleteVolume(pick: Int, now: Bool)
+  case scale(pick: Pick, to: Int)
+  case restart(pick: Pick)
+  case renew(pick: Pick, now: Bool)
+  case rollBackService(pick: Pick)
+  case deleteService(pick: Pick)
+  case deleteVolume(pick: Pick, now: Bool)
   case prune(all: Bool)
-  case undelete(pick: Int, replaces: Bool)
-  case adopt(pick: Int)
-  case release(pick: Int)
-  case move(pick: Int, to: Int)
+  case undelete(pick: Pick, replaces: Bool)
+  case adopt(pick: Pick)
+  case release(pick: Pick)
+  case move(pick: Pick, to: Int)
   case importVolume(String, on: Int, replaces: Bool, now: Bool)
-  case addStandby(pick: Int)
-  case failOver(pick: Int, losesNode: Bool)
+  case addStandby(pick: Pick)
+  case failOver(pick: Pick, losesNode: Bool)
   case backUpVolumes
-  case restoreVolume(pick: Int)
+  case restoreVolume(pick: Pick)
   case drain(Int)
   case cutOff(Int)
   case reboot(Int, without: String?)
@@ -33,7 +55,7 @@ enum DataStep: Hashable {
   /// Every machine is connected again, with all its disks.
   case heal
   case backUp
-  case restore(pick: Int)
+  case restore(pick: Pick)
   case upgrade
   /// Nil for as long as something happens.
   case wait(seconds: Int?)
@@ -45,16 +67,20 @@ enum DataStep: Hashable {
 
   /// - Throws: a `WarrenError` when the command is refused.
   func perform(on cluster: DataCluster) throws {
-    func choose<Choice>(_ pick: Int, _ choices: [Choice], _ text: (Choice) -> String) throws -> Choice {
-      if choices.isEmpty { throw WarrenError(.notFound, "there is nothing to choose from") }
-      cluster.trace.append("    of \(text(choices[pick % choices.count]))")
-      return choices[pick % choices.count]
+    func choose<Choice>(_ pick: Pick, _ choices: [Choice], _ text: (Choice) -> String) throws -> Choice {
+      let texts = choices.map(text)
+      let labels = texts.enumerated().map { index, text in
+        text + String(repeating: "+", count: texts[..<index].count { $0 == text })
+      }
+      guard let index = pick.index(among: labels) else { throw WarrenError(.notFound, "there is nothing to pick") }
+      cluster.picked = labels[index]
+      return choices[index]
     }
-    func service(_ pick: Int) throws -> String {
+    func service(_ pick: Pick) throws -> String {
       try choose(pick, cluster.view.services.map(\.spec.name).sorted()) { $0 }
     }
-    func record(_ pick: Int, where fits: (ClusterVolume) -> Bool) throws -> ClusterVolume {
-      try choose(pick, cluster.records.filter(fits), \.placeText)
+    func record(_ pick: Pick, where fits: (ClusterVolume) -> Bool) throws -> ClusterVolume {
+      try choose(pick, cluster.records.filter(fits)) { VolumeCopy($0).label(on: $0.nodeID) }
     }
     switch self {
     case .deploy(let file, let client, let prunes, let usesLocal):
@@ -68,15 +94,18 @@ enum DataStep: Hashable {
     case .rollBackService(let pick): try cluster.rollBack(service: service(pick))
     case .deleteService(let pick): try cluster.delete(service: service(pick))
     case .deleteVolume(let pick, let now):
-      let users = pick % 4 == 0 ? [:] : cluster.view.volumeUsers()
-      try cluster.delete(volume: record(pick / 4) { users[$0.id] == nil }, now: now)
+      guard case .number(let number) = pick else {
+        return try cluster.delete(volume: record(pick) { _ in true }, now: now)
+      }
+      let users = number % 4 == 0 ? [:] : cluster.view.volumeUsers()
+      try cluster.delete(volume: record(.number(number / 4)) { users[$0.id] == nil }, now: now)
     case .prune(let all): try cluster.prune(all: all)
     case .undelete(let pick, let replaces):
       let trash = cluster.trash.filter { !Self.isOfGlobalService($0.copy.name) }
-      try cluster.undelete(choose(pick, trash, \.copy.name), replaces: replaces)
+      try cluster.undelete(choose(pick, trash, \.label), replaces: replaces)
     case .adopt(let pick):
       try cluster.adopt(
-        choose(pick, cluster.unknownVolumes.filter { !Self.isOfGlobalService($0.copy.name) }, \.copy.name))
+        choose(pick, cluster.unknownVolumes.filter { !Self.isOfGlobalService($0.copy.name) }, \.label))
     case .release(let pick): try cluster.release(record(pick) { !Self.isOfGlobalService($0.name) })
     case .move(let pick, let machine):
       try cluster.move(record(pick) { !$0.isPath && !Self.isOfGlobalService($0.name) }, to: machine)
@@ -106,7 +135,8 @@ enum DataStep: Hashable {
         if !machine.isConnected { try cluster.reconnect(machine.number) }
       }
     case .backUp: cluster.backUp()
-    case .restore(let pick): try cluster.restore(choose(pick, cluster.backups) { "\($0.view.index)" })
+    case .restore(let pick):
+      try cluster.restore(cluster.backups[choose(pick, Array(cluster.backups.indices)) { "\($0 + 1)" }])
     case .upgrade:
       try cluster.settle()
       let starts = cluster.starts
@@ -123,17 +153,13 @@ enum DataStep: Hashable {
   private static func isOfGlobalService(_ name: String) -> Bool { name.contains(DataOperator.globalService) }
 }
 
-extension DataFile: CustomStringConvertible {
-  var description: String {
-    let services = services.map { service in
-      let mounts = service.mounts.map { "\($0)" }.joined(separator: ", ")
-      let count = service.replicas.map { "x\($0)" } ?? "global"
-      return "\(service.name) \(count)\(service.spreads ? " spread" : "") \(service.image) [\(mounts)]"
-    }
-    return "\(stack ?? "service")\(machine.map { " on machine \($0)" } ?? "") {\(services.joined(separator: "; "))}"
+extension VolumeCopy {
+  /// Contains no id, since those change with the planner.
+  fileprivate func label(on node: NodeID?) -> String {
+    "\(owner.map { "\($0.serviceName).\($0.slot):\($0.target)" } ?? name)@\(node ?? "")"
   }
 }
 
-extension DataClient: CustomStringConvertible {
-  var description: String { machine.map { "from \(checkout) of machine \($0)" } ?? "from a laptop" }
+extension DataSurvey.Found {
+  fileprivate var label: String { copy.label(on: node) }
 }
