@@ -36,6 +36,8 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var requestedRange: ClusterRange?
   /// Whether the volume records have yet to be compared with the nodes' disks after a restore or a recovery.
   package var verifiesData = false
+  /// Nil unless this version has restored or recovered the cluster.
+  package var dataRecovery: DataRecovery?
   /// When each recently deleted or released volume was given up, by lower-case name. A directory of that name that has
   /// not been used since then is not mistaken for the volume's data.
   package var discardedVolumes: [String: Timestamp] = [:]

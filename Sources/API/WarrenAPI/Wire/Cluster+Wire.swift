@@ -27,6 +27,7 @@ extension Cluster {
     if !wire.range.isEmpty { range = try ClusterRange(wire.range) }
     if !wire.requestedRange.isEmpty { requestedRange = try ClusterRange(wire.requestedRange) }
     verifiesData = wire.verifiesData
+    if wire.hasDataRecovery { dataRecovery = DataRecovery(wire: wire.dataRecovery) }
     discardedVolumes = wire.discardedVolumes.mapValues(Timestamp.init(wire:))
     silences = wire.silences.map(AlertSilence.init(wire:))
     contexts = wire.contexts.map(ContextRecord.init(wire:))
@@ -61,6 +62,7 @@ extension Cluster {
     message.range = range?.description ?? ""
     message.requestedRange = requestedRange?.description ?? ""
     message.verifiesData = verifiesData
+    if let dataRecovery { message.dataRecovery = dataRecovery.wire }
     message.discardedVolumes = discardedVolumes.mapValues(\.wire)
     message.silences = silences.map(\.wire)
     message.contexts = contexts.map(\.wire)

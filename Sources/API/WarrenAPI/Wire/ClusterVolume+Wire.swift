@@ -15,7 +15,8 @@ extension ClusterVolume {
       transfer = Transfer(action: wire.transfer.action, dataID: wire.transfer.dataID, term: wire.transfer.term)
     }
     if wire.hold != .unspecified { hold = try Hold(wire: wire.hold, field: "Volume.hold") }
-    lastUsers = wire.lastUsers.map { User(service: $0.serviceName, stack: $0.stack, slot: Int($0.slot)) }
+    lastUsers = wire.lastUsers.map(User.init(wire:))
+    if wire.hasKeys { keys = .init(wire: wire.keys) }
     if wire.hasUsedAt { usedAt = Timestamp(wire: wire.usedAt) }
     path = wire.path
     if wire.hasOrigin { origin = Origin(wire: wire.origin) }
@@ -46,13 +47,8 @@ extension ClusterVolume {
       }
     }
     if let hold { message.hold = Warren_V1_VolumeHold(hold) }
-    message.lastUsers = lastUsers.map { user in
-      .with {
-        $0.serviceName = user.service
-        $0.stack = user.stack
-        $0.slot = UInt32(clamping: user.slot)
-      }
-    }
+    message.lastUsers = lastUsers.map(\.wire)
+    if let keys { message.keys = keys.wire }
     if let usedAt { message.usedAt = usedAt.wire }
     message.path = path
     if let backup { message.backup = backup.wire }
@@ -106,6 +102,7 @@ extension VolumeBinding {
     (dataID, options, isNew, isAnonymous) = (wire.dataID, VolumeOptions(wire.options), wire.new, wire.anonymous)
     path = wire.path
     if wire.hasBoundAt { boundAt = Timestamp(wire: wire.boundAt) }
+    if wire.hasNote { note = KeyNote(wire: wire.note) }
     createsSubpath = wire.createsSubpath
     isSealed = wire.sealed
   }
@@ -116,6 +113,7 @@ extension VolumeBinding {
       ($0.options, $0.new, $0.pins, $0.anonymous) = (options.values, isNew, pins, isAnonymous)
       $0.path = path
       if let boundAt { $0.boundAt = boundAt.wire }
+      if let note { $0.note = note.wire }
       $0.createsSubpath = createsSubpath
       $0.sealed = isSealed
     }
@@ -126,6 +124,7 @@ extension VolumeCopy {
   package init(wire: Warren_V1_Volume) {
     self.init(dataID: wire.dataID, name: wire.name, sizeBytes: wire.hasSizeBytes ? wire.sizeBytes : nil)
     isEmpty = wire.empty
+    notes = wire.notes.compactMap(KeyNote.init(wire:))
     path = wire.path
     labels = wire.labels
     if wire.hasOwner { owner = ClusterVolume.Owner(wire: wire.owner) }
@@ -140,6 +139,7 @@ extension VolumeCopy {
       $0.name = name
       if let sizeBytes { $0.sizeBytes = sizeBytes }
       $0.empty = isEmpty
+      $0.notes = notes.map(\.wire)
       $0.path = path
       $0.labels = labels
       if let owner { $0.owner = owner.wire }

@@ -20,6 +20,7 @@ extension Finding {
       try Kind(wire: wire.kind, field: "Finding.kind"), try ObjectName(wire: wire.object),
       on: NodeID(wire: wire.nodeID), text: wire.text)
     position = wire.position
+    remedy = UInt8(exactly: wire.remedy.rawValue).flatMap(Remedy.init)
     path = wire.path
   }
 
@@ -30,6 +31,7 @@ extension Finding {
       $0.object = object.wire
       $0.nodeID = node?.rawValue ?? ""
       $0.position = position
+      if let remedy { $0.remedy = Warren_V1_Remedy(remedy) }
       $0.path = path
       $0.text = text
     }

@@ -171,6 +171,15 @@ package nonisolated struct Warren_V1_Cluster: @unchecked Sendable {
     set {_uniqueStorage()._discardedVolumes = newValue}
   }
 
+  package var dataRecovery: Warren_V1_DataRecovery {
+    get {_storage._dataRecovery ?? Warren_V1_DataRecovery()}
+    set {_uniqueStorage()._dataRecovery = newValue}
+  }
+  /// Returns true if `dataRecovery` has been explicitly set.
+  package var hasDataRecovery: Bool {_storage._dataRecovery != nil}
+  /// Clears the value of `dataRecovery`. Subsequent reads from it will return its default value.
+  package mutating func clearDataRecovery() {_uniqueStorage()._dataRecovery = nil}
+
   /// Needs feature level 9.
   package var silences: [Warren_V1_AlertSilence] {
     get {_storage._silences}
@@ -874,7 +883,7 @@ nonisolated extension Warren_V1_Suffrage: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Cluster"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{2}\u{19}silences\0\u{1}contexts\0\u{2}c\u{1}ingress\0\u{3}host_claims\0\u{3}private_authority\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{3}data_recovery\0\u{2}\u{18}silences\0\u{1}contexts\0\u{2}c\u{1}ingress\0\u{3}host_claims\0\u{3}private_authority\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -892,6 +901,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
     var _requestedRange: String = String()
     var _verifiesData: Bool = false
     var _discardedVolumes: Dictionary<String,SwiftProtobuf.Google_Protobuf_Timestamp> = [:]
+    var _dataRecovery: Warren_V1_DataRecovery? = nil
     var _silences: [Warren_V1_AlertSilence] = []
     var _contexts: [Warren_V1_ContextRecord] = []
     var _ingress: Warren_V1_IngressSettings? = nil
@@ -922,6 +932,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       _requestedRange = source._requestedRange
       _verifiesData = source._verifiesData
       _discardedVolumes = source._discardedVolumes
+      _dataRecovery = source._dataRecovery
       _silences = source._silences
       _contexts = source._contexts
       _ingress = source._ingress
@@ -960,6 +971,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._requestedRange) }()
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._verifiesData) }()
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.Google_Protobuf_Timestamp>.self, value: &_storage._discardedVolumes) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._dataRecovery) }()
         case 40: try { try decoder.decodeRepeatedMessageField(value: &_storage._silences) }()
         case 41: try { try decoder.decodeRepeatedMessageField(value: &_storage._contexts) }()
         case 140: try { try decoder.decodeSingularMessageField(value: &_storage._ingress) }()
@@ -1022,6 +1034,9 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._discardedVolumes.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.Google_Protobuf_Timestamp>.self, value: _storage._discardedVolumes, fieldNumber: 15)
       }
+      try { if let v = _storage._dataRecovery {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
       if !_storage._silences.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._silences, fieldNumber: 40)
       }
@@ -1061,6 +1076,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._requestedRange != rhs_storage._requestedRange {return false}
         if _storage._verifiesData != rhs_storage._verifiesData {return false}
         if _storage._discardedVolumes != rhs_storage._discardedVolumes {return false}
+        if _storage._dataRecovery != rhs_storage._dataRecovery {return false}
         if _storage._silences != rhs_storage._silences {return false}
         if _storage._contexts != rhs_storage._contexts {return false}
         if _storage._ingress != rhs_storage._ingress {return false}

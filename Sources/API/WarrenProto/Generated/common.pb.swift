@@ -312,6 +312,69 @@ package nonisolated enum Warren_V1_Severity: SwiftProtobuf.Enum, Swift.CaseItera
 
 }
 
+/// A command that ends a task's wait for the data of a finding. The finding's text spells it out.
+package nonisolated enum Warren_V1_Remedy: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case adopt // = 1
+  case create // = 2
+  case release // = 3
+  case useLocal // = 4
+  case removeStandby // = 5
+  case removeConstraint // = 6
+  case move // = 7
+  case removeMount // = 8
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .adopt
+    case 2: self = .create
+    case 3: self = .release
+    case 4: self = .useLocal
+    case 5: self = .removeStandby
+    case 6: self = .removeConstraint
+    case 7: self = .move
+    case 8: self = .removeMount
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .adopt: return 1
+    case .create: return 2
+    case .release: return 3
+    case .useLocal: return 4
+    case .removeStandby: return 5
+    case .removeConstraint: return 6
+    case .move: return 7
+    case .removeMount: return 8
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_Remedy] = [
+    .unspecified,
+    .adopt,
+    .create,
+    .release,
+    .useLocal,
+    .removeStandby,
+    .removeConstraint,
+    .move,
+    .removeMount,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -534,6 +597,8 @@ package nonisolated struct Warren_V1_Finding: Sendable {
   /// of data that is in the user's own directory on that node
   package var path: String = String()
 
+  package var remedy: Warren_V1_Remedy = .unspecified
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -609,6 +674,10 @@ nonisolated extension Warren_V1_FindingKind: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_Severity: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SEVERITY_UNSPECIFIED\0\u{1}SEVERITY_INFO\0\u{1}SEVERITY_WARNING\0")
+}
+
+nonisolated extension Warren_V1_Remedy: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0REMEDY_UNSPECIFIED\0\u{1}REMEDY_ADOPT\0\u{1}REMEDY_CREATE\0\u{1}REMEDY_RELEASE\0\u{1}REMEDY_USE_LOCAL\0\u{1}REMEDY_REMOVE_STANDBY\0\u{1}REMEDY_REMOVE_CONSTRAINT\0\u{1}REMEDY_MOVE\0\u{1}REMEDY_REMOVE_MOUNT\0")
 }
 
 nonisolated extension Warren_V1_ObjectKind: SwiftProtobuf._ProtoNameProviding {
@@ -731,7 +800,7 @@ nonisolated extension Warren_V1_ObjectName: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Finding"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}severity\0\u{1}object\0\u{3}node_id\0\u{1}position\0\u{1}text\0\u{1}path\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}severity\0\u{1}object\0\u{3}node_id\0\u{1}position\0\u{1}text\0\u{1}path\0\u{1}remedy\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -746,6 +815,7 @@ nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._M
       case 5: try { try decoder.decodeSingularStringField(value: &self.position) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.text) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      case 8: try { try decoder.decodeSingularEnumField(value: &self.remedy) }()
       default: break
       }
     }
@@ -777,6 +847,9 @@ nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.path.isEmpty {
       try visitor.visitSingularStringField(value: self.path, fieldNumber: 7)
     }
+    if self.remedy != .unspecified {
+      try visitor.visitSingularEnumField(value: self.remedy, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -788,6 +861,7 @@ nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.position != rhs.position {return false}
     if lhs.text != rhs.text {return false}
     if lhs.path != rhs.path {return false}
+    if lhs.remedy != rhs.remedy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

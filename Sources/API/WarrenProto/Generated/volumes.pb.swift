@@ -393,6 +393,22 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
   /// Clears the value of `epochStart`. Subsequent reads from it will return its default value.
   package mutating func clearEpochStart() {_uniqueStorage()._epochStart = nil}
 
+  /// of a path; absent if 0.4.0 or earlier made the record
+  package var keys: Warren_V1_PathKeys {
+    get {_storage._keys ?? Warren_V1_PathKeys()}
+    set {_uniqueStorage()._keys = newValue}
+  }
+  /// Returns true if `keys` has been explicitly set.
+  package var hasKeys: Bool {_storage._keys != nil}
+  /// Clears the value of `keys`. Subsequent reads from it will return its default value.
+  package mutating func clearKeys() {_uniqueStorage()._keys = nil}
+
+  /// only in what a node reports of a directory
+  package var notes: [Warren_V1_KeyNote] {
+    get {_storage._notes}
+    set {_uniqueStorage()._notes = newValue}
+  }
+
   /// In answers of the API only, never stored.
   package var services: [String] {
     get {_storage._services}
@@ -920,6 +936,197 @@ package nonisolated struct Warren_V1_VolumeUser: Sendable {
   package init() {}
 }
 
+/// The name of data as the user wrote it, with the scope in which it means one directory.
+package nonisolated struct Warren_V1_DataKey: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var kind: Warren_V1_DataKey.Kind = .unspecified
+
+  /// a project, a stack or a service; empty for the cluster
+  package var scope: String = String()
+
+  package var slot: UInt32 = 0
+
+  package var name: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum Kind: SwiftProtobuf.Enum, Swift.CaseIterable {
+    package typealias RawValue = Int
+    case unspecified // = 0
+    case volume // = 1
+    case anonymous // = 2
+    case relativePath // = 3
+    case stackPath // = 4
+    case slotPath // = 5
+    case UNRECOGNIZED(Int)
+
+    package init() {
+      self = .unspecified
+    }
+
+    package init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .unspecified
+      case 1: self = .volume
+      case 2: self = .anonymous
+      case 3: self = .relativePath
+      case 4: self = .stackPath
+      case 5: self = .slotPath
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    package var rawValue: Int {
+      switch self {
+      case .unspecified: return 0
+      case .volume: return 1
+      case .anonymous: return 2
+      case .relativePath: return 3
+      case .stackPath: return 4
+      case .slotPath: return 5
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    package static let allCases: [Warren_V1_DataKey.Kind] = [
+      .unspecified,
+      .volume,
+      .anonymous,
+      .relativePath,
+      .stackPath,
+      .slotPath,
+    ]
+
+  }
+
+  package init() {}
+}
+
+/// The keys of absolute paths that have one directory.
+package nonisolated struct Warren_V1_PathKeys: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var entries: [Warren_V1_PathKeys.Entry] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Entry: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var key: Warren_V1_DataKey {
+      get {_key ?? Warren_V1_DataKey()}
+      set {_key = newValue}
+    }
+    /// Returns true if `key` has been explicitly set.
+    package var hasKey: Bool {self._key != nil}
+    /// Clears the value of `key`. Subsequent reads from it will return its default value.
+    package mutating func clearKey() {self._key = nil}
+
+    package var counter: SwiftProtobuf.Google_Protobuf_Timestamp {
+      get {_counter ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+      set {_counter = newValue}
+    }
+    /// Returns true if `counter` has been explicitly set.
+    package var hasCounter: Bool {self._counter != nil}
+    /// Clears the value of `counter`. Subsequent reads from it will return its default value.
+    package mutating func clearCounter() {self._counter = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _key: Warren_V1_DataKey? = nil
+    fileprivate var _counter: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  }
+
+  package init() {}
+}
+
+/// A node's note that a slot has mounted a directory under a key.
+package nonisolated struct Warren_V1_KeyNote: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var key: Warren_V1_DataKey {
+    get {_key ?? Warren_V1_DataKey()}
+    set {_key = newValue}
+  }
+  /// Returns true if `key` has been explicitly set.
+  package var hasKey: Bool {self._key != nil}
+  /// Clears the value of `key`. Subsequent reads from it will return its default value.
+  package mutating func clearKey() {self._key = nil}
+
+  /// after a restore, the directory with the highest one is the key's
+  package var counter: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_counter ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_counter = newValue}
+  }
+  /// Returns true if `counter` has been explicitly set.
+  package var hasCounter: Bool {self._counter != nil}
+  /// Clears the value of `counter`. Subsequent reads from it will return its default value.
+  package mutating func clearCounter() {self._counter = nil}
+
+  package var user: Warren_V1_VolumeUser {
+    get {_user ?? Warren_V1_VolumeUser()}
+    set {_user = newValue}
+  }
+  /// Returns true if `user` has been explicitly set.
+  package var hasUser: Bool {self._user != nil}
+  /// Clears the value of `user`. Subsequent reads from it will return its default value.
+  package mutating func clearUser() {self._user = nil}
+
+  /// what was mounted, below the key's directory
+  package var subpath: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _key: Warren_V1_DataKey? = nil
+  fileprivate var _counter: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _user: Warren_V1_VolumeUser? = nil
+}
+
+/// How far a restored store has caught up with the nodes' notes.
+package nonisolated struct Warren_V1_DataRecovery: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the time of the restored state
+  package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_since = newValue}
+  }
+  /// Returns true if `since` has been explicitly set.
+  package var hasSince: Bool {self._since != nil}
+  /// Clears the value of `since`. Subsequent reads from it will return its default value.
+  package mutating func clearSince() {self._since = nil}
+
+  /// tasks with data wait for these
+  package var awaitedNodes: [String] = []
+
+  package var answeredNodes: [String] = []
+
+  /// the operator has decided these without waiting
+  package var chosen: [Warren_V1_DataKey] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
 package nonisolated struct Warren_V1_VolumeOrigin: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -978,53 +1185,95 @@ package nonisolated struct Warren_V1_VolumeTransfer: Sendable {
   package init() {}
 }
 
-package nonisolated struct Warren_V1_VolumeBinding: Sendable {
+package nonisolated struct Warren_V1_VolumeBinding: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var target: String = String()
+  package var target: String {
+    get {_storage._target}
+    set {_uniqueStorage()._target = newValue}
+  }
 
-  package var volumeID: String = String()
+  package var volumeID: String {
+    get {_storage._volumeID}
+    set {_uniqueStorage()._volumeID = newValue}
+  }
 
-  package var name: String = String()
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  package var dataID: String = String()
+  package var dataID: String {
+    get {_storage._dataID}
+    set {_uniqueStorage()._dataID = newValue}
+  }
 
-  package var options: Dictionary<String,String> = [:]
+  package var options: Dictionary<String,String> {
+    get {_storage._options}
+    set {_uniqueStorage()._options = newValue}
+  }
 
   /// its directory may be made
-  package var new: Bool = false
+  package var new: Bool {
+    get {_storage._new}
+    set {_uniqueStorage()._new = newValue}
+  }
 
   /// the task can run on this node only
-  package var pins: Bool = false
+  package var pins: Bool {
+    get {_storage._pins}
+    set {_uniqueStorage()._pins = newValue}
+  }
 
-  package var anonymous: Bool = false
+  package var anonymous: Bool {
+    get {_storage._anonymous}
+    set {_uniqueStorage()._anonymous = newValue}
+  }
 
   /// of a path's record
-  package var path: String = String()
+  package var path: String {
+    get {_storage._path}
+    set {_uniqueStorage()._path = newValue}
+  }
 
   /// by the leader's clock; the node notes it beside the data
   package var boundAt: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_boundAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_boundAt = newValue}
+    get {_storage._boundAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._boundAt = newValue}
   }
   /// Returns true if `boundAt` has been explicitly set.
-  package var hasBoundAt: Bool {self._boundAt != nil}
+  package var hasBoundAt: Bool {_storage._boundAt != nil}
   /// Clears the value of `boundAt`. Subsequent reads from it will return its default value.
-  package mutating func clearBoundAt() {self._boundAt = nil}
+  package mutating func clearBoundAt() {_uniqueStorage()._boundAt = nil}
 
   /// the volume stands for a relative path
-  package var createsSubpath: Bool = false
+  package var createsSubpath: Bool {
+    get {_storage._createsSubpath}
+    set {_uniqueStorage()._createsSubpath = newValue}
+  }
+
+  package var note: Warren_V1_KeyNote {
+    get {_storage._note ?? Warren_V1_KeyNote()}
+    set {_uniqueStorage()._note = newValue}
+  }
+  /// Returns true if `note` has been explicitly set.
+  package var hasNote: Bool {_storage._note != nil}
+  /// Clears the value of `note`. Subsequent reads from it will return its default value.
+  package mutating func clearNote() {_uniqueStorage()._note = nil}
 
   /// credentials are hidden in `options`; the node gets them as a secret
-  package var sealed: Bool = false
+  package var sealed: Bool {
+    get {_storage._sealed}
+    set {_uniqueStorage()._sealed = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _boundAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_CreateVolumeRequest: Sendable {
@@ -1771,7 +2020,7 @@ nonisolated extension Warren_V1_SyncedFileKind: SwiftProtobuf._ProtoNameProvidin
 
 nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Volume"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{2}\u{7}backup\0\u{3}inherited_backup\0\u{3}last_backup_at\0\u{4}\u{8}sealed_options\0\u{2}\u{1e}hold\0\u{2}\u{1e}standby\0\u{3}declared_standby\0\u{1}superseded\0\u{3}standby_status\0\u{3}epoch_start\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{2}\u{7}backup\0\u{3}inherited_backup\0\u{3}last_backup_at\0\u{4}\u{8}sealed_options\0\u{2}\u{1e}hold\0\u{2}\u{1e}standby\0\u{3}declared_standby\0\u{1}superseded\0\u{3}standby_status\0\u{3}epoch_start\0\u{1}keys\0\u{1}notes\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1799,6 +2048,8 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _declaredStandby: Warren_V1_StandbyPolicy? = nil
     var _superseded: Warren_V1_SupersededData? = nil
     var _epochStart: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _keys: Warren_V1_PathKeys? = nil
+    var _notes: [Warren_V1_KeyNote] = []
     var _services: [String] = []
     var _sizeBytes: Int64? = nil
     var _unknown: Bool = false
@@ -1842,6 +2093,8 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       _declaredStandby = source._declaredStandby
       _superseded = source._superseded
       _epochStart = source._epochStart
+      _keys = source._keys
+      _notes = source._notes
       _services = source._services
       _sizeBytes = source._sizeBytes
       _unknown = source._unknown
@@ -1901,6 +2154,8 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 102: try { try decoder.decodeSingularMessageField(value: &_storage._superseded) }()
         case 103: try { try decoder.decodeSingularMessageField(value: &_storage._standbyStatus) }()
         case 104: try { try decoder.decodeSingularMessageField(value: &_storage._epochStart) }()
+        case 105: try { try decoder.decodeSingularMessageField(value: &_storage._keys) }()
+        case 106: try { try decoder.decodeRepeatedMessageField(value: &_storage._notes) }()
         default: break
         }
       }
@@ -2012,6 +2267,12 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._epochStart {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 104)
       } }()
+      try { if let v = _storage._keys {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 105)
+      } }()
+      if !_storage._notes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._notes, fieldNumber: 106)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2046,6 +2307,8 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._declaredStandby != rhs_storage._declaredStandby {return false}
         if _storage._superseded != rhs_storage._superseded {return false}
         if _storage._epochStart != rhs_storage._epochStart {return false}
+        if _storage._keys != rhs_storage._keys {return false}
+        if _storage._notes != rhs_storage._notes {return false}
         if _storage._services != rhs_storage._services {return false}
         if _storage._sizeBytes != rhs_storage._sizeBytes {return false}
         if _storage._unknown != rhs_storage._unknown {return false}
@@ -2686,6 +2949,222 @@ nonisolated extension Warren_V1_VolumeUser: SwiftProtobuf.Message, SwiftProtobuf
   }
 }
 
+nonisolated extension Warren_V1_DataKey: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DataKey"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}scope\0\u{1}slot\0\u{1}name\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.scope) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.slot) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.kind != .unspecified {
+      try visitor.visitSingularEnumField(value: self.kind, fieldNumber: 1)
+    }
+    if !self.scope.isEmpty {
+      try visitor.visitSingularStringField(value: self.scope, fieldNumber: 2)
+    }
+    if self.slot != 0 {
+      try visitor.visitSingularUInt32Field(value: self.slot, fieldNumber: 3)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DataKey, rhs: Warren_V1_DataKey) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.scope != rhs.scope {return false}
+    if lhs.slot != rhs.slot {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DataKey.Kind: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0KIND_UNSPECIFIED\0\u{1}KIND_VOLUME\0\u{1}KIND_ANONYMOUS\0\u{1}KIND_RELATIVE_PATH\0\u{1}KIND_STACK_PATH\0\u{1}KIND_SLOT_PATH\0")
+}
+
+nonisolated extension Warren_V1_PathKeys: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PathKeys"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}entries\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.entries) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.entries.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.entries, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_PathKeys, rhs: Warren_V1_PathKeys) -> Bool {
+    if lhs.entries != rhs.entries {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_PathKeys.Entry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Warren_V1_PathKeys.protoMessageName + ".Entry"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}counter\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._key) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._counter) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._key {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._counter {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_PathKeys.Entry, rhs: Warren_V1_PathKeys.Entry) -> Bool {
+    if lhs._key != rhs._key {return false}
+    if lhs._counter != rhs._counter {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_KeyNote: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".KeyNote"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}counter\0\u{1}user\0\u{1}subpath\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._key) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._counter) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._user) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.subpath) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._key {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._counter {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._user {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.subpath.isEmpty {
+      try visitor.visitSingularStringField(value: self.subpath, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_KeyNote, rhs: Warren_V1_KeyNote) -> Bool {
+    if lhs._key != rhs._key {return false}
+    if lhs._counter != rhs._counter {return false}
+    if lhs._user != rhs._user {return false}
+    if lhs.subpath != rhs.subpath {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DataRecovery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DataRecovery"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}since\0\u{3}awaited_nodes\0\u{3}answered_nodes\0\u{1}chosen\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.awaitedNodes) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.answeredNodes) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.chosen) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._since {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.awaitedNodes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.awaitedNodes, fieldNumber: 2)
+    }
+    if !self.answeredNodes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.answeredNodes, fieldNumber: 3)
+    }
+    if !self.chosen.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.chosen, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DataRecovery, rhs: Warren_V1_DataRecovery) -> Bool {
+    if lhs._since != rhs._since {return false}
+    if lhs.awaitedNodes != rhs.awaitedNodes {return false}
+    if lhs.answeredNodes != rhs.answeredNodes {return false}
+    if lhs.chosen != rhs.chosen {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Warren_V1_VolumeOrigin: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".VolumeOrigin"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}project\0\u{1}path\0")
@@ -2818,88 +3297,153 @@ nonisolated extension Warren_V1_VolumeTransfer: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".VolumeBinding"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{3}volume_id\0\u{1}name\0\u{3}data_id\0\u{1}options\0\u{1}new\0\u{1}pins\0\u{1}anonymous\0\u{1}path\0\u{3}bound_at\0\u{3}creates_subpath\0\u{2}\u{1d}sealed\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{3}volume_id\0\u{1}name\0\u{3}data_id\0\u{1}options\0\u{1}new\0\u{1}pins\0\u{1}anonymous\0\u{1}path\0\u{3}bound_at\0\u{3}creates_subpath\0\u{1}note\0\u{2}\u{1c}sealed\0")
+
+  fileprivate class _StorageClass {
+    var _target: String = String()
+    var _volumeID: String = String()
+    var _name: String = String()
+    var _dataID: String = String()
+    var _options: Dictionary<String,String> = [:]
+    var _new: Bool = false
+    var _pins: Bool = false
+    var _anonymous: Bool = false
+    var _path: String = String()
+    var _boundAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _createsSubpath: Bool = false
+    var _note: Warren_V1_KeyNote? = nil
+    var _sealed: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _target = source._target
+      _volumeID = source._volumeID
+      _name = source._name
+      _dataID = source._dataID
+      _options = source._options
+      _new = source._new
+      _pins = source._pins
+      _anonymous = source._anonymous
+      _path = source._path
+      _boundAt = source._boundAt
+      _createsSubpath = source._createsSubpath
+      _note = source._note
+      _sealed = source._sealed
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.target) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.volumeID) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.dataID) }()
-      case 5: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.options) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.new) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.pins) }()
-      case 8: try { try decoder.decodeSingularBoolField(value: &self.anonymous) }()
-      case 9: try { try decoder.decodeSingularStringField(value: &self.path) }()
-      case 10: try { try decoder.decodeSingularMessageField(value: &self._boundAt) }()
-      case 11: try { try decoder.decodeSingularBoolField(value: &self.createsSubpath) }()
-      case 40: try { try decoder.decodeSingularBoolField(value: &self.sealed) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._target) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._volumeID) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._dataID) }()
+        case 5: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._options) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._new) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._pins) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._anonymous) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._path) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._boundAt) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._createsSubpath) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._note) }()
+        case 40: try { try decoder.decodeSingularBoolField(value: &_storage._sealed) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.target.isEmpty {
-      try visitor.visitSingularStringField(value: self.target, fieldNumber: 1)
-    }
-    if !self.volumeID.isEmpty {
-      try visitor.visitSingularStringField(value: self.volumeID, fieldNumber: 2)
-    }
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 3)
-    }
-    if !self.dataID.isEmpty {
-      try visitor.visitSingularStringField(value: self.dataID, fieldNumber: 4)
-    }
-    if !self.options.isEmpty {
-      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.options, fieldNumber: 5)
-    }
-    if self.new != false {
-      try visitor.visitSingularBoolField(value: self.new, fieldNumber: 6)
-    }
-    if self.pins != false {
-      try visitor.visitSingularBoolField(value: self.pins, fieldNumber: 7)
-    }
-    if self.anonymous != false {
-      try visitor.visitSingularBoolField(value: self.anonymous, fieldNumber: 8)
-    }
-    if !self.path.isEmpty {
-      try visitor.visitSingularStringField(value: self.path, fieldNumber: 9)
-    }
-    try { if let v = self._boundAt {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-    } }()
-    if self.createsSubpath != false {
-      try visitor.visitSingularBoolField(value: self.createsSubpath, fieldNumber: 11)
-    }
-    if self.sealed != false {
-      try visitor.visitSingularBoolField(value: self.sealed, fieldNumber: 40)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._target.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._target, fieldNumber: 1)
+      }
+      if !_storage._volumeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._volumeID, fieldNumber: 2)
+      }
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 3)
+      }
+      if !_storage._dataID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._dataID, fieldNumber: 4)
+      }
+      if !_storage._options.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._options, fieldNumber: 5)
+      }
+      if _storage._new != false {
+        try visitor.visitSingularBoolField(value: _storage._new, fieldNumber: 6)
+      }
+      if _storage._pins != false {
+        try visitor.visitSingularBoolField(value: _storage._pins, fieldNumber: 7)
+      }
+      if _storage._anonymous != false {
+        try visitor.visitSingularBoolField(value: _storage._anonymous, fieldNumber: 8)
+      }
+      if !_storage._path.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._path, fieldNumber: 9)
+      }
+      try { if let v = _storage._boundAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      if _storage._createsSubpath != false {
+        try visitor.visitSingularBoolField(value: _storage._createsSubpath, fieldNumber: 11)
+      }
+      try { if let v = _storage._note {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
+      if _storage._sealed != false {
+        try visitor.visitSingularBoolField(value: _storage._sealed, fieldNumber: 40)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_VolumeBinding, rhs: Warren_V1_VolumeBinding) -> Bool {
-    if lhs.target != rhs.target {return false}
-    if lhs.volumeID != rhs.volumeID {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs.dataID != rhs.dataID {return false}
-    if lhs.options != rhs.options {return false}
-    if lhs.new != rhs.new {return false}
-    if lhs.pins != rhs.pins {return false}
-    if lhs.anonymous != rhs.anonymous {return false}
-    if lhs.path != rhs.path {return false}
-    if lhs._boundAt != rhs._boundAt {return false}
-    if lhs.createsSubpath != rhs.createsSubpath {return false}
-    if lhs.sealed != rhs.sealed {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._target != rhs_storage._target {return false}
+        if _storage._volumeID != rhs_storage._volumeID {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._dataID != rhs_storage._dataID {return false}
+        if _storage._options != rhs_storage._options {return false}
+        if _storage._new != rhs_storage._new {return false}
+        if _storage._pins != rhs_storage._pins {return false}
+        if _storage._anonymous != rhs_storage._anonymous {return false}
+        if _storage._path != rhs_storage._path {return false}
+        if _storage._boundAt != rhs_storage._boundAt {return false}
+        if _storage._createsSubpath != rhs_storage._createsSubpath {return false}
+        if _storage._note != rhs_storage._note {return false}
+        if _storage._sealed != rhs_storage._sealed {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -55,6 +55,26 @@ package struct Finding: Hashable, Sendable {
     case warning
   }
 
+  /// A command that ends a task's wait for the finding's data.
+  package enum Remedy: UInt8, Sendable {
+    /// `volume adopt`: use this data, although a node that has not answered since a restore may have newer data.
+    case adopt = 1
+    /// `volume create`: start empty, although such a node may have data.
+    case create
+    /// `volume release`: start without this data.
+    case release
+    /// A deploy with `--use-local`: give a relative path another directory.
+    case useLocal
+    /// `volume update --no-standby`, which has to precede a release.
+    case removeStandby
+    /// `service update --constraint-rm`: run where the data is.
+    case removeConstraint
+    /// `volume move`: bring the volume to the slot's other data.
+    case move
+    /// `service update --mount-rm`: run without this data, which other services keep.
+    case removeMount
+  }
+
   package var kind: Kind
   package var object: ObjectName
   package var node: NodeID?
@@ -63,6 +83,7 @@ package struct Finding: Hashable, Sendable {
   /// The position in the source file, such as `compose.yaml:3:5`. Empty if there is none.
   package var position = ""
   package var text: String
+  package var remedy: Remedy?
 
   /// - Parameter text: nil for a default such as `network web is created`.
   package init(_ kind: Kind, _ object: ObjectName, on node: NodeID? = nil, text: String? = nil) {

@@ -110,7 +110,11 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   package var bindings: UInt64 = 0
   /// The services that mount the data or did so last, oldest first.
   package var lastUsers: [User] = []
-  /// When a task that mounts the data was last placed.
+  /// The absolute-path keys that have this directory, with their counters. Nil for a volume, and for a record of 0.4.0
+  /// or earlier, whose `lastUsers` stand in for them. Only `DataBindings` changes it.
+  package var keys: [DataKey: Timestamp]?
+  /// When a task that mounts the data was last placed, or the record last got another directory. It is the counter of
+  /// the record's own key.
   package var usedAt: Timestamp?
   /// The user's own directory or file on the node, which Warren never deletes. Empty for a volume.
   package var path = ""

@@ -3,7 +3,8 @@
 extension String {
   /// Whether this path is the directory, or below it. Both must be normalised.
   package func isWithin(_ directory: String) -> Bool {
-    self == directory || hasPrefix(directory == "/" ? "/" : directory + "/")
+    guard utf8.starts(with: directory.utf8) else { return false }
+    return directory == "/" || utf8.dropFirst(directory.utf8.count).first.map { $0 == UInt8(ascii: "/") } ?? true
   }
 
   package func overlaps(path other: String) -> Bool { isWithin(other) || other.isWithin(self) }
@@ -40,6 +41,7 @@ extension ClusterVolume {
     self.init(id: id, name: path)
     self.path = path
     nodeID = node
+    keys = [:]
   }
 }
 
@@ -48,7 +50,8 @@ extension ClusterVolume.Origin {
   /// suffix is an FNV-1a hash of the path.
   package var name: String {
     let last = path.split(separator: "/").last.map(String.init) ?? ""
-    let base = last.replacing(/^\.+|[^A-Za-z0-9._-]/, with: "").prefix(40)
+    let base = last.drop { $0 == "." }.filter { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+      .prefix(40)
     let digits = Hexadecimal.text(path.stableHash)
     return "\(project.isEmpty ? "path" : project)_\(base.isEmpty ? "dir" : base)-\(digits)"
   }

@@ -13,6 +13,8 @@ package struct VolumeCopy: Hashable, Sendable {
   package var origin: ClusterVolume.Origin?
   /// The latest `VolumeBinding.boundAt` with which the data was mounted. Nil if only Warren 0.2.0 has mounted it.
   package var usedAt: Timestamp?
+  /// The keys under which tasks have mounted the data. Empty if only Warren 0.4.0 or earlier has mounted it.
+  package var notes: [KeyNote] = []
   /// When the directory went to the trash, by the leader's clock.
   package var deletedAt: Timestamp?
 
@@ -66,6 +68,8 @@ package struct NodeData: Hashable, Sendable {
   package var paths: [String: PathState] = [:]
   /// The usage of each path that has content.
   package var usage: [String: PathUsage] = [:]
+  /// The tasks that the node has. Nil for a node of 0.4.0 or earlier.
+  package var tasks: Set<TaskID>?
 
   package init() {}
 }

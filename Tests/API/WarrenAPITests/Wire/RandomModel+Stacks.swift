@@ -53,6 +53,7 @@ extension RandomModel {
 
   mutating func finding() -> Finding {
     var value = Finding(pick(Self.findingKinds), objectName(), on: pick([nil, "n1"]), text: text())
+    value.remedy = pick([nil, .adopt, .release, .removeMount])
     value.position = text()
     value.path = text()
     return value
@@ -68,6 +69,7 @@ extension RandomModel {
     var value = VolumeCopy(volume(), deletedAt: optional { $0.time() })
     value.sizeBytes = pick([nil, 7])
     value.isEmpty = bool()
+    value.notes = [keyNote()]
     return value
   }
 

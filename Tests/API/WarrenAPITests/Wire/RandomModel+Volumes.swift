@@ -35,6 +35,7 @@ extension RandomModel {
     value.epochStart = optional { $0.time() }
     value.superseded = optional { .init(volume: $0.text(), at: $0.time(), dataTime: $0.time()) }
     value.lastUsers = [ClusterVolume.User(service: text(), stack: text(), slot: count())]
+    value.keys = optional { [$0.dataKey(): $0.time()] }
     value.usedAt = optional { $0.time() }
     value.path = text()
     value.origin = optional { .init(project: $0.text(), path: $0.text()) }
@@ -54,6 +55,26 @@ extension RandomModel {
     var value = VolumeBinding(volume(), at: text(), pins: bool())
     value.isNew = bool()
     value.isAnonymous = bool()
+    value.note = optional { $0.keyNote() }
+    return value
+  }
+
+  mutating func dataKey() -> DataKey {
+    DataKey(
+      pick([.volume, .anonymous, .relativePath, .stackPath, .slotPath]), scope: text(), slot: count(), name: text())
+  }
+
+  mutating func keyNote() -> KeyNote {
+    var value = KeyNote(dataKey(), counter: time(), user: .init(service: text(), stack: text(), slot: count()))
+    value.subpath = text()
+    return value
+  }
+
+  mutating func dataRecovery() -> DataRecovery {
+    var value = DataRecovery(since: time())
+    value.awaited = [NodeID(text())]
+    value.answered = [NodeID(text())]
+    value.chosen = [dataKey()]
     return value
   }
 }

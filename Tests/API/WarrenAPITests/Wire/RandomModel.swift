@@ -68,6 +68,7 @@ extension RandomModel {
     value.range = optional { $0.range() }
     value.requestedRange = optional { $0.range() }
     value.verifiesData = bool()
+    if bool() { value.dataRecovery = dataRecovery() }
     value.discardedVolumes = [text(): time()]
     value.silences = list { AlertSilence(.init($0.text(), $0.text()), until: $0.time()) }
     value.ingress = optional { $0.ingressSettings() }

@@ -1,0 +1,86 @@
+/// The name of data as the user wrote it, together with the scope in which that name means one directory.
+/// See docs/design/data.md.
+package struct DataKey: Hashable, Sendable, Comparable {
+  package enum Kind: UInt8, Sendable {
+    case volume = 1
+    case anonymous
+    case relativePath
+    /// An absolute path that the services of a stack share.
+    case stackPath
+    /// An absolute path of one slot. It overrides the path of the slot's stack.
+    case slotPath
+  }
+
+  package let kind: Kind
+  /// A project, a stack or a service. Empty for the whole cluster.
+  package let scope: String
+  package let slot: Int
+  /// A volume's name, a path, or the target of an anonymous volume.
+  package let name: String
+
+  package init(_ kind: Kind, scope: String = "", slot: Int = 0, name: String) {
+    self.kind = kind
+    self.scope = scope
+    self.slot = slot
+    self.name = name
+  }
+
+  package static func volume(_ name: String) -> Self { Self(.volume, name: name.lowercased()) }
+
+  /// - Parameter node: part of the key only for a global service, which has one volume on each node.
+  package static func anonymous(_ owner: ClusterVolume.Owner, on node: NodeID?) -> Self {
+    let service = owner.serviceName.lowercased()
+    let scope = owner.slot > 0 ? service : "\(service)@\(node ?? "")"
+    return Self(.anonymous, scope: scope, slot: owner.slot, name: owner.target)
+  }
+
+  package static func path(_ origin: ClusterVolume.Origin) -> Self {
+    Self(.relativePath, scope: origin.project, name: origin.path)
+  }
+
+  package static func path(_ path: String, ofStack stack: String) -> Self {
+    Self(.stackPath, scope: stack, name: path)
+  }
+
+  package static func path(_ path: String, ofService service: String, slot: Int) -> Self {
+    Self(.slotPath, scope: service.lowercased(), slot: slot, name: path)
+  }
+
+  package var isAbsolutePath: Bool { kind == .stackPath || kind == .slotPath }
+
+  package var origin: ClusterVolume.Origin? { kind == .relativePath ? .init(project: scope, path: name) : nil }
+
+  package static func < (left: Self, right: Self) -> Bool {
+    (left.kind.rawValue, left.scope, left.slot, left.name) < (right.kind.rawValue, right.scope, right.slot, right.name)
+  }
+}
+
+/// A node's note that a slot has mounted a directory under a key.
+package struct KeyNote: Hashable, Sendable {
+  package var key: DataKey
+  /// Orders the directories that the key has had. It is the leader's time, but never less than the key's last counter,
+  /// so neither a restore nor a clock that was set back repeats a value.
+  package var counter: Timestamp
+  /// Slot 0 stands for a global service.
+  package var user: ClusterVolume.User
+  /// The mounted path, relative to the key's directory. Empty if that directory itself was mounted.
+  package var subpath = ""
+
+  package init(_ key: DataKey, counter: Timestamp, user: ClusterVolume.User) {
+    self.key = key
+    self.counter = counter
+    self.user = user
+  }
+}
+
+extension [KeyNote] {
+  private static let limit = 128
+
+  /// Keeps the highest counter of each key and user. Beyond the limit, the lowest counters are dropped.
+  package func adding(_ note: KeyNote?) -> [KeyNote] {
+    guard let note else { return self }
+    let isSame = { (other: KeyNote) in other.key == note.key && other.user == note.user }
+    if contains(where: { isSame($0) && $0.counter >= note.counter }) { return self }
+    return (filter { !isSame($0) } + [note]).sorted(on: \.counter).suffix(Self.limit)
+  }
+}
