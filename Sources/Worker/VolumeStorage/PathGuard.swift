@@ -55,7 +55,8 @@ package struct PathGuard: Sendable {
         var note = StoredRecord(name: binding.name)
         note.path = path
         note.usedAt = old?.usedAt
-        note.noteUse(at: binding.boundAt)
+        note.keys = old?.keys
+        note.noteUse(by: binding)
         note.mountPoint = found
         note.isDevice = binding.path.isEmpty ? true : nil
         return note
@@ -65,11 +66,13 @@ package struct PathGuard: Sendable {
 
   package func hasNote(of binding: VolumeBinding) -> Bool { notes.contains(binding.dataID) }
 
-  /// The paths that this node has mounted, and the state of the given ones. The devices of volumes are not listed.
+  /// The paths that this node has mounted, and the state of the given ones.
+  /// The device of a volume is listed only with a key, which tells it from a path.
   package func survey(_ paths: [String]) async -> NodeData {
     let all = notes.all()
     var data = NodeData()
-    data.copies = all.filter { $0.value.isDevice != true }.map { $1.copy($0) }.sorted(on: \.dataID)
+    data.copies = all.filter { $0.value.isDevice != true || $0.value.keys != nil }.map { $1.copy($0) }.sorted(
+      on: \.dataID)
     // A path that was made again has several notes. The latest counts.
     var lastMountPoints: [String: String] = [:]
     for note in all.values.sorted(by: { $0.usedAt ?? 0 < $1.usedAt ?? 0 }) {

@@ -19,6 +19,18 @@ struct StoredRecord: Codable, Equatable, Sendable {
     var path: String
   }
 
+  struct Note: Codable, Equatable, Sendable {
+    var kind: UInt8
+    var scope: String
+    var slot: Int
+    var name: String
+    var counter: Int64
+    var service: String
+    var stack: String
+    var serviceSlot: Int
+    var subpath: String
+  }
+
   /// Raised only when a key changes its meaning. Readers ignore keys that they do not know.
   private static let currentVersion = 1
 
@@ -35,6 +47,15 @@ struct StoredRecord: Codable, Equatable, Sendable {
   var mountPoint: String?
   /// `path` is the device of a volume with `o=bind`.
   var isDevice: Bool?
+  /// The keys under which tasks have mounted the data.
+  var keys: [Note]?
+
+  private var notes: [KeyNote] { keys?.compactMap(KeyNote.init) ?? [] }
+
+  mutating func noteUse(by binding: VolumeBinding) {
+    noteUse(at: binding.boundAt)
+    if binding.note != nil { keys = notes.adding(binding.note).map(Note.init) }
+  }
 
   mutating func noteUse(at time: Timestamp?) {
     usedAt = [usedAt, time?.nanosecondsSinceEpoch].compactMap(\.self).max()
@@ -56,6 +77,7 @@ struct StoredRecord: Codable, Equatable, Sendable {
     var copy = VolumeCopy(dataID: dataID, name: name)
     copy.path = path ?? ""
     copy.labels = labels ?? [:]
+    copy.notes = notes
     copy.owner = owner.map {
       var owner = ClusterVolume.Owner(
         serviceID: ServiceID($0.serviceID), serviceName: $0.serviceName, slot: $0.slot, target: $0.target)
@@ -83,5 +105,25 @@ extension StoredRecord {
     origin = copy.origin.map { Origin(project: $0.project, path: $0.path) }
     usedAt = copy.usedAt?.nanosecondsSinceEpoch
     deletedAt = copy.deletedAt?.nanosecondsSinceEpoch
+  }
+}
+
+extension StoredRecord.Note {
+  fileprivate init(_ note: KeyNote) {
+    self.init(
+      kind: note.key.kind.rawValue, scope: note.key.scope, slot: note.key.slot, name: note.key.name,
+      counter: note.counter.nanosecondsSinceEpoch, service: note.user.service, stack: note.user.stack,
+      serviceSlot: note.user.slot, subpath: note.subpath)
+  }
+}
+
+extension KeyNote {
+  fileprivate init?(_ stored: StoredRecord.Note) {
+    guard let kind = DataKey.Kind(rawValue: stored.kind) else { return nil }
+    self.init(
+      DataKey(kind, scope: stored.scope, slot: stored.slot, name: stored.name),
+      counter: Timestamp(nanosecondsSinceEpoch: stored.counter),
+      user: .init(service: stored.service, stack: stored.stack, slot: stored.serviceSlot))
+    subpath = stored.subpath
   }
 }

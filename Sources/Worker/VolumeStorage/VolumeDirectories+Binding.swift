@@ -10,7 +10,7 @@ extension VolumeDirectories {
     }
     await update(binding.dataID) { record in
       record.name = binding.name
-      record.noteUse(at: binding.boundAt)
+      record.noteUse(by: binding)
       record.owner =
         binding.isAnonymous
         ? .init(

@@ -4,6 +4,9 @@ import VolumeStorage
 // The managers count a task as ended as soon as its node is down. Only the node knows when the container has really
 // stopped using its data, so the waits for that are here.
 extension Agent {
+  /// Nil until the journal has been read.
+  var heldTasks: Set<TaskID>? { hasRecovered ? Set(supervisors.keys) : nil }
+
   private static let pollInterval = Duration.milliseconds(100)
 
   /// Waits until no stopping task conflicts with `task` over a volume, a written path or a slot.

@@ -178,6 +178,7 @@ package struct WorkerOperations: NodeOperations {
     var data = await self.paths.survey(paths)
     data.copies += await listVolumes(nil, withSizes: false)
     data.copies += await listTrash(withSizes: false)
+    data.tasks = await agent.heldTasks
     return data
   }
 

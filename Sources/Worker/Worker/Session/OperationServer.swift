@@ -183,7 +183,10 @@ struct OperationServer: Sendable {
         try await writer.write(.with { $0.volume = copy.wire })
       }
     case .surveyData(let survey):
-      try await write(try await operations.surveyData(paths: survey.paths), writer)
+      let data = try await operations.surveyData(paths: survey.paths)
+      try await write(data, writer)
+      guard survey.withTasks, let tasks = data.tasks else { return }
+      try await writer.write(.with { $0.heldTasks.ids = tasks.map(\.rawValue) })
     case nil:
       throw WarrenError(
         .unimplemented,
