@@ -26,6 +26,7 @@ extension ManagerAPI {
     let id = try await once("CreateVolume", request.requestID) { transaction in
       try VolumeRecords.requireFreeMount(for: volume, in: transaction.view)
       try VolumeRecords.create(try sealer.sealed(volume, in: transaction.view), in: &transaction)
+      if volume.origin == nil { try VolumeRecords.keep(volume, now: store.now(), in: &transaction) }
       return volume.id.rawValue
     }
     return try .with { $0.volume = try answer(VolumeID(id)) }
@@ -105,6 +106,13 @@ extension ManagerAPI {
       return try .with { $0.volume = try answer(VolumeID(record.objectID)) }
     }
     if !request.service.isEmpty || request.id.contains(":/") { return try await adoptPath(request) }
+    if request.name.isEmpty, let known = try await restoredVolume(request.id) {
+      _ = try await once("AdoptVolume", request.requestID) { transaction in
+        try VolumeRecords.keep(try transaction.view.findVolume(known.id.rawValue), now: store.now(), in: &transaction)
+        return known.id.rawValue
+      }
+      return try .with { $0.volume = try answer(known.id) }
+    }
     let unknown = try await volumeToAdopt(request.id)
     let name = request.name.isEmpty ? unknown.name : request.name
     let id = try await once("AdoptVolume", request.requestID) {
@@ -113,6 +121,16 @@ extension ManagerAPI {
       ).rawValue
     }
     return try .with { $0.volume = try answer(VolumeID(id)) }
+  }
+
+  /// A record that waits for the operator's choice after a restore, or whose directory the restore has adopted already.
+  private func restoredVolume(_ text: String) async throws -> ClusterVolume? {
+    let view = try await currentView()
+    guard view.cluster?.restoration != nil else { return nil }
+    let named = try view.volumeIfAny(text).flatMap { view.isOpen($0) ? $0 : nil }
+    // The id of a volume is also that of its first directory, which the operator may want back.
+    if let named, named.isPath || named.id.rawValue != text { return named }
+    return view.volumes.first { $0.dataID == text && !$0.isRetired && view.isReady($0.nodeID) }
   }
 
   private func volumeToAdopt(_ id: String) async throws -> Warren_V1_Volume {
@@ -130,7 +148,7 @@ extension ManagerAPI {
     let choice = try PathChoice(path: String(request.id.dropFirst(name.count + 1)), user: request.service)
     let survey = await survey([choice.path])
     let id = try await once("AdoptVolume", request.requestID) {
-      try choice.choose(try $0.view.findNode(String(name)).id, survey, in: &$0).rawValue
+      try choice.choose(try $0.view.findNode(String(name)).id, survey, now: store.now(), in: &$0).rawValue
     }
     return try .with { $0.volume = try answer(VolumeID(id)) }
   }

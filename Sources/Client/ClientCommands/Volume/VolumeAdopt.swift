@@ -12,7 +12,7 @@ struct VolumeAdopt: AsyncParsableCommand {
       "warren volume adopt 6ssf52wp0k062w7d28db", "warren volume adopt edge-2:/srv/db --service shop_db",
       note: "If a volume of that name exists, its tasks are replaced, and the data that it had stays on its node."))
 
-  @Argument(help: "Id of an unknown volume, name of an anonymous one that was left behind, or NODE:/PATH.")
+  @Argument(help: "Id of an unknown volume, name of one that was left behind or waits after a restore, or NODE:/PATH.")
   var id: String
   @Option(help: "Another name than it had.") var name = ""
   @Option(help: "The service, or SERVICE.REPLICA, that gets the path.") var service = ""

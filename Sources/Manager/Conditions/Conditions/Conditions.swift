@@ -9,7 +9,7 @@ enum Conditions {
     [
       IngressConditions.find, IngressConditions.outdatedProxy, HTTPSConditions.find, FailoverConditions.find,
       ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
-      BackupConditions.find, StandbyConditions.find, failingReceivers, lostData,
+      BackupConditions.find, StandbyConditions.find, failingReceivers, lostData, unfinishedRestore,
       AddressConditions.find, \.failingLoops,
     ]
   }
@@ -62,6 +62,18 @@ enum Conditions {
       nextStep: "if 'warren operation list' shows no restore under way: warren backup restore --lost")
     condition.stacks = lost.flatMap(\.lastUsers).map(\.stack).filter { !$0.isEmpty }
     return [condition]
+  }
+
+  private static func unfinishedRestore(_ inputs: ConditionInputs) -> [Condition] {
+    guard let cluster = inputs.view.cluster, let nodes = cluster.dataRecovery?.awaited.sorted(), let first = nodes.first
+    else { return [] }
+    return [
+      Condition(
+        "restore-incomplete", .warning, .cluster, since: cluster.restoration?.at ?? inputs.now,
+        summary: "new tasks with data wait for nodes that have not answered since the restore: "
+          + nodes.map(\.rawValue).abridgedList,
+        nextStep: "connect them to this manager; for one that is gone for good: warren node remove \(first) --force")
+    ]
   }
 
   private static func failingReceivers(_ inputs: ConditionInputs) -> [Condition] {

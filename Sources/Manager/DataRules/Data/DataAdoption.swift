@@ -3,24 +3,31 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Gives the pins and the data of 0.2.0 their records. Nothing moves, and no task is restarted.
+/// Gives the data of earlier releases its records and entries. Nothing moves, and no task is restarted.
 package enum DataAdoption {
+  /// 0.3.0 and 0.4.0 labelled a replaced directory with the relative path that it was.
+  private static let formerLabel = "io.warren.path.former"
+
   /// Does nothing for a service that has them.
   package static func adoptData(of id: ServiceID, in transaction: inout StoreTransaction) throws {
     guard let service = transaction.view.service(id), transaction.view.supports(.dataRecords) else { return }
     let tasks = transaction.view.tasks(ofService: id).filter { $0.isMeantToRun && $0.isPlaced }
-    // If the service has claims, this version has made its pins, and they say nothing of data.
-    let claimed = Set(transaction.view.volumes.filter { $0.hasUser(service.spec.name) }.map(\.path))
-    for task in tasks.sorted(on: \.slot) where task.paths.isEmpty {
-      try adoptPaths(of: task, service.spec, in: &transaction)
+    // If the service has records, 0.3.0 or later has made its pins, and they say nothing of data.
+    let recorded = Set(transaction.view.volumes.filter { $0.hasUser(service.spec.name) }.map(\.path))
+    for task in tasks.sorted(on: \.slot) where task.hasUnnotedPaths {
+      try adoptPaths(of: task, service, in: &transaction)
     }
     // A slot that is scaled away, or waits for its node, has only its pin.
-    for (slot, node) in service.pins.sorted(on: \.key) where !tasks.contains(where: { $0.slot == slot }) {
-      for path in service.spec.task.writtenPaths
-      where PathRecords(transaction.view.volumes).claims(of: service.spec.name, slot: slot, on: path).isEmpty {
-        try adopt(path, on: node, slot: slot, service.spec, hasData: !claimed.contains(path), in: &transaction)
+    for (number, node) in service.pins.sorted(on: \.key) where !tasks.contains(where: { $0.slot == number }) {
+      let slot = DataSlot(service, number)
+      for path in slot.task.writtenPaths {
+        guard !recorded.contains(path) || DataBindings(transaction.view).entry(of: path, for: slot) == nil else {
+          continue
+        }
+        try adopt(path, on: node, for: slot, hasData: !recorded.contains(path), in: &transaction)
       }
     }
+    try dropImplicitPins(of: id, in: &transaction)
     for data in MountResolver(transaction.view).data(of: service) {
       guard var volume = transaction.view.volume(data.record.id), !volume.isPath, volume.usedAt == nil else { continue }
       volume.addUser(ClusterVolume.User(service.spec))
@@ -30,6 +37,35 @@ package enum DataAdoption {
     }
   }
 
+  /// The entries of its paths hold a slot on its node.
+  static func dropImplicitPins(of id: ServiceID, in transaction: inout StoreTransaction) throws {
+    guard var service = transaction.view.service(id), !service.pins.isEmpty, service.spec.task.pinsSlots,
+      !service.spec.task.needsPins
+    else { return }
+    service.pins = [:]
+    try transaction.put(service)
+  }
+
+  /// Stores the keys that the claims on a path stand for. If the path was a relative one until another directory
+  /// replaced it, the templates to which a rollback could return get that directory.
+  static func adoptPath(_ id: VolumeID, in transaction: inout StoreTransaction) throws {
+    let bindings = DataBindings(transaction.view)
+    guard var record = bindings.record(id) else { return }
+    let former = record.labels.removeValue(forKey: formerLabel)
+    try transaction.put(record)
+    guard let former, record.origin == nil else { return }
+    for origin in Set(record.lastUsers.map { ClusterVolume.Origin(project: $0.stack, path: former) }) {
+      guard let current = bindings[.path(origin)] else { continue }
+      record.origin = origin
+      try RelativeTemplates(from: record, to: current, in: transaction.view)?.rewrite(
+        keepsCurrent: true, in: &transaction)
+    }
+  }
+
+  static func pathsToAdopt(in view: StoreView) -> [VolumeID] {
+    view.volumes.filter { $0.isPath && ($0.keys == nil || $0.labels[formerLabel] != nil) }.map(\.id).sorted()
+  }
+
   /// Recognises the copy of a relative path whose services are gone.
   static func adoptCopy(_ id: VolumeID, in transaction: inout StoreTransaction) throws {
     guard var volume = transaction.view.volume(id), volume.origin == nil, volume.usedAt == nil else { return }
@@ -37,47 +73,81 @@ package enum DataAdoption {
     try transaction.put(volume)
   }
 
+  /// 0.2.0 did not record which relative path a directory stands for. The end of its path tells.
+  static func recognise(_ origin: ClusterVolume.Origin, in transaction: inout StoreTransaction) throws {
+    let view = transaction.view
+    let unnamed = view.volumes.filter {
+      $0.origin == .init(project: origin.project, path: "") && $0.path.hasSuffix(origin.path.dropFirst())
+    }
+    guard origin.path.hasPrefix("./"), view.volume(named: origin.name) == nil, unnamed.count == 1,
+      var record = unnamed.first
+    else { return }
+    record.origin = origin
+    record.name = origin.name
+    try transaction.put(record)
+  }
+
   /// A client of 0.2.0 sends a relative path as an absolute one, and holds its service on the node by a constraint.
   package static func markRelativePaths(of spec: ServiceSpec, in transaction: inout StoreTransaction) throws {
     for path in spec.task.writtenPaths {
       for var record in PathRecords(transaction.view.volumes)[path]
       where record.hasUser(spec.name) && record.origin == nil {
-        record.origin = spec.originOfBoundPath
+        record.origin = spec.task.originOfBoundPath(in: spec.project)
         try transaction.put(record)
       }
     }
   }
 
-  private static func adoptPaths(of task: ClusterTask, _ spec: ServiceSpec, in transaction: inout StoreTransaction)
-    throws
-  {
-    guard let node = task.nodeID else { return }
-    var task = task
+  /// An older leader has placed the task, perhaps after a newer one had made an entry. The task's directory counts.
+  private static func adoptPaths(
+    of placed: ClusterTask, _ service: ClusterService, in transaction: inout StoreTransaction
+  ) throws {
+    guard let node = placed.nodeID else { return }
+    var task = placed
+    let slot = DataSlot(task, of: service)
     let hasRun = task.status.state >= .starting || task.status.lastExit.map { $0.code >= 0 } == true
     for mount in task.spec.writableBinds {
       guard let path = mount.dataPath else { continue }
-      let record = try adopt(path, on: node, slot: task.slot, spec, hasData: hasRun, in: &transaction)
-      task.paths.append(VolumeBinding(record, at: mount.target, pins: mount.createsSource))
+      if let boundAt = placed.paths.first(where: { $0.target == mount.target }).map({ $0.boundAt ?? .epoch }) {
+        let bindings = DataBindings(transaction.view)
+        let entry = bindings.entry(of: path, for: slot)
+        guard slot.number > 0, task.revision == service.revision, entry?.record.nodeID != node,
+          entry.flatMap({ bindings.counter(of: $0.key) }) ?? .epoch <= boundAt
+        else { continue }
+      }
+      let record = try adopt(path, on: node, for: slot, hasData: hasRun, in: &transaction)
+      if placed.paths.isEmpty { task.paths.append(VolumeBinding(record, at: mount.target, pins: mount.createsSource)) }
     }
-    try transaction.put(task)
+    if task != placed { try transaction.put(task) }
   }
 
+  /// The entry only records where the slot is, so no task is stopped for it.
   @discardableResult
   private static func adopt(
-    _ path: String, on node: NodeID, slot: Int, _ spec: ServiceSpec, hasData: Bool,
-    in transaction: inout StoreTransaction
+    _ path: String, on node: NodeID, for slot: DataSlot, hasData: Bool, in transaction: inout StoreTransaction
   ) throws -> ClusterVolume {
-    var record = try PathClaims.claim(path, on: node, for: ClusterVolume.User(spec, slot: slot), in: &transaction)
+    var bindings = DataBindings(transaction.view)
+    var record = bindings.paths.record(of: path, on: node) ?? ClusterVolume(id: .random(), path: path, on: node)
+    record.addUser(ClusterVolume.User(service: slot.service, stack: slot.stack ?? "", slot: slot.number))
     record.hasData = record.hasData || hasData
-    record.origin = record.origin ?? spec.originOfBoundPath
+    if record.usedAt == nil { record.origin = record.origin ?? slot.task.originOfBoundPath(in: slot.project) }
     try transaction.put(record)
+    let entry = bindings.entry(of: path, for: slot)
+    guard slot.number > 0, entry?.record.nodeID != node else { return record }
+    let key = entry == nil && slot.number == 1 ? bindings.firstKey(of: path, for: slot) : slot.ownKey(of: path)
+    for changed in bindings.rebind(key, to: record, counter: record.usedAt) { try transaction.put(changed) }
     return record
   }
 }
 
-extension ServiceSpec {
-  fileprivate var originOfBoundPath: ClusterVolume.Origin? {
-    guard task.placement.constraints.contains(where: { $0.hasPrefix(RelativePaths.constraint) }) else { return nil }
+extension ClusterTask {
+  /// Whether it writes to a path, and a leader of an earlier release has placed it.
+  var hasUnnotedPaths: Bool { !spec.writtenPaths.isEmpty && paths.allSatisfy { $0.note == nil } }
+}
+
+extension TaskSpec {
+  fileprivate func originOfBoundPath(in project: String?) -> ClusterVolume.Origin? {
+    guard placement.constraints.contains(where: { $0.hasPrefix(RelativePaths.constraint) }) else { return nil }
     return project.map { ClusterVolume.Origin(project: $0, path: "") }
   }
 }

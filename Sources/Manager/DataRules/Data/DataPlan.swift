@@ -35,11 +35,12 @@ package struct DataPlan: Sendable {
       return []
     }
     let mounts = ids.compactMap(transaction.view.service).contains { !$0.spec.task.container.mounts.isEmpty }
-    if !mounts, transaction.view.volumes.isEmpty, survey.nodes.isEmpty { return [] }
+    if !mounts, transaction.view.volumes.isEmpty, transaction.view.awaitedNodes.isEmpty { return [] }
     try requireVolumes(of: ids, in: transaction.view)
-    var findings = try RecordRepair(survey: survey, now: now).repairVolumes(of: ids, in: &transaction)
+    for id in ids { try DataAdoption.dropImplicitPins(of: id, in: &transaction) }
+    var findings = try followMachines(of: ids, in: &transaction)
     let repaired = transaction.view
-    findings += try PathPlacement(plan: self).claimPaths(of: ids, in: &transaction)
+    findings += try PathPlacement(plan: self).place(ids, in: &transaction)
     findings += try remakeMissingPaths(of: ids, in: &transaction)
     try requireOneNode(for: ids, since: repaired, in: transaction)
     let report = DataReport(of: ids, orphans: orphans, from: transaction.base, to: transaction.view, survey: survey)
@@ -50,7 +51,16 @@ package struct DataPlan: Sendable {
     return Array((warnings + findings.filter { $0.severity == .info }).prefix(Self.mostFindings))
   }
 
-  /// An older template may mount the copy of a relative path that has become a directory on a node since.
+  private func followMachines(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
+    try ids.flatMap { id in
+      try transaction.view.service(id).map {
+        try ReturningMachines(survey: survey, now: now).follow($0, in: &transaction)
+      }
+        ?? []
+    }
+  }
+
+  /// The record of a relative path has a name like a volume's, also when it is a directory on a node.
   private func requireVolumes(of ids: [ServiceID], in view: StoreView) throws(WarrenError) {
     for spec in ids.compactMap(view.service).map(\.spec) {
       guard let record = spec.task.namedVolumes.compactMap({ view.volume(named: $0.source) }).first(where: \.isPath)
@@ -86,11 +96,10 @@ package struct DataPlan: Sendable {
     let added = Set(service.spec.task.writtenPaths).subtracting(old.spec.task.writtenPaths)
     if added.isEmpty { return }
     let resolver = MountResolver(view)
-    let records = PathRecords(view.volumes)
     for volume in resolver.data(of: service).map(\.record) where view.isReady(volume.nodeID) {
       guard let slot = volume.owner?.slot, resolver.home(of: service, slot: slot) == .anywhere else { continue }
-      let claims = added.sorted().flatMap { records.claims(of: service.spec.name, slot: slot, on: $0) }
-      guard let path = claims.first(where: { $0.hasData && $0.nodeID != volume.nodeID && view.isReady($0.nodeID) }),
+      let paths = added.sorted().compactMap { resolver.bindings.entry(of: $0, for: DataSlot(service, slot))?.record }
+      guard let path = paths.first(where: { $0.hasData && $0.nodeID != volume.nodeID && view.isReady($0.nodeID) }),
         service.spec.allows(volume.nodeID ?? "", in: view)
       else { continue }
       throw WarrenError(
@@ -148,10 +157,16 @@ extension DataPlan {
     to id: ServiceID, releasingPins: Bool, in transaction: inout StoreTransaction
   ) throws -> [Finding] {
     var plan = self
-    if releasingPins { plan.abandoned = try PathClaims.releasePaths(of: id, now: now, in: &transaction) }
+    var released: [Finding] = []
+    if releasingPins, let service = transaction.view.service(id) {
+      let view = transaction.view
+      plan.abandoned = Set((view.nodes.map(\.id) + view.volumes.compactMap(\.nodeID)).filter(view.isLost))
+      released = try PathRelease(survey: survey, now: now).leaveLostNodes(of: service, in: &transaction)
+    }
     let isSameTemplate = transaction.base.service(id)?.revision == transaction.view.service(id)?.revision
     if isSameTemplate { plan.remakesPaths = false }
-    return try plan.apply(to: [id], in: &transaction).filter { $0.kind != .dataKept || !isSameTemplate }
+    let findings = try plan.apply(to: [id], in: &transaction).filter { $0.kind != .dataKept || !isSameTemplate }
+    return findings.adding(released)
   }
 
   package func apply(toRollbackOf service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
@@ -163,33 +178,9 @@ extension DataPlan {
         "service \(service.spec.name) cannot be rolled back; volume \(name) has been deleted; "
           + "bring it back with 'warren volume undelete \(name)', or deploy its Compose file again")
     }
-    try requireCurrentSources(for: service.spec, in: transaction.view)
     var plan = self
     plan.remakesPaths = false
     return try plan.apply(to: [service.id], in: &transaction)
-  }
-
-  /// A template has the directory that a relative path was at the time. Its writers may have another one by now.
-  private func requireCurrentSources(for spec: ServiceSpec, in view: StoreView) throws(WarrenError) {
-    guard spec.task.placement.constraints.contains(where: { $0.hasPrefix(RelativePaths.constraint) }) else { return }
-    let users = view.volumeUsers()
-    for mount in spec.task.container.mounts {
-      guard let path = mount.dataPath else { continue }
-      for record in view.volumes.sorted(on: \.name) {
-        guard let origin = record.origin, origin.project == spec.project, origin.path.hasPrefix("./"),
-          path.hasSuffix(origin.path.dropFirst())
-        else { continue }
-        let isExcluded = !spec.allows(record.nodeID ?? "", in: view)
-        let hasOtherUser = users[record.id]?.contains(where: { $0 != spec.name }) == true
-        // A writer returns to its earlier directory, unless it has data in the same path on another node.
-        let isHeld = record.path == path && isExcluded && record.hasData && record.hasUser(spec.name)
-        guard mount.readOnly ? hasOtherUser && (record.path != path || isExcluded) : isHeld else { continue }
-        throw WarrenError(
-          .failedPrecondition,
-          "service \(spec.name) cannot be rolled back; it would mount \(path), but \(origin.path) is now "
-            + "\(record.placeText); deploy the earlier Compose file instead")
-      }
-    }
   }
 
   /// Gives up a volume or a path, so that its users start on another node. The files stay where they are.
@@ -198,12 +189,7 @@ extension DataPlan {
     let ids = DataGraph(transaction.view).services(using: [record]).map(\.id).distinct(by: \.self)
     var findings = try VolumeRecords.release(record, now: now, in: &transaction)
     // As after the release of a path, its users follow a machine that has another name now.
-    if record.hostPath != nil {
-      findings += try RecordRepair(survey: survey, now: now).repairVolumes(of: ids, in: &transaction)
-      for service in ids.compactMap(transaction.view.service) where service.spec.mode != .global {
-        findings += try PathPlacement(plan: self).followRemovedNodes(of: service, in: &transaction)
-      }
-    }
+    if record.hostPath != nil { findings += try followMachines(of: ids, in: &transaction) }
     return findings + sharing(of: ids, in: transaction)
   }
 
@@ -214,7 +200,7 @@ extension DataPlan {
 
   private func release(path record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
     if record.hold == .lost { return [try DataRelocation.releaseLost(path: record, now: now, in: &transaction)] }
-    if let origin = record.origin {
+    if let origin = transaction.view.outermost(record).origin {
       let path = origin.path.isEmpty ? "PATH" : origin.path
       throw WarrenError(
         .failedPrecondition,
@@ -222,32 +208,16 @@ extension DataPlan {
           + "to give it up, deploy from the machine that has what it should hold, with --use-local \(path)")
     }
     let users = transaction.view.volumeUsers()[record.id] ?? []
-    try PathClaims.requireNoSharedPath(inside: record, usedBy: users, in: transaction.view)
-    try VolumeRecords.stopUsers(of: [record], now: now, in: &transaction)
-    try transaction.remove(record)
-    if users.isEmpty, record.hasData {
+    let ids = users.compactMap(transaction.view.service(named:)).filter { !$0.deleting }.map(\.id)
+    let released = try PathRelease(survey: survey, now: now).release(record, in: &transaction)
+    if ids.isEmpty, record.hasData {
       return [record.finding(.dataLeftBehind, "no service uses \(record.placeText); its files stay there")]
-    }
-    var ids: [ServiceID] = []
-    for var service in users.compactMap(transaction.view.service(named:)) where !service.deleting {
-      ids.append(service.id)
-      // A reader keeps what it writes to on that node.
-      guard service.spec.task.writtenPaths.contains(record.path) else { continue }
-      service.pins = service.pins.filter { $0.value != record.nodeID }
-      try transaction.put(service)
-      try PathClaims.releasePaths(of: service, beside: record, in: &transaction)
     }
     var plan = self
     plan.abandoned = Set([record.nodeID].compactMap(\.self))
     plan.remakesPaths = false
-    var findings = try plan.apply(to: ids, in: &transaction)
+    let findings = try plan.apply(to: ids, in: &transaction).adding(released)
     for service in ids.compactMap(transaction.view.service) {
-      // The plan does not report a directory that another service goes on using.
-      for left in PathClaims.dropped(by: service.spec, in: transaction) {
-        let isSaid = findings.contains { $0.kind == .dataLeftBehind && $0.node == left.nodeID && $0.path == left.path }
-        if !isSaid { findings.append(left.leftBehind(by: service.spec.name)) }
-      }
-      try VolumeUsage.checkVolumes(of: service, in: transaction.view)
       let again = PathRecords(transaction.view.volumes)[record.path].first { $0.nodeID == record.nodeID }
       guard again?.hasUser(service.spec.name) == true else { continue }
       throw WarrenError(
@@ -256,5 +226,17 @@ extension DataPlan {
           + "move or release that first")
     }
     return findings.filter { $0.kind != .dataKept }
+  }
+}
+
+extension [Finding] {
+  /// Leaves out those that are about a directory of which the same has been said.
+  fileprivate func adding(_ others: [Finding]) -> [Finding] {
+    others.reduce(into: self) { all, new in
+      let isSaid = all.contains {
+        $0.kind == new.kind && $0.node == new.node && $0.path == new.path && !$0.path.isEmpty
+      }
+      if !isSaid { all.append(new) }
+    }
   }
 }

@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Changes the node of data whose own node is lost, together with what holds its users there.
+/// Changes the node of a path whose own node is lost.
 package enum DataRelocation {
   /// Lets the users of a lost path start with whatever a node has there, or with an empty directory.
   static func releaseLost(path record: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws
@@ -19,65 +19,35 @@ package enum DataRelocation {
     }
     let placement = RestorePlacement(request: RestoreRequest(.lost), graph: graph, view: transaction.view)
     let node = try placement.node(for: [record], from: record.nodeID)
-    try settle(path: record, on: node, hasData: false, now: now, in: &transaction)
+    try move(path: record, to: node, hasData: false, Rebinding(because: .release, now: now), in: &transaction)
     let text = "the data of \(record.placeText) is given up; its users start with what node \(node) has in that path"
     return record.finding(.dataLeftBehind, text)
   }
 
   /// Ends the hold on a path and on those inside it, which are on this node from now on.
-  package static func settle(
-    path outer: ClusterVolume, on node: NodeID, hasData: Bool = true, now: Timestamp,
+  /// - Parameter hasData: nil if the directories are the same as before.
+  package static func move(
+    path outer: ClusterVolume, to node: NodeID, hasData: Bool? = nil, _ rebinding: Rebinding,
     in transaction: inout StoreTransaction
   ) throws {
-    for var record in transaction.view.volumes where record.isInside(outer) {
-      try moveUsers(of: record, to: node, isRelative: outer.kind == .relativePath, now: now, in: &transaction)
-      record.beginEpoch(ifLeavingFor: node, now: now, in: transaction.base)
-      record.nodeID = node
-      record.hold = nil
-      record.transfer = nil
-      if record.id == outer.id || !hasData { record.hasData = hasData }
-      if !hasData { record.dataID = VolumeID.random().rawValue }
-      try transaction.put(record)
-    }
-  }
-
-  /// Rewrites the pins, and the constraint of a relative path, that hold the record's users on its old node.
-  package static func moveUsers(
-    of record: ClusterVolume, to node: NodeID, isRelative: Bool = false, now: Timestamp,
-    in transaction: inout StoreTransaction
-  ) throws {
-    guard let old = record.nodeID, old != node else { return }
-    try VolumeRecords.stopUsers(of: [record], now: now, in: &transaction)
-    let constraints = isRelative ? ["\(RelativePaths.constraint)\(old)": "\(RelativePaths.constraint)\(node)"] : [:]
-    // A rollback of the stack must not return to the old directory.
-    for var deploy in transaction.view.stackDeploys where isRelative {
-      for (index, spec) in deploy.services.enumerated()
-      where spec.task.container.mounts.contains(where: { $0.dataPath?.isWithin(record.path) == true }) {
-        deploy.services[index].task.placement.constraints = spec.task.placement.constraints.map {
-          constraints[$0] ?? $0
-        }
+    let tree = transaction.view.volumes.filter { $0.isInside(outer) }.sorted { ($0.path, $0.name) > ($1.path, $1.name) }
+    for id in tree.map(\.id) {
+      let bindings = DataBindings(transaction.view)
+      guard let record = bindings.record(id) else { continue }
+      // Another service may have mounted the path on that node already.
+      if var twin = bindings.paths[record.path].first(where: { $0.nodeID == node && $0.name == record.name }),
+        twin.id != id
+      {
+        for user in record.lastUsers { twin.addUser(user) }
+        twin.origin = twin.origin ?? record.origin
+        twin.hasData = twin.hasData || record.hasData
+        try rebinding.rebind(record.allKeys, to: twin, in: &transaction)
+        try VolumeRecords.unbind(transaction.view.volume(id) ?? record, rebinding, in: &transaction)
+        continue
       }
-      try transaction.put(deploy)
-    }
-    for var service in (transaction.view.volumeUsers()[record.id] ?? []).compactMap(transaction.view.service(named:)) {
-      service.follow(from: old, to: node) { constraints[$0] ?? $0 }
-      try transaction.put(service)
-      for var task in transaction.view.tasksAndRuns(ofService: service.id)
-      where isRelative && task.status.state == .pending {
-        task.spec.placement.constraints = task.spec.placement.constraints.map { constraints[$0] ?? $0 }
-        try transaction.put(task)
-      }
-    }
-  }
-}
-
-extension ClusterService {
-  /// Changes its templates in place: a new revision could be rolled back to the node that is gone.
-  package mutating func follow(from old: NodeID, to new: NodeID, rewritingConstraints rewrite: (String) -> String) {
-    pins = pins.mapValues { $0 == old ? new : $0 }
-    spec.task.placement.constraints = spec.task.placement.constraints.map(rewrite)
-    for index in revisions.indices {
-      revisions[index].task.placement.constraints = revisions[index].task.placement.constraints.map(rewrite)
+      let dataID = hasData == false ? VolumeID.random().rawValue : record.dataID
+      let isFilled = hasData != false && (record.hasData || hasData == true && id == outer.id)
+      try rebinding.repoint(record, to: dataID, on: node, hasData: isFilled, in: &transaction)
     }
   }
 }

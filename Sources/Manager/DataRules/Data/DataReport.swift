@@ -77,20 +77,15 @@ struct DataReport {
     let left = leftBehind(isAnyNew: isAnyNew).filter { finding in
       !known.contains { $0.kind == finding.kind && $0.object == finding.object && $0.node == finding.node }
     }
-    return findings + left + renewals() + sharing() + frozenCopies() + unasked(isAnyNew: isAnyNew)
+    return findings + left + renewals() + sharing() + frozenCopies() + unasked()
   }
 
   /// A restored store does not know all data, so what looks new may be on a node that is silent.
-  private func unasked(isAnyNew: Bool) -> [Finding] {
-    guard view.cluster?.restoration != nil else { return [] }
-    let grown = services.first { service in
-      guard let old = base.service(service.id) else { return true }
-      return old.revision != service.revision || old.spec.mode.replicas ?? 0 < service.spec.mode.replicas ?? 0
-    }
-    guard let service = grown ?? (isAnyNew || !orphans.isEmpty ? services.first : nil) else { return [] }
-    return survey.silent.sorted().map { node in
+  private func unasked() -> [Finding] {
+    guard let service = services.first else { return [] }
+    return view.awaitedNodes.map { node in
       let text = "node \(node) could not be asked for data that is newer than the restored backup"
-      let advice = "when it is back, look for unknown volumes in 'warren volume list'"
+      let advice = "new tasks with volumes or paths wait until it is connected or removed"
       return Finding(.dataMissing, ObjectName(.service, service.spec.name), on: node, text: "\(text); \(advice)")
     }
   }
@@ -200,7 +195,7 @@ struct DataReport {
     let created = services.filter { base.service($0.id) == nil }.map(\.spec.name)
     let isOfCreated = { (record: ClusterVolume) in created.contains { record.hasUser($0) } }
     var candidates = before.map { (record: $0.record, mount: Optional($0.mountText)) }
-    candidates += (mountedByReplacedTasks() + replacedPaths()).map { ($0, nil) }
+    candidates += mountedByReplacedTasks().map { ($0, nil) }
     candidates += dormant().filter { isAnyNew || isAnyCreated && ($0.kind == .anonymous || isOfCreated($0)) }.map {
       ($0, nil)
     }
@@ -229,12 +224,6 @@ struct DataReport {
     }
     let records = tasks.flatMap(\.volumeIDs).compactMap(view.volume)
     return records.filter { $0.owner?.isCurrent == true }.sorted(on: \.name)
-  }
-
-  /// The directories that no longer stand for their relative path, also if no service mounted that just now.
-  private func replacedPaths() -> [ClusterVolume] {
-    base.volumes.filter { $0.kind == .relativePath && !$0.lastUsers.isEmpty && view.volume($0.id)?.origin == nil }
-      .sorted(on: \.name)
   }
 
   /// What these services or their stack used before they were deleted.
@@ -267,7 +256,7 @@ struct DataReport {
     }
   }
 
-  /// The writes whose sharing is not new. A claim that no task has used does not count: it may be from `volume adopt`,
+  /// The writes whose sharing is not new. An entry that no task has used does not count: it may be from `volume adopt`,
   /// which warns of nothing.
   private func earlierWrites() -> [MountedData] {
     let bound = before.filter { data in

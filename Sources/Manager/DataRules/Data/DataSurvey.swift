@@ -1,6 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 import ManagerCore
+import Orchestration
 
 /// What the nodes have on their disks. They know best whether data exists: a path has no record before its first
 /// deploy, and after a restore the store is older than the disks.
@@ -11,6 +12,17 @@ package struct DataSurvey: Sendable {
     let copy: VolumeCopy
 
     var usedAt: Timestamp { copy.usedAt ?? .epoch }
+
+    /// A new record of it.
+    var record: ClusterVolume {
+      var record = ClusterVolume(id: .random(), name: copy.name)
+      record.nodeID = node
+      record.dataID = copy.dataID
+      record.path = copy.path
+      record.owner = copy.owner
+      record.hasData = true
+      return record
+    }
   }
 
   /// Of the nodes that answered.
@@ -30,16 +42,12 @@ package struct DataSurvey: Sendable {
     nodes.filter { $0.value.paths[path] == state }.keys.sorted()
   }
 
-  /// After a restore these have data that the store may not know, also if its disk is not mounted now.
-  func nodes(thatHaveUsed path: String, in view: StoreView) -> [NodeID] {
-    view.cluster?.restoration == nil ? [] : strays(in: view) { $0.path == path }.map(\.node)
-  }
-
-  /// Those of them that used it between the backup and the restore. At any other time the store gave it up itself.
-  func nodes(thatUsedAfterBackup path: String, in view: StoreView) -> [NodeID] {
-    guard let restoration = view.cluster?.restoration else { return [] }
-    let notes = strays(in: view) { $0.path == path }.filter { restoration.hasForgotten($0.usedAt) }
-    return notes.map(\.node).distinct(by: \.self)
+  /// The record of a path with this user, and marked as having data if its node has files there.
+  func using(_ path: ClusterVolume, by user: ClusterVolume.User) -> ClusterVolume {
+    var record = path
+    if state(of: record.path, on: record.nodeID) == .hasContent { record.hasData = true }
+    if user.slot == 0 || !record.hasUser(user.service, slot: 0) { record.addUser(user) }
+    return record
   }
 
   /// The directory that the record names, or its node's note of its path. It may be in the trash.
@@ -62,14 +70,14 @@ package struct DataSurvey: Sendable {
   }
 
   /// Those that no record names, and that were not given up on purpose.
-  func strays(in view: StoreView, countsStoppingTasks: Bool = true, where isWanted: (VolumeCopy) -> Bool) -> [Found] {
+  func strays(in view: StoreView, where isWanted: (VolumeCopy) -> Bool) -> [Found] {
     copies(where: isWanted).filter { found in
       let discardedAt = view.cluster?.discardedVolumes[found.copy.name.lowercased()]
       let isDiscarded = discardedAt.map { found.usedAt <= $0 } ?? false
       // It was undeleted or adopted since, and its machine has another name now.
       let isWantedAgain = view.volume(named: found.copy.name)?.dataID == found.copy.dataID
       return (!isDiscarded || isWantedAgain)
-        && !view.knows(data: found.copy.dataID, on: found.node, countsStoppingTasks: countsStoppingTasks)
+        && !view.knows(data: found.copy.dataID, on: found.node)
     }
   }
 
@@ -88,11 +96,6 @@ package struct DataSurvey: Sendable {
   }
 }
 
-extension Cluster.Restoration {
-  /// Whether that time is between the backup and the restore.
-  func hasForgotten(_ time: Timestamp) -> Bool { time > from && time <= at }
-}
-
 extension VolumeCopier {
   /// Long enough for a worker to find a new leader.
   package static let reconnectWait = Duration.seconds(3)
@@ -105,9 +108,8 @@ extension VolumeCopier {
     clock: any Clock<Duration> = .continuous
   ) async -> DataSurvey {
     let paths = Set(paths).sorted()
-    let workers = view.nodes.filter { $0.isWorker && $0.description.featureLevel >= .volumes }
     return await withTaskGroup(of: (NodeID, NodeData?).self) { group in
-      for node in workers {
+      for node in view.dataNodes {
         group.addTask { (node.id, try? await ask(node, paths, wait: node.state == .ready ? wait : .zero, clock)) }
       }
       var survey = DataSurvey()
@@ -141,8 +143,7 @@ extension DataSurvey {
     guard view.supports(.dataRecords) else { return nil }
     let mounts = specs.flatMap(\.task.container.mounts)
     var paths = Set(mounts.compactMap(\.dataPath))
-    // Any image may have a VOLUME whose data is newer than a restored store.
-    if paths.isEmpty, !mounts.contains(where: { $0.kind == .volume }), view.cluster?.restoration == nil { return nil }
+    if paths.isEmpty, !mounts.contains(where: { $0.kind == .volume }) { return nil }
     let names = Set(specs.map { $0.name.lowercased() })
     let stacks = Set(specs.compactMap(\.stack))
     let sources = Set(mounts.map { $0.source.lowercased() })

@@ -29,7 +29,7 @@ package struct DataUpkeep: Sendable {
     let disposal = LeaderLoop("dispose-of-data", in: loops)
     await withDiscardingTaskGroup { group in
       group.addTask { await adoption.run(wakingOn: .matching(\.changesFeatureLevel), adopt) }
-      group.addTask { await verification.run(wakingOn: .matching(\.bringsNodeBack), verify) }
+      group.addTask { await verification.run(wakingOn: .matching(\.changesReadyNodes), verify) }
       group.addTask { await disposal.run(wakingOn: .matching(\.asksForDisposal), dispose) }
     }
   }
@@ -38,6 +38,9 @@ package struct DataUpkeep: Sendable {
   private func adopt() async throws -> LeaderLoop.Next {
     let view = store.view
     guard view.supports(.dataRecords) else { return .done }
+    for id in DataAdoption.pathsToAdopt(in: view) {
+      try await context.update { try DataAdoption.adoptPath(id, in: &$0) }
+    }
     for id in Self.servicesToAdopt(in: view) {
       try await context.update { try DataAdoption.adoptData(of: id, in: &$0) }
     }
@@ -48,21 +51,21 @@ package struct DataUpkeep: Sendable {
   }
 
   private func verify() async throws -> LeaderLoop.Next {
-    guard let cluster = store.view.cluster,
-      cluster.verifiesData || cluster.restoration != nil || store.view.volumes.contains(where: { $0.hold == .lost })
-    else { return .done }
-    if cluster.verifiesData { try await awaitWorkers() }
-    let paths = Self.pathsToVerify(in: store.view)
-    let survey = await context.nodes.survey(paths: paths, in: store.view, clock: context.clock)
-    let repair = RecordRepair(
-      survey: survey, now: store.now(), occasion: cluster.verifiesData ? .restore : .returnOfNode)
-    for subject in Self.subjectsOfRepair(in: store.view) {
-      for finding in try await context.update({ try repair.repair(subject, in: &$0) }) {
-        loops.logger.notice("data.found", metadata: ["finding": "\(finding.text)"])
+    if store.view.cluster?.verifiesData == true { try await awaitWorkers() }
+    if Self.needsSurvey(store.view, isConnected: context.nodes.isConnected) {
+      let paths = RecoveryPass.pathsToSurvey(in: store.view)
+      let survey = await context.nodes.survey(paths: paths, in: store.view, clock: context.clock)
+      let pass = RecoveryPass(survey: survey, now: store.now(), in: store.view)
+      for step in pass.steps(in: store.view) {
+        for finding in try await context.update({ try pass.perform(step, in: &$0) }) {
+          loops.logger.notice("data.found", metadata: ["finding": "\(finding.text)"])
+        }
       }
     }
-    while try await !context.update({ try Self.endVerification(in: &$0) }) {}
-    return .done
+    guard store.view.recovery != nil else { return .done }
+    while try await !context.update({ try RecoveryPass.releaseTasks(in: &$0) }) {}
+    // A worker that the backup has as ready connects without a change of the store.
+    return store.view.unaskedNodes.contains { $0.state == .ready } ? .again(after: Self.retryDelay) : .done
   }
 
   /// Returns when all workers are connected, or none has come for a while. The first may take any time, since each
@@ -105,9 +108,7 @@ extension DataUpkeep {
     let unmarked = view.volumes.filter { $0.lastUsers.isEmpty && $0.hasData }
     let owners = Set(unmarked.compactMap { $0.owner?.serviceID })
     return view.services.filter { service in
-      let hasUnrecorded = view.tasks(ofService: service.id).contains {
-        $0.paths.isEmpty && !$0.spec.writtenPaths.isEmpty
-      }
+      let hasUnrecorded = view.tasks(ofService: service.id).contains(where: \.hasUnnotedPaths)
       return hasUnrecorded || !service.pins.isEmpty || owners.contains(service.id)
         || !unmarked.isEmpty && !service.volumeSources.isEmpty
     }.map(\.id).sorted()
@@ -130,41 +131,22 @@ extension DataUpkeep {
 
   /// After a restore the nodes are asked first, because the volume may have been undeleted since the backup.
   static func isDisposable(_ volume: ClusterVolume, in view: StoreView) -> Bool {
-    view.cluster?.verifiesData != true && volume.transfer == nil && view.volumeUsers()[volume.id] == nil
+    view.cluster?.verifiesData != true && !view.isAwaited(volume.nodeID) && volume.transfer == nil
+      && view.volumeUsers()[volume.id] == nil
   }
 
-  /// A node notes neither the device of a volume with `o=bind`, nor a path that only `backup restore` has filled.
-  static func pathsToVerify(in view: StoreView) -> Set<String> { Set(view.volumes.compactMap(\.hostPath)) }
-
-  static func subjectsOfRepair(in view: StoreView) -> [RecordRepair.Subject] {
-    var subjects = view.volumes.map(\.id).sorted().map(RecordRepair.Subject.volume)
-    subjects += view.services.map(\.id).sorted().map(RecordRepair.Subject.service)
-    let owners = Set(view.volumes.compactMap { $0.owner?.serviceName.lowercased() })
-    subjects += owners.filter { view.service(named: $0) == nil }.sorted().map(RecordRepair.Subject.deletedService)
-    subjects += view.volumes.filter(\.isPath).map(\.id).sorted().map(RecordRepair.Subject.path)
-    return subjects + [.rest]
-  }
-
-  /// Lets the tasks start that have waited for it, as many as fit one log entry.
-  /// - Returns: false when more are left.
-  static func endVerification(in transaction: inout StoreTransaction) throws -> Bool {
-    var budget = TransactionBudget()
-    for var task in transaction.view.tasks where task.awaitsVerification {
-      guard budget.take(task) else { return false }
-      task.awaitsVerification = false
-      try transaction.put(task)
-    }
-    guard var cluster = transaction.view.cluster else { return true }
-    cluster.verifiesData = false
-    try transaction.put(cluster)
-    return true
+  static func needsSurvey(_ view: StoreView, isConnected: (NodeID) -> Bool) -> Bool {
+    let unasked = view.unaskedNodes.map(\.id)
+    return view.cluster?.verifiesData == true || unasked.contains(where: isConnected)
+      || !view.awaitedNodes.allSatisfy(unasked.contains)
+      || view.volumes.contains { $0.hold == .lost && $0.nodeID.map(isConnected) == true }
   }
 }
 
 extension StoreChange {
-  fileprivate var bringsNodeBack: Bool {
+  fileprivate var changesReadyNodes: Bool {
     guard case .node(let old, let new) = self else { return false }
-    return new?.state == .ready && old?.state != .ready
+    return new?.isWorker != old?.isWorker || new?.state == .ready && old?.state != .ready
   }
 
   fileprivate var asksForDisposal: Bool {

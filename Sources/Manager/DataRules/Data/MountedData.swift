@@ -19,11 +19,13 @@ package struct MountedData {
 /// Resolves the mounts of services by their current templates, as the scheduler will.
 package struct MountResolver {
   private let view: StoreView
-  private let mounts: MountRecords
+  let bindings: DataBindings
 
-  package init(_ view: StoreView) {
+  package init(_ view: StoreView, abandoning nodes: Set<NodeID> = []) {
     self.view = view
-    mounts = MountRecords(Array(view.volumes), nodes: view.nodes.map(\.id))
+    var bindings = DataBindings(view)
+    bindings.abandoned = nodes
+    self.bindings = bindings
   }
 
   /// Each record once for a target. A service without replicas counts as having one.
@@ -32,12 +34,12 @@ package struct MountResolver {
     let slots = service.dataSlots
     var found: [MountedData] = []
     for mount in spec.task.container.mounts {
-      let records = slots.flatMap { mounts.records(of: mount, slot: $0, service) }
+      let records = slots.flatMap { bindings.records(of: mount, for: DataSlot(service, $0)) }
       for record in records.distinct(by: { "\($0.id)/\($0.name)" }) {
         found.append(MountedData(service: spec.name, target: mount.target, record: record, isWritten: !mount.readOnly))
       }
     }
-    for volume in mounts.anonymousVolumes(of: service) {
+    for volume in anonymousVolumes(of: service.spec.name) {
       let tasks = view.tasks(ofService: service.id)
       guard let owner = volume.owner, slots.contains(owner.slot), !spec.task.container.covers(owner.target) else {
         continue
@@ -60,7 +62,7 @@ package struct MountResolver {
       guard let path = mount.dataPath ?? volume?.hostPath else { return [] }
       let isPlaced = slots.allSatisfy { slot in
         slot > 0 && (mount.createsSource || volume != nil)
-          && mounts.records(of: mount, slot: slot, service).first?.nodeID.flatMap(view.node) != nil
+          && bindings.records(of: mount, for: DataSlot(service, slot)).first?.nodeID.flatMap(view.node) != nil
       }
       if isPlaced { return [] }
       let nodes = view.nodes.filter { $0.isWorker && spec.allows($0.id, in: view) }
@@ -71,27 +73,35 @@ package struct MountResolver {
     }
   }
 
-  package func home(of service: ClusterService, slot: Int) -> VolumeHome {
-    guard slot > 0 else { return .anywhere }
-    let task = service.spec.task
-    let guarded = mounts.anonymousVolumes(of: service).filter {
-      $0.standby != nil && $0.owner.map { $0.slot == slot && !task.container.covers($0.target) } == true
+  package func home(of service: ClusterService, slot: Int) -> VolumeHome { home(of: DataSlot(service, slot)) }
+
+  func home(of slot: DataSlot) -> VolumeHome {
+    guard slot.number > 0 else { return .anywhere }
+    let guarded = anonymousVolumes(of: slot.service).filter {
+      $0.standby != nil && $0.owner.map { $0.slot == slot.number && !slot.task.container.covers($0.target) } == true
     }
-    let volumes = task.namedVolumes.flatMap { mounts.records(of: $0, slot: slot, service) }
-    let anchors = mounts.paths.anchors(of: service.spec.name, slot: slot, task)
-    return VolumeHome(of: task, volumes: volumes + guarded, paths: anchors, pin: service.pins[slot])
+    let volumes = slot.task.namedVolumes.flatMap { bindings.records(of: $0, for: slot) }
+    let pin = view.service(slot.serviceID)?.pins[slot.number]
+    return VolumeHome(of: slot.task, volumes: volumes + guarded, paths: bindings.anchors(of: slot), pin: pin)
   }
 
   /// Where the slot has anonymous volumes.
   func anonymousNode(of service: ClusterService, slot: Int) -> NodeID? {
-    mounts.anonymousVolumes(of: service).first { $0.owner?.slot == slot }?.nodeID
+    anonymousVolumes(of: service.spec.name).first { $0.owner?.slot == slot }?.nodeID
   }
 
+  private func anonymousVolumes(of service: String) -> [ClusterVolume] {
+    bindings.anonymousVolumes(ofService: service).filter { $0.owner?.isCurrent == true }
+  }
+}
+
+extension DataBindings {
+  package init(_ view: StoreView) { self.init(view.volumes, nodes: view.nodes) }
 }
 
 extension DataGraph {
   package init(_ view: StoreView) {
-    self.init(services: view.services, records: Array(view.volumes), nodes: view.nodes.map(\.id))
+    self.init(services: view.services, records: Array(view.volumes), nodes: view.nodes)
   }
 }
 
@@ -108,11 +118,5 @@ extension ClusterVolume {
 
 extension ServiceSpec {
   /// Whether its constraints allow the node. Of a removed node only the id is known.
-  package func allows(_ id: NodeID, in view: StoreView) -> Bool {
-    let node = view.node(id)
-    let stand = node ?? ClusterNode(id: id, roles: [], description: NodeDescription(hostname: ""))
-    return task.placement.constraints.compactMap { try? Constraint(parsing: $0) }.allSatisfy {
-      $0.matches(stand) || node == nil && $0.key != .id
-    }
-  }
+  package func allows(_ id: NodeID, in view: StoreView) -> Bool { task.placement.allows(id, view.node(id)) }
 }

@@ -25,8 +25,8 @@ package struct PathChoice: Error, CustomStringConvertible {
       "\(path) of \(user) may be on \(places.joined(separator: " or ")); nothing was changed", cause: self)
   }
 
-  /// Moves the claim to this node. The service need not exist yet.
-  package func choose(_ node: NodeID, _ survey: DataSurvey, in transaction: inout StoreTransaction)
+  /// Gives the slot the path of this node. The service need not exist yet.
+  package func choose(_ node: NodeID, _ survey: DataSurvey, now: Timestamp, in transaction: inout StoreTransaction)
     throws -> VolumeID
   {
     guard survey.state(of: path, on: node) ?? .missing != .missing else {
@@ -34,26 +34,22 @@ package struct PathChoice: Error, CustomStringConvertible {
         .failedPrecondition,
         "node \(node) is not a worker that is up, or lacks \(path); to start empty there, create it")
     }
-    let existing = transaction.view.service(named: service)
-    for var other in PathRecords(transaction.view.volumes)[path] where other.nodeID != node {
-      // A claim of all slots becomes that of the first when the service spreads.
-      let slots: [Int?] = slot == 0 ? [nil] : slot == 1 ? [0, 1] : [slot]
-      guard let old = other.nodeID, slots.contains(where: { other.hasUser(service, slot: $0) }) else { continue }
-      let writers = transaction.view.tasks(using: [other]).filter { $0.spec.writtenPaths.contains(path) }
-      guard other.kind == .absolutePath, !writers.contains(where: { $0.serviceID == existing?.id }) else {
-        throw WarrenError(
-          .failedPrecondition,
-          "\(service) has \(other.placeText); nothing was changed; to give that up: warren volume release \(other.id)")
-      }
-      for number in slots { other.removeUser(service, slot: number) }
-      try transaction.put(other)
-      try PathClaims.unpin([service], from: old, in: &transaction)
+    let view = transaction.view
+    let existing = view.service(named: service)
+    let bindings = DataBindings(view)
+    var keys = [DataKey.path(path, ofService: service, slot: max(slot, 1))]
+    if slot == 0 { keys += bindings.paths[path].flatMap(\.allKeys).filter { $0.slot > 1 && $0.scope == keys[0].scope } }
+    for chosen in existing?.slots ?? [] where slot == 0 || chosen.number == slot {
+      guard let other = bindings.entry(of: path, for: chosen)?.record, other.nodeID != node else { continue }
+      let writers = view.tasks(using: [other]).filter { $0.spec.writtenPaths.contains(path) }
+      if other.kind == .absolutePath, !writers.contains(where: { $0.serviceID == existing?.id }) { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "\(service) has \(other.placeText); nothing was changed; to give that up: warren volume release \(other.id)")
     }
     let user = ClusterVolume.User(service: service, stack: existing?.spec.stack ?? "", slot: slot)
-    var record = try PathClaims.claim(path, on: node, for: user, survey, in: &transaction)
-    // A claim of all slots would no longer cover this one once the service spreads.
-    if slot > 1 { record.addUser(user) }
-    try transaction.put(record)
+    let record = survey.using(view.pathRecord(path, on: node), by: user)
+    try Rebinding(because: .choice, now: now).rebind(keys, to: record, in: &transaction)
     return record.id
   }
 }

@@ -4,51 +4,48 @@ import Orchestration
 
 extension PathPlacement {
   /// A volume with `o=bind` goes to the node that has its directory.
-  func placeBindVolumes(
-    of service: ClusterService, in transaction: inout StoreTransaction
-  ) throws -> [Finding] {
-    var findings: [Finding] = []
+  func placeBindVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws {
+    let rebinding = Rebinding(because: .placement, now: plan.now)
     for mount in service.spec.task.namedVolumes {
-      guard var volume = transaction.view.volume(named: mount.source), volume.nodeID == nil,
-        let path = volume.hostPath
-      else { continue }
-      // If the slot's other data is on a node without the directory, this makes the conflict show.
-      let isAllowed = { [view = transaction.view] in service.spec.allows($0, in: view) }
-      let home = MountResolver(transaction.view).home(of: service, slot: 1).node.flatMap { isAllowed($0) ? $0 : nil }
-      defer {
-        if transaction.view.cluster?.restoration != nil {
-          let others = survey.nodes(where: path, is: .hasContent).filter { $0 != volume.nodeID ?? home }
-          findings += others.prefix(5).map {
-            ClusterVolume(id: "", path: path, on: $0).leftBehind(by: service.spec.name)
-          }
-        }
-      }
-      if home != nil, survey.state(of: path, on: home) != .missing {
-        // Without a node, it would follow a move of the other data to a directory with other files.
-        guard survey.state(of: path, on: home) == .hasContent else { continue }
-        volume.nodeID = home
-        try transaction.put(volume)
+      let view = transaction.view
+      guard let volume = view.volume(named: mount.source), volume.nodeID == nil, let path = volume.hostPath else {
         continue
       }
-      let filled = survey.nodes(where: path, is: .hasContent)
-      let chosen = PathRecords(transaction.view.volumes).claims(of: service.spec.name, slot: 0, on: path).first
-      let candidates = filled.filter(isAllowed) + unaskedNodes(in: transaction.view).filter(isAllowed)
-      if chosen == nil, candidates.count > 1 {
-        throw PathChoice(path: path, service: service.spec.name, slot: 0, candidates: Set(candidates)).refusal(survey)
-      }
-      let found = filled.isEmpty ? survey.nodes(where: path, is: .empty) : filled
-      volume.nodeID = chosen?.nodeID ?? preferringLocal(found.filter(isAllowed)).first
-      // The volume's record takes the place of the one that only held the choice.
-      if let chosen, chosen.bindings == 0 { try transaction.remove(chosen) }
-      guard volume.nodeID != nil else {
-        let earlier = transaction.base.service(service.id)?.spec.task.namedVolumes ?? []
-        let isNew = !earlier.contains { $0.source == mount.source }
-        if isNew { try requireDirectory(path, of: volume, for: service.spec, in: transaction.view) }
+      let chosen = DataBindings(view).entry(of: path, for: DataSlot(service, 1))?.record
+      guard let node = try chosen?.nodeID ?? node(ofDevice: path, of: volume, for: service, in: transaction) else {
         continue
       }
-      try transaction.put(volume)
+      // The volume's record takes the place of one that only held the choice.
+      if let chosen, chosen.bindings == 0, chosen.allKeys.count == 1, view.volumeUsers()[chosen.id] == nil {
+        try VolumeRecords.unbind(chosen, rebinding, in: &transaction)
+      }
+      try rebinding.repoint(volume, to: volume.dataID, on: node, hasData: false, in: &transaction)
     }
-    return findings
+  }
+
+  private func node(
+    ofDevice path: String, of volume: ClusterVolume, for service: ClusterService, in transaction: StoreTransaction
+  ) throws -> NodeID? {
+    let view = transaction.view
+    let isAllowed = { service.spec.allows($0, in: view) }
+    // If the slot's other data is on a node without the directory, the rules below make the conflict show.
+    if let home = MountResolver(view).home(of: service, slot: 1).node, isAllowed(home),
+      survey.state(of: path, on: home) != .missing
+    {
+      // Without a node, it would follow a move of the other data to a directory with other files.
+      return survey.state(of: path, on: home) == .hasContent ? home : nil
+    }
+    let filled = survey.nodes(where: path, is: .hasContent)
+    if case let candidates = Set(filled.filter(isAllowed)), candidates.count > 1 {
+      throw PathChoice(path: path, service: service.spec.name, slot: 0, candidates: candidates).refusal(survey)
+    }
+    let found = filled.isEmpty ? survey.nodes(where: path, is: .empty) : filled
+    if let node = preferringLocal(found.filter(isAllowed)).first { return node }
+    let earlier = transaction.base.service(service.id)?.spec.task.namedVolumes ?? []
+    if !earlier.contains(where: { $0.source == volume.name }) {
+      try requireDirectory(path, of: volume, for: service.spec, in: view)
+    }
+    return nil
   }
 
   /// The scheduler would tie the volume to a node without its directory, although another node has it or may have it.

@@ -3,10 +3,12 @@ import ClusterStore
 import Orchestration
 
 /// Keeps a service that only reads a path on the nodes where there is something to read. Pure.
+///
+/// A reader has no entry, since it has no data of its own. It is a user of the records that it may read.
 struct PathReaders {
   let plan: DataPlan
 
-  func claimPaths(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+  func follow(_ service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     let spec = service.spec
     let written = Set(spec.task.writtenPaths)
     let read = Set(spec.task.container.mounts.compactMap(\.dataPath)).subtracting(written)
@@ -16,26 +18,27 @@ struct PathReaders {
     for path in read.sorted() {
       let sources = sources(of: path, for: spec, in: transaction.view)
       let nodes = sources.filter { possible?.contains($0) ?? true && !plan.abandoned.contains($0) }
-      // A slot that other data keeps elsewhere cannot follow, and a claim would keep it from starting.
+      // A slot that other data keeps elsewhere cannot follow, and would not start if it had to.
       let isFollowed = possible.map { $0.count <= 1 || Set(nodes) == $0 } ?? true
-      let claimed = isFollowed ? nodes : []
-      for var record in PathRecords(transaction.view.volumes)[path] where !claimed.contains(record.nodeID ?? "") {
+      let readable = isFollowed ? nodes : []
+      for var record in PathRecords(transaction.view.volumes)[path] where !readable.contains(record.nodeID ?? "") {
+        guard record.hasUser(spec.name) else { continue }
         record.removeUser(spec.name)
         try transaction.put(record)
       }
-      for node in claimed {
-        try PathClaims.claim(path, on: node, for: ClusterVolume.User(spec), plan.survey, in: &transaction)
+      for node in readable {
+        try transaction.put(plan.survey.using(transaction.view.pathRecord(path, on: node), by: .init(spec)))
       }
-      if !claimed.isEmpty { possible = Set(claimed) }
+      if !readable.isEmpty { possible = Set(readable) }
       findings += excludedWriter(of: path, for: spec, in: transaction.view)
       guard let source = sources.first else { continue }
       let running = transaction.view.tasks(ofService: service.id).filter {
         $0.isMeantToRun && $0.revision == service.revision && $0.isPlaced
       }
       let advice: String
-      if claimed.isEmpty {
+      if readable.isEmpty {
         advice = "its other data keeps it elsewhere; bring them together with 'warren volume move'"
-      } else if running.contains(where: { !claimed.contains($0.nodeID ?? "") }) {
+      } else if running.contains(where: { !readable.contains($0.nodeID ?? "") }) {
         advice = "it runs elsewhere; to move it: warren service update \(spec.name) --force"
       } else {
         continue
@@ -83,7 +86,8 @@ struct PathReaders {
       return Set(written.compactMap(\.nodeID)).sorted()
     }
     let ofProject = writtenNodes { writer, _ in writer.project == spec.project && spec.project != nil }
-    if !ofProject.isEmpty { return ofProject }
+    let exact = writtenNodes { writer, record in writer.project == spec.project && record.path == path }
+    if !ofProject.isEmpty { return exact.isEmpty ? ofProject : exact }
     let ofOthers = writtenNodes { _, record in path.isWithin(record.path) }
     if !ofOthers.isEmpty { return ofOthers }
     let own = records.filter { $0.path == path && $0.hasData && $0.hasUser(spec.name) }.compactMap(\.nodeID)

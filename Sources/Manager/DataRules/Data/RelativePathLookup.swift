@@ -67,6 +67,18 @@ struct RelativePathLookup {
     }
   }
 
+  /// The directory in the deployed template, if it has no record: 0.2.0 made none for a path that is only read.
+  func unrecordedSource(of use: Use, in view: StoreView) -> ClusterVolume? {
+    guard use.origin.path.hasPrefix("./"), let deployed = view.service(named: use.spec.name)?.spec.task,
+      let mount = deployed.container.mount(at: use.mount.target), mount.readOnly, let path = mount.dataPath,
+      path.hasSuffix(use.origin.path.dropFirst()), PathRecords(view.volumes).overlapping(path).isEmpty,
+      let node = view.nodes.first(where: { deployed.placement.names($0.id) })
+    else { return nil }
+    var record = ClusterVolume(id: "", path: path, on: node.id)
+    record.origin = use.origin
+    return record
+  }
+
   /// Other projects' records above or below the path. `subpath` is nil for those below it.
   func foreignRecords(of use: Use, in view: StoreView) -> [(record: ClusterVolume, subpath: String?)] {
     view.volumes.sorted(on: \.name).compactMap { record in

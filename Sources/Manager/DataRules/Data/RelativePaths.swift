@@ -10,11 +10,9 @@ import Orchestration
 package struct RelativePaths {
   private typealias Use = RelativePathLookup.Use
 
-  package static let constraint = "node.id=="
+  package static let constraint = Placement.nodeConstraint
   /// On the record of a copy that holds one file, since a later checkout may lack it.
   package static let fileLabel = "io.warren.path.file"
-  /// On the record of a directory that another one has replaced: the relative path that it was.
-  package static let formerLabel = "io.warren.path.former"
   /// On the record of a copy that was made after copies of paths inside it. Those are mounted into it.
   static let nestsLabel = "io.warren.path.nests"
   /// On the record of a directory on a node that a failover has made a volume. The client sends it no local changes.
@@ -83,10 +81,6 @@ package struct RelativePaths {
     guard case (var record, let subpath)? = lookup.find(for: use, in: transaction.view) else {
       return (try create(for: use, of: spec, in: &transaction), "")
     }
-    if subpath.isEmpty, isOutdated(record, for: use, in: transaction.view) {
-      try retire(record, from: use.origin, in: &transaction)
-      return (try create(for: use, of: spec, in: &transaction), "")
-    }
     if isReplaced(record, subpath: subpath, by: use, in: transaction.view) {
       if record.isPath, record.hasData, !use.mount.usesLocal {
         let start = use.mount.hasContent ? "is now" : "starts empty in"
@@ -96,16 +90,13 @@ package struct RelativePaths {
         // So it is not reported as left behind, too.
         record.hasData = false
       }
-      try retire(record, from: use.origin, in: &transaction)
+      // A record of 0.2.0 does not say what it stands for.
+      record.origin = use.origin
+      try transaction.put(record)
       // The client has sent its files under another name, because the directory's record still had this one.
       let copy = transaction.view.volumes.first { $0.origin == use.origin && !$0.isPath && $0.hasData }
-      if let copy { return (copy, "") }
+      if let copy { return (try bind(use, to: copy, in: &transaction), "") }
       return (try create(for: use, of: spec, in: &transaction, isFresh: record.isPath || use.mount.usesLocal), "")
-    }
-    if record.isPath, let node = plan.survey.successor(of: record, in: transaction) {
-      findings.append(try PathClaims.relocate(record, to: node, now: plan.now, in: &transaction))
-      record.nodeID = node
-      if record.hold == .lost { record.hold = nil }
     }
     if subpath.isEmpty, record.origin != use.origin {
       record.origin = use.origin
@@ -115,7 +106,9 @@ package struct RelativePaths {
       record.labels[Self.fileLabel] = holdsFile(record, for: use, in: transaction.view) ? "true" : nil
     }
     try transaction.put(record)
-    return (record, subpath)
+    guard record.isPath else { return (record, subpath) }
+    findings += try ReturningMachines(survey: plan.survey, now: plan.now).follow(path: record.id, in: &transaction)
+    return (transaction.view.volume(record.id) ?? record, subpath)
   }
 
   /// Whether a copy is mounted as one file. It changes its form only if it is empty, or the user asks for that.
@@ -150,15 +143,6 @@ package struct RelativePaths {
     }
   }
 
-  /// Whether a restored record names a directory that was never used, while a node has data of that relative path.
-  private func isOutdated(_ record: ClusterVolume, for use: Use, in view: StoreView) -> Bool {
-    let isUnused = !record.hasData || plan.survey.state(of: record.path, on: record.nodeID) == .missing
-    guard record.isPath, isUnused, !use.mount.usesLocal, plan.survey.copy(of: record) == nil,
-      let restoration = view.cluster?.restoration, record.meta.version != 0, record.meta.createdAt < restoration.at
-    else { return false }
-    return stray(of: use, in: view).map { restoration.hasForgotten($0.usedAt) } ?? false
-  }
-
   private func isReplaced(_ record: ClusterVolume, subpath: String, by use: Use, in view: StoreView) -> Bool {
     guard subpath.isEmpty else { return false }
     guard record.isPath else {
@@ -174,24 +158,16 @@ package struct RelativePaths {
     return use.mount.usesLocal || isMoved && !isAwaited && record.hold == nil
   }
 
-  /// The directory stays known as an absolute path, which the plan then reports as left behind.
-  /// - Parameter origin: what it stood for, which a record of 0.2.0 does not say.
-  private mutating func retire(
-    _ record: ClusterVolume, from origin: ClusterVolume.Origin, in transaction: inout StoreTransaction
-  ) throws {
-    guard record.isPath, let node = record.nodeID else { return try transaction.remove(record) }
-    let users = record.lastUsers.map(\.service)
-    // The plan knows only what a service has a claim on.
-    if users.isEmpty, record.hasData { findings.append(record.replacedFinding) }
-    let inner = transaction.view.volumes.filter { $0.isPath && $0.isInside(record) }
-    try PathClaims.unpin(users + inner.flatMap(\.lastUsers).map(\.service), from: node, in: &transaction)
-    let twins = PathRecords(transaction.view.volumes)[record.path].filter { $0.nodeID == node && $0.id != record.id }
-    guard twins.isEmpty else { return try transaction.remove(record) }
-    var record = record
-    record.name = record.path
-    record.labels[Self.formerLabel] = origin.path
-    record.origin = nil
-    try transaction.put(record)
+  private mutating func bind(_ use: Use, to record: ClusterVolume, in transaction: inout StoreTransaction) throws
+    -> ClusterVolume
+  {
+    let rebinding = Rebinding(because: use.mount.usesLocal ? .deploy : .placement, now: plan.now)
+    let unrecorded = lookup.unrecordedSource(of: use, in: transaction.view)
+    findings += try rebinding.rebind([.path(use.origin)], to: record, in: &transaction)
+    if let unrecorded {
+      try RelativeTemplates(from: unrecorded, to: record, in: transaction.view)?.rewrite(in: &transaction)
+    }
+    return transaction.view.volume(record.id) ?? record
   }
 
   /// - Parameter isFresh: nothing that the nodes remember is taken.
@@ -204,11 +180,9 @@ package struct RelativePaths {
     if let stray, use.mount.usesLocal, !stray.copy.path.isEmpty,
       stray.node != plan.localNode || stray.copy.path != use.source
     {
-      findings.append(stray.replacedFinding)
+      findings.append(stray.record.leftBehind)
       return try create(for: use, of: spec, in: &transaction, isFresh: true)
     }
-    let unrecorded = unrecordedData(of: use, in: view)
-    if use.mount.usesLocal { findings += unrecorded.map(\.replacedFinding) }
     let inner = lookup.copies(inside: use, in: view)
     if let stray, !stray.copy.path.isEmpty {
       record = directory(stray.copy.path, on: stray.node, in: view)
@@ -217,13 +191,6 @@ package struct RelativePaths {
         record.finding(.dataFound, "node \(stray.node) has had \(use.text) in \(record.path); it is used"))
     } else if !isFresh, stray == nil, let (path, node) = lookup.parentOfRecord(use, in: view) {
       record = directory(path, on: node, in: view)
-    } else if !isFresh, stray == nil, !use.mount.usesLocal, let other = unrecorded.first {
-      let place = other.copy.path.isEmpty ? "in volume \(other.copy.name)" : other.copy.path
-      let way = other.copy.path.isEmpty ? "run 'warren volume adopt \(other.copy.dataID)'" : "deploy from there"
-      throw WarrenError(
-        .failedPrecondition,
-        "\(use.text) may be \(place) on node \(other.node), which was used after the restored backup; "
-          + "nothing was changed; \(way), or leave that behind with --use-local \(use.origin.path)")
     } else if stray == nil, inner.isEmpty, let node = plan.localNode, canRun(spec, on: node, in: view) {
       record = directory(use.source, on: node, in: view)
       record.hasData = record.hasData || use.mount.hasContent
@@ -245,28 +212,14 @@ package struct RelativePaths {
     record.name = use.origin.name
     record.origin = use.origin
     try record.validate()
-    try transaction.put(record)
     let created = ObjectName(.volume, record.name)
     if !record.isPath, stray == nil { findings.append(Finding(.created, created)) }
-    return record
+    return try bind(use, to: record, in: &transaction)
   }
 
   /// Its data, if only a node knows of that.
   private func stray(of use: Use, in view: StoreView) -> DataSurvey.Found? {
     plan.survey.strays(in: view) { $0.name == use.origin.name }.first
-  }
-
-  /// A node notes a path inside a relative one by its absolute name only, and one inside a copy not at all.
-  private func unrecordedData(of use: Use, in view: StoreView) -> [DataSurvey.Found] {
-    let path = use.origin.path
-    guard view.cluster?.restoration != nil, path.hasPrefix("./") else { return [] }
-    let outer = path.indices.filter { path[$0] == "/" }.map {
-      ClusterVolume.Origin(project: use.origin.project, path: String(path[..<$0])).name
-    }
-    let strays = plan.survey.strays(in: view) {
-      $0.path.isEmpty ? outer.contains($0.name) : $0.name == $0.path && $0.path.hasSuffix(path.dropFirst())
-    }
-    return strays.contains { $0.node == plan.localNode && $0.copy.path == use.source } ? [] : strays
   }
 
   /// The record that the path has as an absolute one, or a new one.
@@ -276,7 +229,10 @@ package struct RelativePaths {
   }
 
   private func canRun(_ spec: ServiceSpec, on node: NodeID, in view: StoreView) -> Bool {
-    let homes = spec.task.namedVolumes.compactMap { view.volume(named: $0.source)?.nodeID }
+    let templates = (1...max(spec.mode.replicas ?? 1, 1)).map { TaskTemplate(service: "", name: spec.name, slot: $0) }
+    let names = templates.flatMap { spec.task.namedVolumes.map(\.source).map($0.expand) }
+    let guarded = view.volumes.filter { $0.standby != nil && $0.owner?.serviceName == spec.name }
+    let homes = (names.compactMap(view.volume(named:)) + guarded).compactMap(\.nodeID)
     let relative = Set(uses.filter { $0.spec.name == spec.name }.map(\.mount.target))
     let absolute = spec.task.container.mounts.filter { !relative.contains($0.target) }.compactMap(\.dataPath)
     let records = PathRecords(view.volumes)
@@ -294,13 +250,10 @@ package struct RelativePaths {
     -> [ResolvedPath]
   {
     guard let index = spec.task.container.mounts.firstIndex(where: { $0.target == use.mount.target }) else { return [] }
-    var mount = spec.task.container.mounts[index]
-    var subpath = subpath
+    let mount = spec.task.container.mounts[index].mounting(subpath, of: record)
     var unusedPath: String?
     if let node = record.nodeID, record.isPath {
-      mount.source = subpath.isEmpty ? record.path : "\(record.path)/\(subpath)"
-      let constraint = Self.constraint + node.rawValue
-      if !spec.task.placement.constraints.contains(constraint) { spec.task.placement.constraints.append(constraint) }
+      if !spec.task.placement.names(node) { spec.task.placement.constraints.append(record.nodeConstraint) }
       let place = "\(use.text) is \(mount.source) on node \(node), so the service runs there"
       if use.mount.hasContent, record.origin?.project == use.origin.project,
         node != plan.localNode || mount.source != use.source
@@ -313,16 +266,13 @@ package struct RelativePaths {
         findings.append(record.finding(record.hasData ? .dataKept : .dataNew, "\(place); \(state)"))
       }
     } else {
-      if subpath.isEmpty, record.labels[Self.fileLabel] != nil { subpath = use.fileName }
-      mount = Mount(kind: .volume, source: record.name, target: mount.target, readOnly: mount.readOnly)
-      mount.noCopy = true
-      mount.subpath = subpath
       findings += findings(aboutCopy: record, of: use)
     }
     spec.task.container.mounts[index] = mount
     return [
       ResolvedPath(
-        service: spec.name, target: mount.target, record: record.id, subpath: subpath, unusedPath: unusedPath)
+        service: spec.name, target: mount.target, record: record.id, subpath: record.isPath ? subpath : mount.subpath,
+        unusedPath: unusedPath)
     ]
   }
 
@@ -346,21 +296,5 @@ package struct RelativePaths {
       findings.append(record.finding(.dataMissing, "\(text); mount a small one :ro, which every node gets"))
     }
     return findings
-  }
-}
-
-extension ClusterVolume {
-  /// For the directory of a relative path that another one takes the place of.
-  fileprivate var replacedFinding: Finding {
-    finding(.dataLeftBehind, "\(placeText) is left behind; to get it back, mount it on that node again")
-  }
-}
-
-extension DataSurvey.Found {
-  fileprivate var replacedFinding: Finding {
-    guard copy.path.isEmpty else { return ClusterVolume(id: "", path: copy.path, on: node).replacedFinding }
-    let advice = "to get it back: warren volume adopt \(copy.dataID)"
-    let text = "volume \(copy.name) on node \(node) is left behind; \(advice)"
-    return Finding(.dataLeftBehind, ObjectName(.volume, copy.name), on: node, text: text)
   }
 }

@@ -31,6 +31,7 @@ package struct PromotedData {
     record.hold = nil
     guard old.isPath else { return record }
     record.path = ""
+    record.keys = nil
     record.labels[RelativePaths.promotedLabel] = old.nodeAndPath
     record.labels[RelativePaths.fileLabel] = isFile ? "true" : nil
     record.labels[ServiceSpec.stackLabel] = old.lastUsers.map(\.stack).first { $0 == old.origin?.project && $0 != "" }

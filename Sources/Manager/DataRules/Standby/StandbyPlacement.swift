@@ -21,8 +21,13 @@ package struct StandbyPlacement {
     let node = start.lazy.compactMap(\.nodeID).first
     let movable = start.filter { $0.obstacleToStandby == nil }
     let group = graph.sameNode(as: movable, slot: user.map { ($0.service.id, $0.slot) })
+    // A global service that is tied to the data by a directory keeps its own volumes on each node.
+    let ofGlobal = group.users.filter { $0.slot == 0 }.flatMap(\.uses).filter { $0.record.isOfGlobalService }
+    let ofOthers = group.users.filter { $0.slot > 0 }.flatMap(\.uses).map(\.record) + start
+    let staying = Set(ofGlobal.map(\.record.id)).subtracting(ofOthers.map(\.id))
     records = group.records.filter {
-      $0.obstacleToStandby == nil && graph.outermost($0).id == $0.id && (node == nil || $0.nodeID ?? node == node)
+      $0.obstacleToStandby == nil && !staying.contains($0.id) && graph.outermost($0).id == $0.id
+        && (node == nil || $0.nodeID ?? node == node)
     }
     users = group.users
     services = group.users.map(\.service).distinct(by: \.id)

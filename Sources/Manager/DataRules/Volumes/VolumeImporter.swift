@@ -100,7 +100,10 @@ package struct VolumeImporter: Sendable {
         if let old = locked?.location(toTrash: !skipsTrash, now: now) { operation.garbage.append(old) }
         operation.findings += notes.map { volume.finding(.updated, $0) }
       }
-      guard let locked else { return try VolumeRecords.create(volume, in: &transaction) }
+      guard let locked else {
+        try VolumeRecords.create(volume, in: &transaction)
+        return try VolumeRecords.keep(volume, now: now, in: &transaction)
+      }
       try VolumeLocks.switchToCopy(of: locked, on: node, now: now, in: &transaction)
     }
   }

@@ -81,10 +81,8 @@ package enum VolumeLocks {
   ) throws {
     guard let volume = transaction.view.volume(locked.id), let transfer = volume.transfer, transfer == locked.transfer
     else { throw ClusterVolume.lockLost }
-    try VolumeRecords.repoint(volume, to: transfer.dataID, on: node, now: now, in: &transaction)
-    guard var switched = transaction.view.volume(locked.id) else { return }
-    switched.hasData = hasData
-    try transaction.put(switched)
+    try Rebinding(because: .copy, now: now).repoint(
+      volume, to: transfer.dataID, on: node, hasData: hasData, in: &transaction)
     if let group = transaction.view.standbyGroup(of: locked.id) {
       try StandbyGroups.swapRoles(of: group.id, to: node, in: &transaction)
     }

@@ -18,6 +18,7 @@ package struct VolumeMovePlan: Sendable {
     let remedy = view.failoverAdvice(for: volume)
     if volume.isPath, let remedy { throw refusal("it is a path; \(remedy)") }
     if volume.isPath { try volume.requireOwnData(toBe: "moved") }
+    try view.requireSettled(volume)
     let group = DataGraph(view).sameNode(as: [volume])
     // A volume on another node is there because it was never used with this one.
     let users = view.volumeUsers()
@@ -31,16 +32,17 @@ package struct VolumeMovePlan: Sendable {
         throw refusal("the global service \(global) has one on each node; copy its data with 'warren volume export'")
       }
     }
+    let bindings = DataBindings(view)
     let pathRemedy = remedy ?? "make that a volume first"
     for user in group.users where user.service.spec.task.pinsSlots {
-      guard let bind = user.service.spec.task.writableBinds.first, user.service.pins[user.slot] != node?.id else {
+      let home = user.service.pins[user.slot] ?? bindings.anchors(of: DataSlot(user.service, user.slot)).first?.nodeID
+      guard let bind = user.service.spec.task.writableBinds.first, home != node?.id else {
         continue
       }
       throw refusal("\(user.displayName) also writes to \(bind.source) of its node; \(pathRemedy)")
     }
-    let paths = PathRecords(view.volumes)
     for user in group.users {
-      let anchors = paths.anchors(of: user.service.spec.name, slot: user.slot, user.service.spec.task)
+      let anchors = bindings.anchors(of: DataSlot(user.service, user.slot))
       guard let anchor = anchors.first(where: { $0.nodeID != node?.id }) else { continue }
       throw refusal("\(user.displayName) also needs \(anchor.placeText); \(pathRemedy)")
     }

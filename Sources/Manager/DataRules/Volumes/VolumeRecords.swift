@@ -46,6 +46,11 @@ package enum VolumeRecords {
           + "\(users.joined(separator: ", ")); "
           + "nothing was deleted; delete the service, or remove the mount with 'warren service update --mount-rm'")
     }
+    if volume.kind == .relativePath {
+      try Rebinding(because: .release, now: now).rebind(volume.allKeys, to: nil, in: &transaction)
+      try transaction.view.volume(volume.id).map { try transaction.remove($0) }
+      return try noteDiscard(of: volume, now: now, in: &transaction)
+    }
     try discard(volume, now: now, in: &transaction)
   }
 
@@ -62,15 +67,31 @@ package enum VolumeRecords {
   package static func release(
     _ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> [Finding] {
-    try repoint(volume, to: VolumeID.random().rawValue, on: nil, now: now, in: &transaction)
+    let findings = try unbind(volume, Rebinding(because: .release, now: now), in: &transaction)
     try noteDiscard(of: volume, now: now, in: &transaction)
     if let path = volume.options.boundPath, let node = volume.nodeID {
       let text = "the files of volume \(volume.name) stay in \(path) on node \(node)"
       return [ClusterVolume(id: "", path: path, on: node).finding(.dataLeftBehind, text)]
     }
-    guard volume.hasData, volume.options.isEmpty else { return [] }
-    let advice = "to get it back while that node is in the cluster: warren volume adopt \(volume.dataID)"
-    return [volume.finding(.dataLeftBehind, "the data of \(volume.placeText) is left behind; \(advice)")]
+    return volume.options.isEmpty ? findings : []
+  }
+
+  /// Takes the record's directory from its keys. Only a volume with a name keeps its record, for its settings.
+  @discardableResult
+  static func unbind(_ record: ClusterVolume, _ rebinding: Rebinding, in transaction: inout StoreTransaction) throws
+    -> [Finding]
+  {
+    let findings = try rebinding.repoint(
+      record, to: VolumeID.random().rawValue, on: nil, hasData: false, in: &transaction)
+    if record.isPath || record.kind == .anonymous { try transaction.remove(record) }
+    return findings
+  }
+
+  /// After a restore: lets the volume's tasks start on what the store has, without waiting for the remaining nodes.
+  package static func keep(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {
+    guard transaction.view.isOpen(volume) else { return }
+    let record = DataBindings(transaction.view).record(volume.id) ?? volume
+    try Rebinding(because: .choice, now: now).rebind(record.allKeys, to: record, in: &transaction)
   }
 
   /// Makes a directory that no record names the data of the volume with this name.
@@ -93,10 +114,6 @@ package enum VolumeRecords {
     }
     try volume.validate()
     try requireNoStackDeletion(of: volume, in: view)
-    volume.owner?.isSuperseded = false
-    volume.owner?.isRenewed = false
-    volume.disposal = nil
-    volume.usedAt = now
     try makeCurrent(volume, data: copy.dataID, on: node, now: now, in: &transaction)
     if volume.kind == .anonymous { try StandbyGroups.stopFollowers(of: [volume], to: node, now: now, in: &transaction) }
     return volume.id
@@ -118,47 +135,11 @@ package enum VolumeRecords {
   package static func makeCurrent(
     _ volume: ClusterVolume, data: String, on node: NodeID, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
-    try repoint(volume, to: data, on: node, now: now, in: &transaction)
-    guard let owner = volume.owner else { return }
-    // A task that was placed before the slot had any volume at this path would make itself a new one.
-    let placed = transaction.view.service(named: owner.serviceName).map(transaction.view.placedTasks) ?? []
-    let ofSlot = placed.filter { $0.slot == owner.slot && (owner.slot > 0 || $0.nodeID == node) }
-    try stop(ofSlot.filter { !$0.uses(data: data) }, now: now, in: &transaction)
-    for var other in transaction.view.volumes where other.id != volume.id && other.isCurrent(for: owner, on: node) {
-      try stopUsers(of: [other], now: now, in: &transaction)
-      // The standby is that of the slot's data. A failover of the replaced volume would bring that back.
-      if other.standby != nil, var heir = transaction.view.volume(volume.id), heir.standby == nil {
-        swap(&heir.standby, &other.standby)
-        try transaction.put(heir)
-      }
-      other.owner?.isSuperseded = true
-      try transaction.put(other)
-    }
-  }
-
-  /// Points the volume at another directory, and replaces the tasks that have the old one. That stays on its disk.
-  /// - Parameter node: nil lets the next task choose a node, and start with an empty directory.
-  package static func repoint(
-    _ volume: ClusterVolume, to data: String, on node: NodeID?, now: Timestamp, in transaction: inout StoreTransaction
-  ) throws {
-    try stopUsers(of: [volume], now: now, in: &transaction)
-    for user in DataGraph(transaction.view).users where user.uses.contains(where: { $0.record.id == volume.id }) {
-      guard var service = transaction.view.service(user.service.id), let pin = service.pins[user.slot],
-        pin == volume.nodeID, pin != node,
-        service.spec.task.writableBinds.isEmpty
-      else { continue }
-      service.pins[user.slot] = node
-      try transaction.put(service)
-    }
     var volume = volume
-    volume.dataID = data
-    volume.beginEpoch(ifLeavingFor: node, now: now, in: transaction.base)
-    volume.nodeID = node
-    volume.hasData = node != nil
-    volume.transfer = nil
-    volume.hold = nil
-    // Its slot's next task makes another.
-    if volume.kind == .anonymous, node == nil { try transaction.remove(volume) } else { try transaction.put(volume) }
+    volume.owner?.isSuperseded = false
+    volume.owner?.isRenewed = false
+    volume.disposal = nil
+    try Rebinding(because: .returningData, now: now).repoint(volume, to: data, on: node, in: &transaction)
   }
 
   /// The planner replaces them.
@@ -209,12 +190,6 @@ package enum VolumeRecords {
 }
 
 extension ClusterVolume {
-  /// A node that is out of reach does not learn that its data was replaced, and may go on making backups of it.
-  mutating func beginEpoch(ifLeavingFor node: NodeID?, now: Timestamp, in view: StoreView) {
-    guard let old = view.volume(id)?.nodeID, old != node, !view.isReady(old) else { return }
-    epochStart = now
-  }
-
   /// Whether it is the anonymous volume that the owner's slot mounts now.
   package func isCurrent(for other: Owner, on node: NodeID?) -> Bool {
     guard let owner, owner.isCurrent else { return false }

@@ -118,11 +118,9 @@ package enum VolumeUndeleter {
           + "or --name to get both")
     }
     if var named {
-      named.disposal = nil
       named.owner = record.owner ?? named.owner
       record = named
     }
-    record.usedAt = now
     try VolumeRecords.makeCurrent(record, data: copy.dataID, on: node, now: now, in: &transaction)
     for rival in rivals.compactMap({ transaction.view.volume($0.id) }) {
       try VolumeRecords.discard(rival, now: now, in: &transaction)

@@ -64,6 +64,36 @@ extension StoreView {
     }
   }
 
+  /// The record of a path on a node, or a new one.
+  func pathRecord(_ path: String, on node: NodeID) -> ClusterVolume {
+    PathRecords(volumes).record(of: path, on: node) ?? ClusterVolume(id: .random(), path: path, on: node)
+  }
+
+  package func isLost(_ id: NodeID) -> Bool {
+    node(id).map { $0.state != .ready || $0.availability != .active } ?? true
+  }
+
+  /// The workers that can be asked for their data.
+  package var dataNodes: [ClusterNode] { nodes.filter { $0.isWorker && $0.description.featureLevel >= .volumes } }
+
+  /// The workers that may have data which is newer than the restored backup.
+  package var awaitedNodes: [NodeID] { cluster?.dataRecovery?.awaited.sorted() ?? [] }
+
+  /// Whether one of those may still change which directory the record's keys have.
+  package func isOpen(_ record: ClusterVolume) -> Bool {
+    guard let recovery = cluster?.dataRecovery, !recovery.awaited.isEmpty else { return false }
+    return (DataBindings(self).record(record.id) ?? record).allKeys.contains(where: recovery.isOpen)
+  }
+
+  /// - Throws: `failedPrecondition` while the record may be outdated.
+  func requireSettled(_ record: ClusterVolume) throws(WarrenError) {
+    guard isOpen(record) else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "the cluster was restored, and node \(awaitedNodes.map(\.rawValue).abridgedList) may have newer data of "
+        + "\(record.name); nothing was changed; connect or remove it, or run: warren volume adopt \(record.argument)")
+  }
+
   /// The name of a volume that all slots use. It holds them together, also before it has a node.
   func commonVolume(of service: ClusterService) -> String? {
     service.volumeNames(ofSlot: 1).filter(service.volumeNames(ofSlot: 2).contains).first {
@@ -87,12 +117,16 @@ package enum VolumeUsage {
   /// that is scaled away, or an anonymous one that a failover has left behind.
   package static func volumeKeepers(in view: StoreView) -> [VolumeID: [String]] {
     var keepers = view.volumeUsers()
+    let globals = view.services.filter { $0.spec.mode == .global }
     let templated = view.services.filter { $0.spec.mode != .global && $0.volumeSources.contains { $0.contains("{") } }
     for volume in view.volumes where !volume.isPath {
       let slots = volume.name.split { !$0.isASCII || !$0.isNumber }.flatMap(numbers)
       var names = templated.filter { service in
         slots.contains { service.volumeNames(ofSlot: $0).contains(volume.name.lowercased()) }
       }.map(\.spec.name)
+      // A global service's volume of a removed node waits for `volume adopt`.
+      let plain = volume.name.lowercased().prefix { $0 != "@" }
+      names += globals.filter { $0.volumeNames(ofSlot: 0).contains(String(plain)) }.map(\.spec.name)
       // A restore cancels the disposal of a renewed volume that may have been undeleted since the backup.
       let isSpared = volume.disposal == nil && view.cluster?.restoration != nil
       if let owner = volume.owner, !owner.isRenewed || isSpared, let service = view.service(named: owner.serviceName) {
@@ -121,11 +155,7 @@ package enum VolumeUsage {
       if let common, case .node(let node, let reason) = home, let other = others.first(where: { $0 != node }) {
         home = .conflict("\(reason), but it shares volume \(common) with a replica on node \(other)")
       }
-      guard case .conflict(let reason) = home else { continue }
-      throw WarrenError(
-        .failedPrecondition,
-        "\(service.spec.name).\(slot) could run nowhere: \(reason); nothing was changed; "
-          + "bring them together with 'warren volume move', or give one up with 'warren volume release'")
+      if case .conflict(let reason) = home { throw .split(of: service, slot: slot, reason) }
     }
   }
 
@@ -205,16 +235,15 @@ package enum VolumeUsage {
         continue
       }
       own.hasData = true
+      own.usedAt = [own.usedAt, binding.boundAt].compactMap(\.self).max()
       if isNew, let service = view.service(task.serviceID) { own.addUser(ClusterVolume.User(service.spec)) }
       if binding.isAnonymous, task.slot > 0, isNew || isSlots && own.owner?.isSuperseded == true {
-        let others = view.volumes.filter { other in
-          guard other.id != own.id, let owner = other.owner, owner.isCurrent else { return false }
-          return own.owner?.isSameMount(as: owner) == true
-        }
-        own.owner?.isSuperseded = !isSlots && !others.isEmpty
-        for var other in others where isSlots {
-          other.owner?.isSuperseded = true
-          changed.append(other)
+        var bindings = DataBindings(view)
+        guard let key = own.owner.map({ DataKey.anonymous($0, on: own.nodeID) }) else { continue }
+        own.owner?.isSuperseded = true
+        if isSlots || bindings[key] == nil {
+          changed += bindings.rebind(key, to: own, counter: bindings.nextCounter(of: key, at: own.usedAt ?? .epoch))
+          continue
         }
       }
       if own != stored { changed.append(own) }
@@ -226,5 +255,14 @@ package enum VolumeUsage {
 extension ClusterTask {
   package var volumeIDs: [VolumeID] {
     (volumes + paths).map(\.volumeID) + status.anonymousVolumes.map { newAnonymousVolume(at: $0).id }
+  }
+}
+
+extension WarrenError {
+  static func split(of service: ClusterService, slot: Int, _ reason: String) -> Self {
+    WarrenError(
+      .failedPrecondition,
+      "\(service.spec.name).\(slot) could run nowhere: \(reason); nothing was changed; "
+        + "bring them together with 'warren volume move', or give one up with 'warren volume release'")
   }
 }

@@ -58,8 +58,12 @@ extension RemoteNode {
 
   func surveyData(paths: [String]) async throws -> NodeData {
     var data = NodeData()
-    try await perform(.surveyData(.with { $0.paths = paths })) { output in
+    var survey = Warren_V1_SurveyOperation()
+    survey.paths = paths
+    survey.withTasks = true
+    try await perform(.surveyData(survey)) { output in
       switch output {
+      case .heldTasks(let tasks): data.tasks = Set(tasks.ids.map { TaskID($0) })
       case .volume(let copy): data.copies.append(VolumeCopy(wire: copy))
       case .path(let report) where paths.contains(report.path):
         data.paths[report.path] = try NodeData.PathState(wire: report.state)

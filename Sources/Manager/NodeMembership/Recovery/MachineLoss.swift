@@ -37,6 +37,10 @@ package struct MachineLoss: Sendable {
       lost.message = "the cluster was restored without it"
       view.rewrite(lost)
     }
+    if var cluster = view.cluster {
+      cluster.dataRecovery?.awaited.formIntersection(survivors)
+      view.rewrite(cluster)
+    }
     for var task in view.tasks where task.nodeID.map(survivors.contains) == false {
       // A job that has completed must not run again.
       task.nodeID = nil
@@ -104,7 +108,12 @@ package struct MachineLoss: Sendable {
       return constraint.key == .id ? "\(RelativePaths.constraint)\(own.id)" : text
     }
     for var service in view.services {
-      service.follow(from: old.id, to: own.id, rewritingConstraints: rewrite)
+      // In place, because a new revision could be rolled back to the node that is gone.
+      service.pins = service.pins.mapValues { $0 == old.id ? own.id : $0 }
+      service.spec.task.placement.constraints = service.spec.task.placement.constraints.map(rewrite)
+      for (index, revision) in service.revisions.enumerated() {
+        service.revisions[index].task.placement.constraints = revision.task.placement.constraints.map(rewrite)
+      }
       view.rewrite(service)
     }
     for var deploy in view.stackDeploys {

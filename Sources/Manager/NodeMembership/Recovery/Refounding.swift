@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import DataRules
 import Orchestration
 import Raft
 
@@ -84,6 +85,7 @@ package struct Refounding: Sendable, Equatable {
       }
       cluster.restoration = Cluster.Restoration(from: min(backup, earlier?.from ?? backup), at: now)
     }
+    cluster.dataRecovery = dataRecovery(of: view)
     // The image of a task that had not started may have a VOLUME.
     cluster.verifiesData =
       !view.volumes.isEmpty || view.services.contains { !$0.volumeSources.isEmpty }
@@ -93,7 +95,7 @@ package struct Refounding: Sendable, Equatable {
     forgetDueRuns(in: &view)
     // Their volumes may have been moved or replaced since, and a node must not start them on the old directories.
     for var task in view.tasks where cluster.verifiesData && !task.status.state.isTerminal {
-      guard !task.volumes.isEmpty || !task.status.anonymousVolumes.isEmpty || !task.paths.isEmpty else { continue }
+      guard !task.volumeIDs.isEmpty || backup != nil && task.isPlaced && task.status.state < .starting else { continue }
       task.awaitsVerification = true
       view.rewrite(task)
     }
@@ -110,6 +112,20 @@ package struct Refounding: Sendable, Equatable {
       }
     }
     return view
+  }
+
+  /// Tasks wait for the workers only after a backup. A manager's own state is at most moments older than their disks.
+  private func dataRecovery(of view: StoreView) -> DataRecovery {
+    let workers = Set(view.dataNodes.map(\.id))
+    let changes = view.tasks.map(\.meta) + view.services.map(\.meta) + view.volumes.map(\.meta) + view.nodes.map(\.meta)
+    var recovery = DataRecovery(since: backup ?? changes.map(\.updatedAt).max() ?? now)
+    if let unfinished = view.cluster?.dataRecovery, !workers.isSubset(of: unfinished.answered) {
+      recovery.since = min(recovery.since, unfinished.since)
+      recovery.awaited = unfinished.awaited.intersection(workers)
+      if backup == nil { recovery.chosen = unfinished.chosen }
+    }
+    if backup != nil { recovery.awaited = workers }
+    return recovery
   }
 
   /// What was still to run in this state may have run since.

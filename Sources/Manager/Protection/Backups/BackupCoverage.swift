@@ -96,7 +96,7 @@ struct BackupCoverage {
     var records = view.volumes.indexed(by: \.id)
     // The stored policy may lag behind the services.
     for entry in entries { records[entry.item.volume.id]?.inheritedBackup = entry.inherited }
-    lazy var graph = DataGraph(services: view.services, records: Array(records.values), nodes: view.nodes.map(\.id))
+    lazy var graph = DataGraph(services: view.services, records: Array(records.values), nodes: view.nodes)
     var groups: [VolumeID: String] = [:]
     for index in entries.indices where entries[index].exclusion == nil && entries[index].item.policy.method == .copy {
       let volume = entries[index].item.volume

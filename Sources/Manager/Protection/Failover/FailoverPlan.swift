@@ -43,6 +43,9 @@ package struct FailoverPlan: Sendable {
     if view.cluster?.verifiesData == true { return "the cluster was restored, and is still looking for its data" }
     guard let target = group.standbyNode else { return "no node has its standby" }
     let volumes = view.volumes(of: group)
+    if let node = view.awaitedNodes.first(where: { $0 != group.primary }), volumes.contains(where: view.isOpen) {
+      return "the cluster was restored, and node \(node) may have newer data; connect or remove it first"
+    }
     if volumes.isEmpty || volumes.contains(where: { $0.nodeID != group.primary || $0.dataID != group.members[$0.id] }) {
       return "its data has been replaced, and the standby has no copy of that"
     }

@@ -11,22 +11,22 @@ struct FailoverSwitch {
   let promoted: [PromotedData]
   let now: Timestamp
 
+  private var rebinding: Rebinding { Rebinding(because: .returningData, now: now) }
+
   func apply(in transaction: inout StoreTransaction) throws {
     let request = try transaction.view.findOperation(id.rawValue).failover
     let dataTime = request?.dataTime
     let promoted = try current(in: transaction.view, isSwitchover: dataTime == nil)
     try moveUsers(of: promoted.map(\.old), in: &transaction)
-    try PathConversion(promoted, from: group.primary).apply(in: &transaction, now: now)
+    for data in promoted where data.old.isPath { try data.convertPath(with: rebinding, in: &transaction) }
     var findings = try activateTarget(in: &transaction)
     var replaced: [DataLocation] = []
     for data in promoted {
-      var record = transaction.view.volume(data.old.id) ?? data.old
-      if record.owner?.isSuperseded == true, record.standby == nil {
+      let record = transaction.view.volume(data.old.id) ?? data.old
+      if record.disposal != nil || record.isRetired && record.standby == nil {
         // It only comes along with other data, and its slot has written to another volume since.
-        try VolumeRecords.repoint(record, to: data.dataID, on: target, now: now, in: &transaction)
+        try rebinding.repoint(record, to: data.dataID, on: target, in: &transaction)
       } else {
-        record.owner?.isSuperseded = false
-        record.usedAt = max(now, record.usedAt ?? now)
         try VolumeRecords.makeCurrent(record, data: data.dataID, on: target, now: now, in: &transaction)
       }
       findings += describe(data, after: request)
@@ -82,11 +82,8 @@ struct FailoverSwitch {
       service.pins[user.slot] = target
       try transaction.put(service)
     }
-    for var empty in placement.records where !empty.hasData && !empty.isPath && empty.nodeID == group.primary {
-      try VolumeRecords.stopUsers(of: [empty], now: now, in: &transaction)
-      empty.nodeID = target
-      empty.dataID = VolumeID.random().rawValue
-      try transaction.put(empty)
+    for empty in placement.records where !empty.hasData && !empty.isPath && empty.nodeID == group.primary {
+      try rebinding.repoint(empty, to: VolumeID.random().rawValue, on: target, hasData: false, in: &transaction)
     }
   }
 

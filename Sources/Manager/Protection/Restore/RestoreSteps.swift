@@ -50,22 +50,18 @@ package enum RestoreSteps {
     in transaction: inout StoreTransaction
   ) throws {
     var replaced: [DataLocation] = []
+    let rebinding = Rebinding(because: .returningData, now: now)
     let stored = try plan.items.map { try currentRecord(of: $0, in: transaction.view) }
     for (index, item) in plan.items.enumerated() {
       if item.record.hostPath != nil {
-        try DataRelocation.settle(path: item.record, on: item.node, now: now, in: &transaction)
+        try DataRelocation.move(path: item.record, to: item.node, hasData: true, rebinding, in: &transaction)
         try StandbyPolicies.renewStandbys(overlapping: item.record, in: &transaction)
         continue
       }
-      var record = stored[index] ?? item.record
+      let record = stored[index] ?? item.record
       if transaction.view.isReady(record.nodeID), let old = record.location(toTrash: true, now: now) {
         replaced.append(old)
       }
-      try DataRelocation.moveUsers(of: record, to: item.node, now: now, in: &transaction)
-      record.owner?.isSuperseded = false
-      record.owner?.isRenewed = false
-      record.disposal = nil
-      record.usedAt = max(now, record.usedAt ?? now)
       try VolumeRecords.makeCurrent(record, data: fetched[index].dataID, on: item.node, now: now, in: &transaction)
     }
     for var record in plan.stranded.compactMap(transaction.view.volume) {

@@ -8,6 +8,7 @@ extension StoreTransaction: ReconcilerTransaction {
   package var services: StoreTable<ClusterService> { view.services }
   package var volumes: StoreTable<ClusterVolume> { view.volumes }
   package var isVerifyingData: Bool { view.cluster?.verifiesData == true }
+  package var dataRecovery: DataRecovery? { view.cluster?.dataRecovery }
   package func mayDelete(_ service: ClusterService) -> Bool { !StartGate.hasDependantsToStop(service, in: view) }
   package func service(_ id: ServiceID) -> ClusterService? { view.service(id) }
   package func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }
@@ -39,6 +40,7 @@ extension StoreChange {
     case .service, .task, .node: true
     case .cluster(let old, let new):
       old?.range != new?.range || old?.requestedRange != new?.requestedRange || old?.verifiesData != new?.verifiesData
+        || old?.dataRecovery != new?.dataRecovery
     case .volume(let old, let new): old?.placement != new?.placement
     default: false
     }
@@ -52,6 +54,7 @@ extension ClusterVolume {
     volume.meta = Meta()
     volume.bindings = 0
     volume.usedAt = nil
+    volume.keys = keys?.mapValues { _ in .epoch }
     volume.hasData = false
     return volume
   }

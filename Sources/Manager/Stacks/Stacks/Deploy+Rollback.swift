@@ -33,9 +33,7 @@ extension Deploy {
       let old = view.service(named: spec.name)
       if old?.deleting == true { throw Self.refusal(target, "service \(spec.name) is still being deleted; try again") }
       let version = old?.meta.version ?? 0
-      var service = Service(spec: Self.releasingTakenPorts(of: spec, in: view), version: version, newID: newID())
-      service.followReplacedPaths(ofStack: stack.name, in: view)
-      return service
+      return Service(spec: Self.releasingTakenPorts(of: spec, in: view), version: version, newID: newID())
     }
     for index in services.indices {
       remarks += services[index].dropLivePaths(changedFrom: target, to: current)

@@ -112,6 +112,10 @@ package struct Deploy: Sendable {
     // The finding about a relative path says all that the one about its mount would.
     let told = Set(relative.findings.filter(\.isAboutData).map(\.object))
     outcome.findings.removeAll { [.dataKept, .dataNew].contains($0.kind) && told.contains($0.object) }
+    let replaced = relative.findings.filter { $0.kind == .dataLeftBehind && !$0.path.isEmpty }
+    outcome.findings.removeAll { said in
+      replaced.contains { ($0.kind, $0.node, $0.path) == (said.kind, said.node, said.path) }
+    }
     outcome.findings += relative.findings.distinct(by: \.self)
     outcome.paths = relative.resolved
     try intent?.finish(&outcome, in: &transaction, now: context.now)
@@ -214,6 +218,11 @@ package struct Deploy: Sendable {
     let restoration = restores == nil ? nil : rolloutKind
     let update = ServiceUpdate(to: declared.spec, version: declared.version, restoration: restoration)
     var new = try update.apply(to: old, in: &transaction, now: now)
+    // Its template has been given another directory for a relative path in place. The deploy waits for that rollout.
+    if new.revision == old.revision, old.spec.task != transaction.base.service(old.id)?.spec.task {
+      new.update(to: new.spec.task, force: true, at: now)
+      new.imageDigests[new.revision] = old.imageDigests[old.revision]
+    }
     if stack != nil, restores == nil, !ignoredServices.contains(name.lowercased()) {
       new.takePulledImage(since: old, at: now)
       if declared.recreates, new.revision == old.revision {

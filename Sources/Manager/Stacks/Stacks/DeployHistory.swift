@@ -22,7 +22,9 @@ package enum DeployHistory {
     var deploy = snapshot(of: services, as: (last?.number ?? 0) + 1, of: stack, in: view)
     deploy.restores = restores
     deploy.caller = transaction.caller
-    deploy.changes = deploy.differences(from: last ?? StackDeploy(stack: name, number: 0))
+    // This deploy may have given the stored one another directory for a relative path.
+    let recorded = last.flatMap { transaction.base.stackDeploys[$0.id] } ?? last
+    deploy.changes = deploy.differences(from: recorded ?? StackDeploy(stack: name, number: 0))
     let isUncompared = deploy.services.isEmpty && services.contains { $0 != transaction.base.service($0.id) }
     if !services.isEmpty, !deploy.changes.isEmpty || isUncompared {
       if let last, hasFailed(last, of: stack, in: transaction.base) {

@@ -14,6 +14,7 @@ package protocol ReconcilerTransaction {
   var volumes: Volumes { get }
   /// True after a restore, until the volume records have been compared with the nodes' disks.
   var isVerifyingData: Bool { get }
+  var dataRecovery: DataRecovery? { get }
   /// Whether the services that have to stop before this one are gone.
   func mayDelete(_ service: ClusterService) -> Bool
   func service(_ id: ServiceID) -> ClusterService?

@@ -21,7 +21,9 @@ extension ServicePlanner {
       if !service.pins.isEmpty, !service.isRolling { service.pins = [:] }
       return
     }
-    let settled = Set(placed.filter(\.spec.pinsSlots).map(\.slot))
+    let recordsPaths = (try? FeatureLevel.dataRecords.require(ofManagersAmong: nodes.nodes.values)) != nil
+    guard service.spec.task.needsPins || !recordsPaths else { return }
+    let settled = Set(placed.filter(\.needsPin).map(\.slot))
     for task in placed.sorted(by: { Self.isNewer($1, $0) }) where !settled.contains(task.slot) {
       // If the new constraints exclude the task's node, a pin there keeps the replacement from starting. Pin it anyway
       // only to protect data: the old task has a writable bind mount, or it has volumes and the spec sets `pin`.
@@ -34,6 +36,9 @@ extension ServicePlanner {
 }
 
 extension ClusterTask {
+  /// While a manager of 0.2.0 is in the cluster, paths have no records, and pins stand in for them.
+  var needsPin: Bool { slot > 0 && (spec.needsPins || spec.pinsSlots && paths.isEmpty) }
+
   /// Whether a task on another node would write to the same data.
   var writesSharedVolume: Bool {
     volumes.contains { $0.options.isShared && spec.container.mount(at: $0.target)?.readOnly != true }

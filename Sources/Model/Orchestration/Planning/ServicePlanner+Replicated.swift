@@ -9,13 +9,19 @@ extension ServicePlanner {
     let owned = bySlot.filter { $0.value.contains { $0.desiredState != .remove } }
     var kept = Set(owned.keys)
 
+    // A deploy places the data of the slots 1 to `replicas`. So when a service gets its first data, a higher slot that
+    // an earlier scale-down has kept gives way to the lower one.
+    for (slot, members) in owned where slot > replicas && service.spec.task.mountsData {
+      guard !members.contains(where: { $0.spec.mountsData || !$0.unpinnedData.isEmpty }) else { continue }
+      kept.remove(slot)
+      for task in members { retire(task, as: .remove) }
+    }
     if kept.count > replicas {
       // Among equally healthy slots, the one that has restarted most often is removed first.
       let order = owned.map { slot, members in (fitness: fitness(members), restarts: restarts(members), slot: slot) }
         .sorted { ($0.fitness, -$0.restarts, -$0.slot) < ($1.fitness, -$1.restarts, -$1.slot) }
       // Data belongs to slot numbers, so a service with data always loses its highest slots.
-      let hasData = service.spec.task.pinsSlots || !service.spec.task.namedVolumes.isEmpty
-      for slot in (hasData ? kept.sorted(by: >) : order.map(\.slot)).prefix(kept.count - replicas) {
+      for slot in (mayHaveData ? kept.sorted(by: >) : order.map(\.slot)).prefix(kept.count - replicas) {
         kept.remove(slot)
         for task in bySlot[slot] ?? [] { retire(task, as: .remove) }
       }
@@ -28,6 +34,12 @@ extension ServicePlanner {
     let slots = kept.sorted().map { Slot($0, members: bySlot[$0] ?? []) }
     advanceRollout(of: slots)
     for slot in slots { fill(slot) }
+  }
+
+  /// An anonymous volume counts too. Those of the image are known only from the tasks, which may be waiting for them.
+  private var mayHaveData: Bool {
+    service.spec.task.mountsData
+      || tasks.values.contains { !$0.unpinnedData.isEmpty || !$0.dataFindings.isEmpty }
   }
 
   /// The restart count of the slot's current tasks. Retired tasks are ignored.
@@ -48,5 +60,11 @@ extension ServicePlanner {
       case .complete, .failed, .rejected, .shutdown, .orphaned: 0
       }
     }.max() ?? 0
+  }
+}
+
+extension TaskSpec {
+  fileprivate var mountsData: Bool {
+    pinsSlots || !writtenPaths.isEmpty || container.mounts.contains { $0.kind == .volume }
   }
 }

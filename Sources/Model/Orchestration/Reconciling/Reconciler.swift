@@ -146,7 +146,7 @@ package struct Reconciler {
     var paid: Set<ServiceID> = []
     for task in placement.changed {
       let volumes = placement.volumes[task.id] ?? []
-      var pinning = task.spec.pinsSlots && task.slot > 0 && task.isPlaced ? transaction.service(task.serviceID) : nil
+      var pinning = task.needsPin && task.isPlaced ? transaction.service(task.serviceID) : nil
       if task.isOneOff, pinning?.spec.task.pinsSlots == false || pinning?.pins[task.slot] != nil { pinning = nil }
       // A task that this transaction created has been charged to the budget already. A service is charged once.
       let unpaid = pinning.flatMap { paid.insert($0.id).inserted ? $0 : nil }

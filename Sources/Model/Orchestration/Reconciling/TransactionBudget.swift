@@ -25,7 +25,7 @@ package struct TransactionBudget {
 
   private static func size(of task: ClusterTask) -> Int {
     (task.volumes + task.paths).reduce(task.spec.approximateBytes + task.status.approximateBytes + 512) {
-      $0 + size(of: $1.options) + 2 * $1.path.utf8.count
+      $0 + size(of: $1.options) + 2 * $1.path.utf8.count + ($1.note.map { 2 * size(of: $0.key) } ?? 0)
     }
   }
 
@@ -33,7 +33,13 @@ package struct TransactionBudget {
   private static func size(of volume: ClusterVolume) -> Int {
     let labels = volume.labels.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count + 8 }
     let users = volume.lastUsers.reduce(0) { $0 + $1.service.utf8.count + $1.stack.utf8.count + 12 }
-    return 2 * size(of: volume.options) + 4 * volume.path.utf8.count + labels + users
+    let keys = volume.keys?.keys.reduce(0) { $0 + size(of: $1) } ?? 0
+    return 2 * size(of: volume.options) + 5 * volume.path.utf8.count + labels + users + keys
+  }
+
+  /// The size of a key with its counter.
+  private static func size(of key: DataKey) -> Int {
+    key.scope.utf8.count + key.name.utf8.count + 32
   }
 
   private static func size(of service: ClusterService) -> Int {

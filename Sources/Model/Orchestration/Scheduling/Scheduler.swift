@@ -2,7 +2,7 @@ package import ClusterModel
 
 /// Places pending tasks on nodes.
 ///
-/// 1. A task whose data is on a node goes there, or waits (see `VolumeBinder`). Data that does not pin the task is left
+/// 1. A task whose data is on a node goes there, or waits (see `DataGuard`). Data that does not pin the task is left
 ///    behind if its node is lost or excluded.
 /// 2. Otherwise it goes to its preferred node, if it has one and that node passes every `PlacementFilter`.
 /// 3. Otherwise it goes to the best node that passes: the one with the fewest of the service's tasks in its spread
@@ -96,11 +96,9 @@ package enum Scheduler {
     now: Timestamp
   ) -> ClusterTask {
     var task = task
-    var demand = binder.demand(of: task)
+    var demand = binder.dataGuard.demand(of: task)
     if task.slot > 0, demand.preferred == nil, demand.followers.isEmpty { demand.preferred = node }
-    if demand.home == .anywhere, let data = demand.unpinned { demand.records.append(data) }
-    let placed = demand.records.filter { $0.nodeID != nil || $0.hold != nil }
-    task.dataFindings = placed.prefix(16).map { $0.finding(.dataMissing, "it needs \($0.placeText)") }
+    task.dataFindings = demand.choices
     switch choose(for: task, demand, load) {
     case .wait(let reason): task.status.message = reason
     case .node(let position):
@@ -114,26 +112,34 @@ package enum Scheduler {
           TaskTemplate(task, on: load.nodes[position].node).expand(task.spec.container.hostname).prefix(64))
       }
       task.status = TaskStatus(state: .assigned, since: now)
-      binder.notePin(of: task)
+      binder.dataGuard.notePin(of: task)
       load.place(task, at: position)
     }
     return task
   }
 
-  private static func choose(for task: ClusterTask, _ demand: VolumeBinder.Demand, _ load: ClusterLoad) -> Choice {
+  private static func choose(for task: ClusterTask, _ demand: DataGuard.Demand, _ load: ClusterLoad) -> Choice {
     if let obstacle = demand.obstacle { return .wait(obstacle) }
     var filters = filters(for: task, load)
     if !task.spec.networkOf.isEmpty {
       filters.append(NetworkOwnerFilter(service: task.spec.networkOf, nodes: load.networkOwners(for: task)))
     }
     switch demand.home {
-    case .conflict(let reason): return .wait("\(reason); bring them together with 'warren volume move'")
+    case .conflict(let reason):
+      let choices = demand.choices.filter { $0.remedy != nil }.prefix(3).map(\.text)
+      let advice = choices.isEmpty ? ["bring them together with 'warren volume move'"] : choices
+      return .wait(([reason] + advice).joined(separator: "; "))
     case .node(let id, let reason):
-      guard let position = load.position(of: id) else { return .wait("\(reason), which was removed") }
+      let choice = demand.choices.first { $0.node == id && $0.remedy != nil }.map { "; \($0.text)" } ?? ""
+      guard let position = load.position(of: id) else {
+        let rejoin = choice.isEmpty ? "" : "; if its machine has joined again, deploy again"
+        return .wait("\(reason), which was removed\(rejoin)\(choice)")
+      }
       // The task can run nowhere else, so a drain does not exclude this node.
       let unfit = ([AvailabilityFilter(allowsDraining: true)] + filters).lazy.compactMap {
         $0.check(load.nodes[position])
       }.first
+      if let unfit, case .constraint = unfit { return .wait("\(reason): \(unfit.text)\(choice)") }
       return unfit.map { .wait("\(reason): \($0.text)") } ?? .node(position)
     case .anywhere:
       if let data = demand.unpinned, let position = data.nodeID.flatMap(load.position),

@@ -46,10 +46,11 @@ package struct DataGraph {
   private var records: [VolumeID: ClusterVolume] = [:]
   private var written: Set<VolumeID> = []
   private var edges: [Vertex: [(kind: Edge, to: Vertex)]] = [:]
-  private let mounts: MountRecords
+  private let bindings: DataBindings
 
-  package init(services: some Sequence<ClusterService>, records all: [ClusterVolume], nodes: [NodeID]) {
-    mounts = MountRecords(all, nodes: nodes)
+  package init(services: some Sequence<ClusterService>, records all: [ClusterVolume], nodes: some Sequence<ClusterNode>)
+  {
+    bindings = DataBindings(all, nodes: nodes)
     for record in all { records[record.id] = record }
     let services = services.filter { !$0.deleting }.sorted { $0.spec.name < $1.spec.name }
     let networkOwners = Set(services.map { $0.spec.task.networkOf.lowercased() })
@@ -98,7 +99,7 @@ package struct DataGraph {
 
   package func isWritten(_ record: ClusterVolume) -> Bool { written.contains(record.id) }
 
-  package func outermost(_ record: ClusterVolume) -> ClusterVolume { mounts.paths.outermost(record) }
+  package func outermost(_ record: ClusterVolume) -> ClusterVolume { bindings.paths.outermost(record) }
 
   /// Collects everything reachable along these kinds of edge. A record that is on another node, or for which
   /// `continues` is false, is included, but the search does not continue through it.
@@ -131,7 +132,9 @@ package struct DataGraph {
 
   private mutating func addUsers(of service: ClusterService, isNetworkOwner: Bool) {
     let task = service.spec.task
-    let anonymous = mounts.anonymousVolumes(of: service).filter { !task.container.covers($0.owner?.target ?? "") }
+    let anonymous = bindings.anonymousVolumes(ofService: service.spec.name).filter {
+      $0.owner.map { $0.isCurrent && !task.container.covers($0.target) } == true
+    }
     let hasMounts = !anonymous.isEmpty || !task.container.mounts.isEmpty || !service.previousVolumes.isEmpty
     guard hasMounts || isNetworkOwner || !task.networkOf.isEmpty else { return }
     // Slots that were scaled away are included, because they get their anonymous volumes back when they return.
@@ -153,7 +156,7 @@ package struct DataGraph {
 
   private func uses(of list: [Mount], slot: Int, _ service: ClusterService) -> [Use] {
     list.flatMap { mount in
-      mounts.records(of: mount, slot: slot, service).map {
+      bindings.records(of: mount, for: DataSlot(service, slot)).map {
         Use(target: mount.target, record: $0, writes: !mount.readOnly)
       }
     }
@@ -223,7 +226,7 @@ package struct DataGraph {
 
 extension DataGraph {
   init(_ transaction: some ReconcilerTransaction) {
-    self.init(services: transaction.services, records: Array(transaction.volumes), nodes: transaction.nodes.map(\.id))
+    self.init(services: transaction.services, records: Array(transaction.volumes), nodes: transaction.nodes)
   }
 }
 

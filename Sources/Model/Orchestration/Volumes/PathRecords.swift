@@ -1,9 +1,6 @@
 package import ClusterModel
 
-/// An index of the records of host paths, and of the claims on them.
-///
-/// A claim is an entry in a record's `lastUsers`, and means that this slot gets this path on this node. A deploy makes
-/// the claims. The scheduler follows them, and adds claims for the slots that it places freely.
+/// An index of the records of host paths.
 package struct PathRecords {
   private var byPath: [String: [ClusterVolume]] = [:]
 
@@ -19,20 +16,17 @@ package struct PathRecords {
     byPath.filter { $0.key.overlaps(path: path) }.flatMap(\.value).sorted(by: Self.isBefore)
   }
 
-  /// The records of this path that the slot has a claim on. A slot that only reads may have several.
-  package func claims(of service: String, slot: Int, on path: String) -> [ClusterVolume] {
-    let records = self[path]
-    let own = records.filter { $0.hasUser(service, slot: slot) }
-    return own.isEmpty ? records.filter { $0.hasUser(service, slot: 0) } : own
+  package func record(of path: String, on node: NodeID?) -> ClusterVolume? {
+    self[path].first { $0.nodeID == node && $0.kind != .superseded }
   }
 
-  /// The records that pin a slot to their node. A mount that does not create its source is no anchor: it only prefers
-  /// that node.
-  package func anchors(of service: String, slot: Int, _ task: TaskSpec) -> [ClusterVolume] {
-    task.container.mounts.filter(\.createsSource).compactMap(\.dataPath).compactMap { path in
-      let claims = claims(of: service, slot: slot, on: path)
-      return claims.count == 1 ? claims.first : nil
+  /// The relative path that a template means by this host path: the nearest one above it on the node that it names.
+  package func relativeRoot(of path: String, in task: TaskSpec) -> ClusterVolume? {
+    guard task.placement.constraints.contains(where: { $0.hasPrefix(Placement.nodeConstraint) }) else { return nil }
+    let roots = byPath.filter { path.isWithin($0.key) }.flatMap(\.value).filter {
+      $0.ownKey != nil && task.placement.names($0.nodeID)
     }
+    return roots.max { ($0.path.count, $1.name) < ($1.path.count, $0.name) }
   }
 
   /// The outermost relative path that contains this record, and whose copy therefore covers it. The record itself if
@@ -43,7 +37,7 @@ package struct PathRecords {
     return outer.min { ($0.path.count, $0.id) < ($1.path.count, $1.id) } ?? record
   }
 
-  package mutating func set(_ record: ClusterVolume) {
+  mutating func set(_ record: ClusterVolume) {
     byPath[record.path] = (byPath[record.path] ?? []).filter { $0.id != record.id } + [record]
   }
 
@@ -55,7 +49,7 @@ package struct PathRecords {
 }
 
 extension ClusterVolume {
-  /// The limit of `lastUsers`, beyond which the oldest are dropped. A service's pins still keep those slots in place.
+  /// The limit of `lastUsers`, beyond which the oldest are dropped.
   private static let mostUsers = 128
 
   package func hasUser(_ service: String, slot: Int? = nil) -> Bool {
@@ -79,19 +73,5 @@ extension ClusterVolume.User {
 
   fileprivate func `is`(_ name: String, slot: Int?) -> Bool {
     (slot == nil || self.slot == slot) && service.lowercased() == name.lowercased()
-  }
-}
-
-extension ServiceSpec {
-  /// The stack, or the project name of `warren apply`, whose Compose file defines the service.
-  package var project: String? { stack ?? labels[Self.projectLabel] }
-
-  /// Whether all replicas use the same host paths on one node, as in Compose. They do unless the file has a setting
-  /// that spreads them over several nodes.
-  package var sharesPaths: Bool {
-    let spreads =
-      task.pin || task.placement.maxPerNode > 0 || !task.placement.spread.isEmpty
-      || task.ports.contains { !$0.isMesh } || task.namedVolumes.contains { $0.source.contains("{") }
-    return project != nil && !spreads && task.pinsSlots
   }
 }

@@ -8,20 +8,23 @@ package enum VolumeHome: Equatable {
   /// The slot's data is on two different nodes.
   case conflict(String)
 
+  package var node: NodeID? { if case .node(let node, _) = self { node } else { nil } }
+  package var isConflict: Bool { if case .conflict = self { true } else { false } }
+
   /// - Parameter volumes: the records of the slot's volumes and paths.
   package init(volumes: [ClusterVolume], pin: NodeID?) {
-    var claims = volumes.compactMap { volume in
+    var holds = volumes.compactMap { volume in
       volume.nodeID.map { node in
         let reason = volume.isPath ? "it is pinned to node \(node), which has \(volume.path)" : nil
         return (node: node, reason: reason ?? "volume \(volume.name) is on node \(node)")
       }
     }
-    if let pin { claims.append((pin, "it is pinned to node \(pin)")) }
-    guard let first = claims.first else {
+    if let pin { holds.append((pin, "it is pinned to node \(pin)")) }
+    guard let first = holds.first else {
       self = .anywhere
       return
     }
-    let other = claims.first { $0.node != first.node }
+    let other = holds.first { $0.node != first.node }
     self = other.map { .conflict("\(first.reason), but \($0.reason)") } ?? .node(first.node, reason: first.reason)
   }
 

@@ -16,6 +16,11 @@ struct DataName: Hashable, CustomStringConvertible {
   var project: Substring { scope.prefix(while: \.isLetter) }
   var isPath: Bool { kind == .path || kind == .relative }
 
+  /// The name that an absolute path of a first replica has in its whole stack.
+  var inStack: Self {
+    kind == .path && scope.hasSuffix(".1") ? Self(kind: kind, scope: String(project), text: text) : self
+  }
+
   func overlaps(_ other: Self) -> Bool {
     kind == other.kind && scope == other.scope && (isPath ? text.overlaps(path: other.text) : text == other.text)
   }
@@ -36,8 +41,6 @@ struct DataAccount {
     var marker: Marker
     /// A task has mounted it under this name, so its node knows that it is the newest.
     var isConfirmed = true
-    /// It is newer than a restored backup, and has not been mounted since.
-    var isUnknownToStore = false
     /// Its machine was cut off or removed, or it was moved, since it was last mounted.
     var wasOutOfReach = false
     /// A command has said that it is left behind, and it has not been mounted since.
@@ -50,29 +53,19 @@ struct DataAccount {
   var entries: [DataName: Entry] = [:]
   /// What the operator has asked to be deleted.
   var permits: [Marker: Permit] = [:]
-  /// By stack: its relative paths are other data after each `--use-local`.
-  var generations: [String: Int] = [:]
   /// By stack: the volumes that it has declared, and has not called external since.
   var ownVolumes: [String: Set<String>] = [:]
 
-  /// Paths of a stack that its services have on different nodes, because the operator has asked for that.
+  /// Paths for which the operator has asked for several directories: by constraints, spreading, a release or a choice.
+  /// That frees only a slot's first mount from joining the others.
   var splitPaths: Set<DataName> = []
-
-  /// Paths whose data a command has left behind, and has said so.
-  var leftPaths: Set<DataName> = []
-
-  /// Paths whose missing directory a command has made again, and has said so. They stay their slot's own.
-  var remadePaths: Set<DataName> = []
-
-  /// Paths that a deploy has given to spread replicas, with data on several nodes. They stay their slot's own, too.
-  var inheritedPaths: Set<DataName> = []
 
   /// - Parameter node: where a global service's task is.
   func uses(of task: TaskSpec, service: String, slot: Int, node: NodeID?) -> [DataUse] {
     let own = slot > 0 ? "\(service).\(slot)" : "\(service).\(node ?? "")"
     var uses = task.container.mounts.filter { !$0.isAnonymousVolume }.map { mount in
-      if let words = task.variable(mount.target.dropFirst())?.split(separator: " ").map(String.init) {
-        let name = DataName(kind: .relative, scope: words[0], text: words[1])
+      if let path = task.variable(mount.target.dropFirst()) {
+        let name = DataName(kind: .relative, scope: task.variable("stack") ?? "", text: path)
         return DataUse(name: name, target: mount.target, isWritten: !mount.readOnly)
       }
       if mount.kind == .volume {
@@ -82,10 +75,9 @@ struct DataAccount {
       }
       var name = DataName(kind: .path, scope: own, text: mount.source)
       // The replicas of a Compose service share a path, unless they were asked to spread or have had their own.
-      let hasOwn = entries[name] != nil || remadePaths.contains(name) || inheritedPaths.contains(name)
-      let isShared = slot == 1 || slot > 1 && (mount.readOnly || !task.spreads && !hasOwn)
-      let ofStack = task.variable("stack").map { DataName(kind: .path, scope: $0, text: mount.source) }
-      if let ofStack, isShared, !splitPaths.contains(where: ofStack.overlaps) { name = ofStack }
+      if slot > 1, task.variable("stack") != nil, !task.spreads, entries[name] == nil {
+        name = DataName(kind: .path, scope: "\(service).1", text: mount.source)
+      }
       return DataUse(name: name, target: mount.target, isWritten: !mount.readOnly, mayStayBehind: !mount.createsSource)
     }
     let anonymous = task.container.mounts.filter(\.isAnonymousVolume).map(\.target) + task.imageVolumes
@@ -105,6 +97,7 @@ struct DataViolation: Error, CustomStringConvertible {
     case nothingGone = "nothing is gone at once"
     case oneWriter = "one writer"
     case groups = "data of one moment stays together"
+    case wayOut = "the offered command ends a wait"
     case progress = "a task whose data is within reach starts"
   }
 

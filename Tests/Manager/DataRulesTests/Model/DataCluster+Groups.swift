@@ -22,6 +22,8 @@ extension DataCluster {
       guard item.volume.obstacleToStandby == nil else { continue }
       let failover = StandbyPlacement([item.volume], graph: graph, in: view).records.map(\.id)
       for record in saved where record.obstacleToStandby == nil && !failover.contains(graph.outermost(record).id) {
+        // A global service mounts its volume on that node only.
+        if record.name.contains(DataOperator.globalService) { continue }
         throw DataViolation(.groups, "\(item.volume.name) would fail over without \(record.name)")
       }
     }

@@ -83,7 +83,6 @@ extension DataCluster {
         store(item.record, as: location.dataID, on: target)
       }
     }
-    for item in plan.items { judge.noteRestore(of: item.record) }
     judge.stranded += plan.warnings.filter { $0.kind == .dataMissing }
     try finish(id, replacing: plan.items.map(\.record), warnings: plan.warnings)
   }
@@ -100,8 +99,11 @@ extension DataCluster {
     for old in records {
       guard let new = view.volume(old.id), let target = reach(new.nodeID) else { continue }
       try judge.checkReplacement(of: old.directory, on: old.nodeID, by: new.directory, on: target, findings)
+      judge.noteChoice(of: old)
       if bug == .keepsOldRecord, !old.isPath {
-        try update { try VolumeRecords.repoint(new, to: old.dataID, on: old.nodeID, now: now, in: &$0) }
+        try update {
+          try Rebinding(because: .returningData, now: now).repoint(new, to: old.dataID, on: old.nodeID, in: &$0)
+        }
       }
     }
     try update { _ = try Operations.finish(id, error: nil, in: &$0) { _, _ in } }

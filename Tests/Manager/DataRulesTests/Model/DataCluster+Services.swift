@@ -18,8 +18,7 @@ extension DataCluster {
   ) throws -> [Finding] {
     let local = client.machine.map(machine)
     let renews = usesLocal && local != nil
-    let scope = judge.scope(ofRelativePathsIn: file, isRenewed: renews)
-    let specs = file.services.map { file.spec(of: $0, from: client) { _ in scope } }
+    let specs = file.services.map { file.spec(of: $0, from: client) }
     guard let stack = file.stack else { return try createOrUpdate(specs[0], on: local?.id) }
     var request = file.request(prunes: prunes)
     request.localNodeID = local?.id.rawValue ?? ""
@@ -36,23 +35,16 @@ extension DataCluster {
     }
     if !view.supports(.dataRecords) { request.stack = "" }
     let deploy = try Deploy(request, newID: newID)
-    return try change(specs.map(\.name), isDeploy: true, givesUp: renews) {
+    return try change(specs.map(\.name), givesUp: renews) {
       let findings = try commit(deploy)
-      judge.noteDeploy(of: file, stack: stack, scope: scope, findings)
+      judge.noteDeploy(of: file, stack: stack)
       return findings
     }
   }
 
   @discardableResult
   func rollBack(stack: String) throws -> [Finding] {
-    var deploy = try Deploy(rollingBack: stack, to: nil, in: view, sealer: sealer, newID: newID)
-    judge.rolledBack.insert(stack[...])
-    // A rollback does not undo `--use-local`: the earlier deploy's relative paths mean today's data.
-    let scope = judge.scope(ofRelativePathsIn: DataFile(stack: stack), isRenewed: false)
-    for index in deploy.services.indices {
-      let env = deploy.services[index].spec.task.container.env.map { $0.replacing(#/=\w+/\d+ /#, with: "=\(scope) ") }
-      deploy.services[index].spec.task.container.env = env
-    }
+    let deploy = try Deploy(rollingBack: stack, to: nil, in: view, sealer: sealer, newID: newID)
     return try change(deploy.services.map(\.spec.name)) { try commit(deploy) }
   }
 
@@ -60,7 +52,6 @@ extension DataCluster {
   func rollBack(service name: String) throws -> [Finding] {
     var service = try find(name)
     let plan = DataPlan(survey: ask(DataSurvey.pathsToSurvey(forRollbackOf: service, in: view)), now: now)
-    judge.rolledBack.insert(name.prefix(while: \.isLetter))
     return try change([name]) {
       try update { transaction in
         try service.requireChangeable()
@@ -104,7 +95,7 @@ extension DataCluster {
     var service = try find(name)
     service.deleting = true
     try update { try $0.put(service) }
-    try dropClaims(of: [name])
+    try dropPaths(of: [name])
   }
 
   @discardableResult
@@ -113,7 +104,7 @@ extension DataCluster {
       try StackOperations.startDeletion(of: stack, volumes: !withVolumes ? nil : isFinal ? .delete : .trash, in: &$0)
     }
     if withVolumes { judge.noteDeletionOfVolumes(ofStack: stack, isFinal: isFinal) }
-    try dropClaims(of: view.services(ofStack: stack).map(\.spec.name))
+    try dropPaths(of: view.services(ofStack: stack).map(\.spec.name))
     for var volume in view.volumes where bug == .deletesCopies && withVolumes && !volume.isPath {
       volume.origin = nil
       try update { try $0.put(volume) }
@@ -130,7 +121,7 @@ extension DataCluster {
   func ask(_ paths: Set<String>?) -> DataSurvey { survey(bug == .emptySurvey ? nil : paths) }
 
   /// Runs a command that changes these services, and shows the judge what it has said.
-  func change(_ names: [String], isDeploy: Bool = false, givesUp: Bool = false, _ body: () throws -> [Finding]) throws
+  func change(_ names: [String], givesUp: Bool = false, _ body: () throws -> [Finding]) throws
     -> [Finding]
   {
     let before = view
@@ -138,7 +129,7 @@ extension DataCluster {
     let findings = try body().filter { $0.kind != hidden }
     trace += findings.filter(\.isAboutData).map { "#   \($0.kind): \($0.text)" }
     try judge.checkChange(
-      .init(services: names, before: before, after: view, findings: findings, isDeploy: isDeploy, givesUp: givesUp))
+      .init(services: names, before: before, after: view, findings: findings, givesUp: givesUp))
     return findings
   }
 
@@ -212,12 +203,12 @@ extension DataCluster {
   }
 
   private func origin(of mount: Mount, in spec: ServiceSpec) -> ClusterVolume.Origin? {
-    let path = spec.task.variable(mount.target.dropFirst())?.split(separator: " ").last
-    return path.map { ClusterVolume.Origin(project: spec.stack ?? "", path: String($0)) }
+    let path = spec.task.variable(mount.target.dropFirst())
+    return path.map { ClusterVolume.Origin(project: spec.stack ?? "", path: $0) }
   }
 
-  private func dropClaims(of names: [String]) throws {
-    for record in view.volumes where bug == .dropsClaims && record.isPath {
+  private func dropPaths(of names: [String]) throws {
+    for record in view.volumes where bug == .dropsPaths && record.isPath {
       if names.contains(where: { record.hasUser($0) }) { try update { try $0.remove(record) } }
     }
   }

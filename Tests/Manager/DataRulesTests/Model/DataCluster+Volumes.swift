@@ -19,6 +19,7 @@ extension DataCluster {
     try removeRecord(volume)
     guard let location = volume.location(toTrash: !isFinal, now: now) else { return }
     if !volume.isPath, volume.options.isEmpty { judge.noteDeletion(of: location, isFinal: isFinal) }
+    judge.noteChoice(of: volume)
     judge.noteGivenUp(volume.name, at: volume.hostPath, on: location.node)
     dispose(of: location)
   }
@@ -63,7 +64,8 @@ extension DataCluster {
   func choose(_ choice: PathChoice, on number: Int) throws {
     trace.append("#   chooses machine \(number) for \(choice.path) of \(choice.service).\(choice.slot)")
     if machine(number).disk.unmounted == nil { machine(number).disk.make(choice.path) }
-    try update { _ = try choice.choose(machine(number).id, survey([choice.path]), in: &$0) }
+    try update { _ = try choice.choose(machine(number).id, survey([choice.path]), now: now, in: &$0) }
+    judge.noteChoice(of: choice)
   }
 
   /// Repeats a command while it asks for the node of a path. The operator knows where the data is.
@@ -91,6 +93,7 @@ extension DataCluster {
       let findings = try update { try plan.release(volume, in: &$0) }
       let directory = volume.directory
       try judge.checkRelease(of: directory, on: node, before, findings)
+      judge.noteChoice(of: volume)
       judge.noteGivenUp(volume.name, at: directory, on: node)
       return findings
     }
@@ -132,7 +135,10 @@ extension DataCluster {
       volume.usedAt = now
       volume.nodeID = target.id
       volume.hasData = true
-      try update { try VolumeRecords.create(volume, in: &$0) }
+      try update {
+        try VolumeRecords.create(volume, in: &$0)
+        try VolumeRecords.keep(volume, now: now, in: &$0)
+      }
     } else if let locked = try lock([volume]).first, let new = locked.transfer?.dataID {
       try update { try VolumeLocks.switchToCopy(of: locked, on: target.id, now: now, in: &$0) }
       if let location = locked.location(toTrash: !isFinal, now: now) {

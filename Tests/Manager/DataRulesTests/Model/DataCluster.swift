@@ -16,7 +16,7 @@ final class DataCluster {
   struct Backup {
     let view: StoreView
     let time: Timestamp
-    let account: DataAccount
+    let ownVolumes: [String: Set<String>]
   }
 
   private(set) var view = StoreView()
@@ -79,6 +79,7 @@ final class DataCluster {
     guard let paths else { return survey }
     for node in view.nodes where node.roles.contains(.worker) {
       survey.nodes[node.id] = reach(node.id)?.disk.survey(paths)
+      survey.nodes[node.id]?.tasks = reach(node.id).map { Set($0.containers.map(\.task.id)) }
       if survey.nodes[node.id] == nil { survey.silent.insert(node.id) }
     }
     return survey
@@ -174,26 +175,30 @@ final class DataCluster {
   }
 
   /// As `DataUpkeep` does after a restore, and whenever a node returns.
-  @discardableResult
-  func verify() throws -> [Finding] {
-    let hasLostData = view.volumes.contains { $0.hold == .lost }
-    guard let cluster = view.cluster, hasLostData || cluster.verifiesData || cluster.restoration != nil else {
-      return []
-    }
+  private func verify() throws {
+    guard DataUpkeep.needsSurvey(view, isConnected: { reach($0) != nil }) else { return }
     var findings: [Finding] = []
-    let survey = survey(DataUpkeep.pathsToVerify(in: view))
-    let repair = RecordRepair(survey: survey, now: now, occasion: cluster.verifiesData ? .restore : .returnOfNode)
-    for subject in DataUpkeep.subjectsOfRepair(in: view) where bug != .skipsVerification {
-      findings += try update { try repair.repair(subject, in: &$0) }
+    let pass = RecoveryPass(survey: survey(RecoveryPass.pathsToSurvey(in: view)), now: now, in: view)
+    do {
+      for step in pass.steps(in: view) {
+        if case .note = step, bug == .skipsVerification { continue }
+        findings += try update { try pass.perform(step, in: &$0) }
+      }
+    } catch let error as WarrenError {
+      throw DataViolation(.progress, "a loop of the leader fails: \(error)")
     }
-    while try !update({ try DataUpkeep.endVerification(in: &$0) }) {}
+    while try !update({ try RecoveryPass.releaseTasks(in: &$0) }) {}
     trace += findings.map { "#   \($0.kind): \($0.text)" }
-    return findings
+    judge.noteAnswers(findings, view)
   }
 
   // MARK: Nodes
 
+  /// The operator removes the nodes that the machine was under earlier names.
   private func register(_ machine: ModelMachine) throws {
+    for node in machine.names.dropLast().compactMap(view.node) {
+      try update { try NodeRemoval.removeNode(node, in: &$0) }
+    }
     var node = PlanFixture.node(machine.id)
     node.labels["machine"] = "\(machine.number)"
     node = NodeRegistration.arrived(node, stored: view.node(node.id))
@@ -215,7 +220,7 @@ final class DataCluster {
   func cutOff(_ number: Int) throws {
     machine(number).isConnected = false
     judge.noteOutage(of: machine(number))
-    guard let node = view.node(machine(number).id) else { return }
+    guard let node = machine(number).names.compactMap(view.node).last else { return }
     try update { try $0.put(NodeRegistration.wentAway(node, silentFor: .seconds(10))) }
   }
 
@@ -236,18 +241,17 @@ final class DataCluster {
   /// The node is removed, and its machine joins under another name with the disks that it had.
   func rejoin(_ number: Int) throws {
     let machine = machine(number)
-    if let node = view.node(machine.id) { try update { try NodeRemoval.removeNode(node, in: &$0) } }
     machine.containers = []
     machine.names.append(NodeID("n\(number)r\(machine.names.count)"))
-    judge.noteRejoin(of: machine, view)
+    judge.noteOutage(of: machine)
     try reconnect(number)
   }
 
   // MARK: The store
 
-  func backUp() { backups.append(Backup(view: view, time: now, account: judge.account)) }
+  func backUp() { backups.append(Backup(view: view, time: now, ownVolumes: judge.account.ownVolumes)) }
 
-  /// Nodes that the backup has under earlier names are removed, and later backups are discarded.
+  /// Later backups are discarded.
   func restore(_ backup: Backup) throws {
     now = now + .seconds(1)
     backups.removeAll { $0.time > backup.time }
@@ -257,15 +261,13 @@ final class DataCluster {
     agenda = Agenda()
     agenda.begin(with: view.nodes, view.services)
     for machine in machines {
-      for node in machine.names.dropLast().compactMap(view.node) {
-        try update { try NodeRemoval.removeNode(node, in: &$0) }
-      }
-      if machine.names.count > 1 { judge.noteRejoin(of: machine, view) }
+      if machine.names.count > 1 { judge.noteOutage(of: machine) }
       if machine.isConnected { try register(machine) } else { try cutOff(machine.number) }
     }
-    // The loops and the workers do not wait for the survey. Without a volume in the backup nothing holds them back.
-    if view.cluster?.verifiesData == true { try tick() }
-    judge.noteRestore(to: backup.account, try verify())
+    judge.noteRestore(ownVolumes: backup.ownVolumes)
+    // The loops and the workers do not wait for the survey.
+    try tick()
+    try verify()
   }
 
   /// Strips what 0.2.0 does not store, and then does what the first leader of this version does.
@@ -276,11 +278,15 @@ final class DataCluster {
       view.set(volume)
     }
     for var task in view.tasks {
-      for index in task.volumes.indices { task.volumes[index].boundAt = nil }
+      for index in task.volumes.indices {
+        task.volumes[index].boundAt = nil
+        task.volumes[index].note = nil
+      }
       view.set(task)
     }
     for machine in machines {
       machine.disk.copies = machine.disk.copies.map { VolumeCopy(dataID: $0.dataID, name: $0.name) }
+      machine.disk.notes = []
     }
     if var manager = view.node("m1") {
       manager.description.featureLevel = .current

@@ -102,8 +102,7 @@ struct DataFile: Hashable {
   }
 
   /// The environment tells the judge what the operator wrote, since the managers rewrite relative mounts.
-  /// - Parameter scope: names the data that a relative path stands for.
-  func spec(of service: DataService, from client: DataClient, scope: (String) -> String) -> ServiceSpec {
+  func spec(of service: DataService, from client: DataClient) -> ServiceSpec {
     var spec = StackFixture.service(fullName(service.name), image: service.image)
     spec.mode = service.replicas.map { .replicated(replicas: $0) } ?? .global
     spec.labels[ServiceSpec.stackLabel] = stack
@@ -121,7 +120,7 @@ struct DataFile: Hashable {
         mount = Mount(kind: .bind, source: source(of: path, from: client), target: mount.target)
         mount.readOnly = declared == .reads(path)
         mount.createsSource = true
-        if path.hasPrefix(".") { spec.task.container.env.append("m\(index)=\(scope(path)) \(path)") }
+        if path.hasPrefix(".") { spec.task.container.env.append("m\(index)=\(path)") }
       default: break
       }
       spec.task.container.mounts.append(mount)

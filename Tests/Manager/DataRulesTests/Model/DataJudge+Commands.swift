@@ -12,34 +12,19 @@ extension DataJudge {
     let before: StoreView
     let after: StoreView
     let findings: [Finding]
-    /// It has resolved relative paths.
-    let isDeploy: Bool
     /// It is a release, or has `--use-local`.
     let givesUp: Bool
   }
 
   // MARK: Changes of services
 
-  func scope(ofRelativePathsIn file: DataFile, isRenewed: Bool) -> String {
-    let stack = file.stack ?? ""
-    return "\(stack)/\(account.generations[stack, default: 0] + (isRenewed ? 1 : 0))"
-  }
-
-  func noteDeploy(of file: DataFile, stack: String, scope: String, _ findings: [Finding]) {
+  func noteDeploy(of file: DataFile, stack: String) {
     let services = file.services.map { file.fullName($0.name) }
     for name in services { sharers.formUnion(services.map { [name, $0] }) }
     for mount in file.declaredVolumes {
       guard let name = file.volumeName(of: mount) else { continue }
       account.ownVolumes[stack, default: []].insert(name)
       if mount == .external(name) { account.ownVolumes[stack]?.remove(name) }
-    }
-    let old = self.scope(ofRelativePathsIn: file, isRenewed: false)
-    guard scope != old else { return }
-    // With `--use-local` a path keeps its data, unless the deploy says that this is left behind.
-    account.generations[stack, default: 0] += 1
-    for (name, entry) in account.entries where name.kind == .relative && name.scope == old {
-      if mentions(findings, [.dataLeftBehind], place(of: entry.marker)) { continue }
-      account.entries[DataName(kind: .relative, scope: scope, text: name.text)] = entry
     }
   }
 
@@ -60,13 +45,8 @@ extension DataJudge {
     let remade = account.entries.filter { name, _ in
       place(of: name)?.isHidden == true && mentions(findings, [.dataMissing, .dataLeftBehind], place(of: name))
     }
-    account.remadePaths.formUnion(remade.keys.filter { mentions(findings, [.dataMissing], place(of: $0)) })
     forget(remade.values.map(\.marker))
-    let haveAllAnswered = machines.allSatisfy { $0.names.count == 1 || $0.isConnected && $0.disk.unmounted == nil }
     for service in services where change.services.contains(service.spec.name) {
-      let isResolved = change.isDeploy || !uses(of: service).contains { $0.name.kind == .relative }
-      if isResolved, haveAllAnswered { awaitingDeploy.remove(service.spec.name) }
-      if !haveAllAnswered { awaitingDeploy.insert(service.spec.name) }
       noteExceptions(for: service, beside: services.filter { $0.id != service.id }, change)
     }
     if isLenient { return noteSharers(among: services) }
@@ -88,7 +68,7 @@ extension DataJudge {
           !isUsed(place, as: use.name, by: kept)
         else { continue }
         // A restored store cannot know what a silent node has, so it names the node.
-        if hasRestored, namesSilentNode(of: place, findings) { continue }
+        if namesSilentNode(of: place, findings) { continue }
         throw DataViolation(.said, "\(use.name) is left behind on \(place.machine.id), and the command does not say so")
       }
     }
@@ -112,14 +92,16 @@ extension DataJudge {
     let findings = change.findings
     let written = change.before.service(service.id).map { uses(of: $0).filter(\.isWritten).map(\.name) } ?? []
     for use in uses(of: service) {
-      let given = findings.filter { [.dataKept, .dataMissing].contains($0.kind) && $0.path == use.name.text }
-      if service.spec.task.spreads, Set(given.map(\.node)).count > 1 { account.inheritedPaths.insert(use.name) }
-      let related = account.entries.filter { use.name.overlaps($0.key) }
-      let sharing = others.filter { uses(of: $0).contains { $0.isWritten && $0.name.overlaps(use.name) } }
-      let isConstrainedApart = sharing.contains {
-        $0.spec.task.placement.constraints != service.spec.task.placement.constraints
+      if use.name.kind == .path, use.isWritten, use.name == use.name.inStack { account.splitPaths.insert(use.name) }
+      let related = account.entries.filter { use.name.inStack.overlaps($0.key.inStack) }
+      let sharing = others.filter {
+        uses(of: $0).contains { $0.isWritten && $0.name.inStack.overlaps(use.name.inStack) }
       }
-      if use.name.kind == .path, related.isEmpty, isConstrainedApart { account.splitPaths.insert(use.name) }
+      if sharing.contains(where: { $0.spec.task.placement.constraints != service.spec.task.placement.constraints }) {
+        account.splitPaths.insert(use.name.inStack)
+      }
+      // The stack's other writers keep their directory, unless the command is about them too.
+      let staying = sharing.flatMap { uses(of: $0) }.filter(\.isWritten).map(\.name)
       for (name, entry) in related {
         guard let place = place(of: entry.marker) else { continue }
         // A constraint does not take a service from data that it has had, unless that was asked for.
@@ -129,19 +111,11 @@ extension DataJudge {
         let isExcluded =
           (!hasHad || hasCopy(of: place, for: service, change))
           && !service.spec.allows(node: change.after.node(place.machine.id))
-        let isLeft =
-          name.kind == .path && (isExcluded || change.givesUp) && mentions(findings, [.dataLeftBehind], place)
-        if isLeft {
-          account.entries[name] = nil
-          account.leftPaths.insert(name)
-        }
-        // A rollback may return to a directory that another has replaced, and the next deploy leaves that again.
-        if name.kind == .relative, rolledBack.contains(name.project) { release(name, ifSaidIn: findings) }
-        // A restored store cannot attribute a path, nor see what is out of reach.
-        if entry.isUnknownToStore, place.copy == nil && name.kind != .relative || !place.isInReach {
-          release(name, ifSaidIn: findings)
-        }
-        if isLeft, use.isWritten, !sharing.isEmpty { account.splitPaths.insert(name) }
+        let isSaid =
+          mentions(findings, [.dataLeftBehind], place) || change.givesUp && namesSilentNode(of: place, findings)
+        guard isSaid, name.kind == .path && isExcluded || name.isPath && change.givesUp else { continue }
+        if name.kind == .relative || !staying.contains(name) { account.entries[name] = nil }
+        account.splitPaths.insert(DataName(kind: name.kind, scope: String(name.project), text: name.text))
       }
     }
   }
@@ -153,7 +127,7 @@ extension DataJudge {
       // A release forgets the record, so what it has left counts as a copy, too.
       let isUnrecorded = !account.entries.values.contains { markers.contains($0.marker) }
       return service.spec.allows(node: change.after.node(machine.id))
-        && machine.disk.state(of: place.directory) == .hasContent && (hasRestored || isUnrecorded)
+        && machine.disk.state(of: place.directory) == .hasContent && isUnrecorded
     }
   }
 
@@ -188,19 +162,10 @@ extension DataJudge {
     findings.contains { kinds.contains($0.kind) && place?.isNamed(by: $0) == true }
   }
 
-  /// Lets the name have other data from now on.
-  func release(_ name: DataName, ifSaidIn findings: [Finding]) {
-    guard let place = place(of: name) else { return }
-    if mentions(findings, [.dataLeftBehind], place) || namesSilentNode(of: place, findings) {
-      account.entries[name] = nil
-    }
-  }
-
-  /// Of a node that does not answer, a finding can name only the node.
+  /// Of a node that has not answered since a restore, a finding can name only the node.
   func namesSilentNode(of place: Place, _ findings: [Finding]) -> Bool {
-    !place.machine.isConnected
-      && findings.contains {
-        $0.kind == .dataMissing && $0.node.map(place.machine.names.contains) ?? (place.machine.names.count > 1)
-      }
+    findings.contains {
+      $0.kind == .dataMissing && $0.object.kind == .service && place.machine.names.contains($0.node ?? "")
+    }
   }
 }

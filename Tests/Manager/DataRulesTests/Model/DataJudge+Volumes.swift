@@ -83,7 +83,7 @@ extension DataJudge {
     let own = ["\(choice.service).\(max(choice.slot, 1))", stack].map {
       DataName(kind: .path, scope: $0, text: choice.path)
     }
-    let related = account.entries.keys.filter { own.contains(where: $0.overlaps) }.sorted { "\($0)" < "\($1)" }
+    let related = account.entries.keys.filter { own.contains(where: $0.inStack.overlaps) }.sorted { "\($0)" < "\($1)" }
     let names = choice.path == DataMount.device ? [.volume("\(stack)_device")] : own + related
     return names.compactMap { place(of: $0)?.machine }.first { machine in candidates.contains { $0 === machine } }
       ?? candidates.first { $0.disk.state(of: choice.path) != .hasContent }
@@ -95,7 +95,7 @@ extension DataJudge {
     let markers = directory.map { self.markers(in: $0, on: node) } ?? []
     for (name, entry) in account.entries where name == .volume(volume) || markers.contains(entry.marker) {
       account.entries[name] = nil
-      splitScopes.insert(name.scope)
+      account.splitPaths.insert(DataName(kind: name.kind, scope: String(name.project), text: name.text))
     }
   }
 
@@ -157,12 +157,25 @@ extension DataJudge {
     }
   }
 
-  /// The operator has restored a volume. That also replaces data of its name which the restored store does not know.
-  func noteRestore(of record: ClusterVolume) {
+  func noteChoice(of choice: PathChoice) {
+    account.splitPaths.insert(
+      DataName(kind: .path, scope: String(choice.service.prefix(while: \.isLetter)), text: choice.path))
+    noteChoice(of: ClusterVolume(id: "", path: choice.path, on: ""))
+  }
+
+  /// The operator has decided which data a name has, without waiting for the machines that may have newer data.
+  func noteChoice(of record: ClusterVolume) {
     for name in account.entries.keys {
-      guard let copy = place(of: name)?.copy, copy.dataID != record.dataID else { continue }
-      let isSameMount = record.owner.map { copy.owner?.isSameMount(as: $0) == true } ?? false
-      if copy.name == record.name || isSameMount { release(name, ifSaidIn: restoreFindings) }
+      guard let place = place(of: name), unanswered.contains(place.machine.number) else { continue }
+      let isChosen =
+        switch name.kind {
+        case .volume: name.text == record.name
+        case .anonymous:
+          record.owner.map { name.scope == "\($0.serviceName).\($0.slot)" && name.text == $0.target } == true
+        case .path: name.text == record.path
+        case .relative: record.origin.map { name.scope == $0.project && name.text.isWithin($0.path) } == true
+        }
+      if isChosen { account.entries[name] = nil }
     }
   }
 
@@ -174,45 +187,28 @@ extension DataJudge {
     }
   }
 
-  func noteRejoin(of machine: ModelMachine, _ view: StoreView) {
-    noteOutage(of: machine)
-    awaitingDeploy.formUnion(view.services.map(\.spec.name))
-  }
-
   /// Something else than Warren has removed these markers.
   func noteLoss(of markers: [Marker]) {
     live.subtract(markers)
     forget(markers)
   }
 
-  /// A name keeps its newest data, as far as the nodes that answer can tell which that is.
-  func noteRestore(to backup: DataAccount, _ findings: [Finding]) {
-    hasRestored = true
-    restoreFindings = findings
-    account.ownVolumes.merge(backup.ownVolumes) { $0.union($1) }
-    let entries = account.entries
-    for (name, entry) in entries {
-      let old = backup.entries[name]
-      let isSame = old?.marker == entry.marker
-      // A path's node is in the store only, so a restore undoes a release, a spread and `--use-local`.
-      let isUndone =
-        name.isPath && !isSame
-        && backup.leftPaths.union(backup.entries.keys).contains {
-          $0.kind == name.kind && $0.project == name.project && $0.text == name.text
-        }
-      let isUntold = !entry.isConfirmed || place(of: entry.marker)?.isInReach != true && !isSame
-      account.entries[name]?.isUnknownToStore = !isSame || old?.isUnknownToStore == true
-      let ofStack = DataName(kind: .path, scope: String(name.project), text: name.text)
-      let wasShared =
-        name.kind == .path && name != ofStack
-        && entries.contains { $0.key != name && $0.value.marker == entry.marker }
-      let isUnplaced = !isSame && (wasShared || name.text.hasSuffix("device"))
-      if isUndone || !isSame && name.isPath && splitScopes.contains(name.scope) || isUntold || isUnplaced {
-        release(name, ifSaidIn: findings)
-      }
+  /// Every name keeps the data that was mounted under it last.
+  func noteRestore(ownVolumes: [String: Set<String>]) {
+    hasReturnedData = true
+    unanswered = Set(machines.map(\.number))
+    account.ownVolumes.merge(ownVolumes) { $0.union($1) }
+  }
+
+  /// The restore undoes a change that no task has used, and has to name the directory that this leaves behind.
+  func noteAnswers(_ findings: [Finding], _ view: StoreView) {
+    unanswered.subtract(machines.filter(\.isConnected).map(\.number))
+    for (name, entry) in account.entries
+    where !entry.isConfirmed && mentions(findings, [.dataLeftBehind], place(of: name)) {
+      account.entries[name] = nil
     }
-    for (stack, generation) in account.generations where backup.generations[stack] != generation {
-      account.generations[stack] = generation + 1
+    for spec in view.services.map(\.spec) {
+      readerWarnings[spec.name, default: []] += findings.filter { spec.mounts($0, readOnly: true) }
     }
   }
 }

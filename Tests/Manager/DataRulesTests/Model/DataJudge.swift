@@ -36,20 +36,13 @@ final class DataJudge {
   var sharers: Set<Set<String>> = []
   /// By service: the warnings about what it reads. They count until it is changed again.
   var readerWarnings: [String: [Finding]] = [:]
-  /// The scopes of which the operator has given up a path, so that those above and below it may be elsewhere.
-  var splitScopes: Set<String> = []
-  /// Services that have not been deployed since a machine changed its name. Only a deploy follows it.
-  var awaitingDeploy: Set<String> = []
   /// The services that have started with each name.
   var users: [DataName: Set<ServiceID>] = [:]
   /// What a restore of volumes has said that it could not bring along.
   var stranded: [Finding] = []
-  /// The stacks that have been rolled back, whole or in part.
-  var rolledBack: Set<Substring> = []
-  var hasRestored = false
-  /// What the last restore of the store has said.
-  var restoreFindings: [Finding] = []
-  /// The operator has undeleted or adopted a volume.
+  /// The machines that have not answered since a restore of the store.
+  var unanswered: Set<Int> = []
+  /// The operator has brought data back, or restored the store. That data may be apart from its slot's other data.
   var hasReturnedData = false
   /// How often a task has had to find the data of an earlier one.
   private(set) var comparisons = 0
@@ -99,20 +92,16 @@ final class DataJudge {
       }
       // A container that starts again has the mounts that it was made with, whatever its names stand for by now.
       if let had = earlier[use.target], had != entry?.marker { continue }
+      // A replica that was asked to spread has its own directory if the deploy found a node for it, and else shares.
+      let own = DataName(kind: .path, scope: task.displayName, text: use.name.text)
+      if use.name.kind == .path, use.name != own, account.splitPaths.contains(own) { continue }
       if entry != nil { comparisons += 1 }
       if let entry, entry.marker != marker, !isLenient {
         try checkLoss(
           of: use, entry, by: task, isOnlyData: isOnlyData, isRestart: !earlier.isEmpty)
       }
-      if entry == nil, !isLenient { try checkNesting(of: use, at: directory, on: machine, by: task) }
+      if entry == nil, !isLenient { try checkFirstMount(of: use, on: machine, by: task) }
       account.entries[use.name] = DataAccount.Entry(marker: marker, wasOutOfReach: !machine.isConnected)
-      // A start among replicas that share the path does not tell a restored store that the slot once had it as its own.
-      let ofStack = DataName(kind: .path, scope: String(use.name.project), text: use.name.text)
-      if use.name != ofStack, !task.spec.spreads, account.entries[ofStack]?.marker == marker {
-        account.entries[use.name]?.isUnknownToStore = entry?.isUnknownToStore == true
-      }
-      account.remadePaths.remove(use.name)
-      account.inheritedPaths.remove(use.name)
       names[marker, default: []].insert(use.name)
       users[use.name, default: []].insert(task.serviceID)
     }
@@ -129,9 +118,7 @@ final class DataJudge {
     let hasReason = entry.wasOutOfReach || isTaken
     guard use.mayStayBehind, hasReason, !isRestart else { throw DataViolation(.sameData, text) }
     let place = place(of: entry.marker)
-    // A restored store cannot know that the volume was moved to a silent node, so the note has its earlier node.
-    let isNamed = task.dataFindings.contains { $0.kind == .dataLeftBehind && $0.object.name == place?.copy?.name }
-    if isNamed, let place, namesSilentNode(of: place, restoreFindings) { return }
+    if let place, namesSilentNode(of: place, task.dataFindings) { return }
     if !mentions(task.dataFindings, [.dataLeftBehind], place) {
       throw DataViolation(.said, "\(text), and has no note of that")
     }
@@ -144,19 +131,23 @@ final class DataJudge {
     }
   }
 
-  /// A path that is mounted for the first time is in the same tree as one above or below it.
-  private func checkNesting(of use: DataUse, at directory: String, on machine: ModelMachine, by task: ClusterTask)
-    throws
-  {
-    guard use.name.kind == .path, !use.mayStayBehind, !splitScopes.contains(use.name.scope) else { return }
-    let others = account.entries.filter { use.name.overlaps($0.key) && !$0.value.isUnknownToStore }
+  /// A slot's first mount of a path joins its stack's directory, or else the tree of a path above or below it.
+  private func checkFirstMount(of use: DataUse, on machine: ModelMachine, by task: ClusterTask) throws {
+    let name = use.name.inStack
+    guard name.kind == .path, !use.mayStayBehind,
+      !account.splitPaths.contains(where: { $0.scope == name.project && $0.text.overlaps(path: name.text) })
+    else { return }
+    let related = account.entries.keys.filter { name.overlaps($0.inStack) }
+    if let other = related.first(where: { $0.text == name.text && place(of: $0)?.machine !== machine }) {
+      throw DataViolation(.sameData, "\(task.displayName) does not get the directory of \(other)")
+    }
     // Replicas that were asked to spread have a tree each, and any of them will do.
     let isBeside = account.entries.keys.contains {
-      $0.kind == .path && $0.project == use.name.project && $0.text.overlaps(path: use.name.text)
+      $0.kind == .path && $0.project == name.project && $0.text.overlaps(path: name.text)
         && place(of: $0)?.machine === machine
     }
-    if others.isEmpty || isBeside { return }
-    throw DataViolation(.sameData, "\(task.displayName) gets \(use.name) apart from the paths above or below it")
+    if related.isEmpty || isBeside { return }
+    throw DataViolation(.sameData, "\(task.displayName) gets \(name) apart from the paths above or below it")
   }
 
   // MARK: Rule 2
@@ -199,9 +190,15 @@ final class DataJudge {
 
   // MARK: At rest
 
+  var isWhole: Bool { machines.allSatisfy { $0.isConnected && $0.disk.unmounted == nil } }
+
+  func waitingTasks(in view: StoreView) -> [ClusterTask] {
+    let running = machines.flatMap(\.containers).filter(\.isRunning).map(\.task.id)
+    return view.tasks.filter { $0.desiredState == .running && !running.contains($0.id) }.sorted(on: \.displayName)
+  }
+
   func checkAtRest(_ view: StoreView) throws {
     if isLenient { return }
-    let isWhole = machines.allSatisfy { $0.isConnected && $0.disk.unmounted == nil }
     if isWhole, view.operations.allSatisfy(\.isFinished) { account.permits = [:] }
     for service in view.services.sorted(by: { $0.spec.name < $1.spec.name }) where isWhole {
       try checkProgress(of: service, view)
@@ -218,12 +215,35 @@ final class DataJudge {
     if service.deleting { throw DataViolation(.progress, "\(name) is never deleted") }
     let allowed = machines.filter { service.spec.allows(node: view.node($0.id)) }
     let tasks = view.tasks(ofService: service.id).filter { $0.desiredState == .running }
-    let running = machines.flatMap(\.containers).filter(\.isRunning).map(\.task.id)
-    let waiting = tasks.filter { !running.contains($0.id) }.sorted { $0.displayName < $1.displayName }
+    let waiting = waitingTasks(in: view).filter { $0.serviceID == service.id }
+    try checkSlots(of: service, tasks)
     let isComplete = tasks.count == service.spec.mode.replicas ?? allowed.count
     if waiting.isEmpty, isComplete || allowed.isEmpty { return }
     if waiting.isEmpty { throw DataViolation(.progress, "\(name) has \(tasks.count) tasks") }
     for task in waiting { try checkWait(of: task, allowed: allowed) }
+  }
+
+  /// A scale-down does not give up a replica with data in favour of one with a higher number.
+  private func checkSlots(of service: ClusterService, _ tasks: [ClusterTask]) throws {
+    guard let replicas = service.spec.mode.replicas, let kept = tasks.first(where: { $0.slot > replicas }) else {
+      return
+    }
+    for slot in 1..<kept.slot where !tasks.contains(where: { $0.slot == slot }) {
+      let own = account.uses(of: service.spec.task, service: service.spec.name, slot: slot, node: nil).map(\.name)
+      guard let name = own.first(where: { users[$0]?.contains(service.id) == true && place(of: $0) != nil }),
+        !uses(of: kept).contains(where: { $0.name == name })
+      else { continue }
+      throw DataViolation(.sameData, "\(kept.displayName) runs instead of the replica that has \(name)")
+    }
+  }
+
+  /// After a deploy, a task waits for a removed node only if its machine has no note of the data.
+  func checkFollowed(by task: ClusterTask) throws {
+    let places = uses(of: task).compactMap { place(of: $0.name) }.filter { $0.directory != DataMount.device }
+    for finding in task.dataFindings where !task.isPlaced && !machines.contains(where: { $0.id == finding.node }) {
+      guard places.contains(where: { $0.isNamed(by: finding) }) else { continue }
+      throw DataViolation(.progress, "\(task.displayName) still waits after a deploy: \(task.status.message)")
+    }
   }
 
   /// The task has to name data that is out of reach, or that the operator has to bring to one allowed node.
@@ -231,27 +251,22 @@ final class DataJudge {
     let violation = DataViolation(.progress, "\(task.displayName) waits: \(task.status.message)")
     if let container = machines.flatMap(\.containers).first(where: { $0.task.id == task.id }) {
       // With every disk mounted, only a restored store can name data that its node does not have.
-      guard case .missingData(let target) = container.obstacle, hasRestored else { throw violation }
+      guard case .missingData(let target) = container.obstacle, hasReturnedData else { throw violation }
       let place = uses(of: task).first { $0.target == target }.flatMap { self.place(of: $0.name) }
-      if place?.isInReach == true, !mentions(restoreFindings, [.dataLeftBehind], place) { throw violation }
+      if place?.isInReach == true { throw violation }
       return
     }
     let places = uses(of: task).compactMap { place(of: $0.name) }
     var homes: [ModelMachine] = []
     for finding in task.dataFindings where finding.kind == .dataMissing {
       if stranded.contains(where: { $0.object == finding.object && $0.node == finding.node }) { return }
-      guard let machine = machines.first(where: { $0.id == finding.node }) else {
-        // Its node was removed. A deploy has to follow the machine, if that has noted the data.
-        let isEvident = places.contains { $0.isNamed(by: finding) && $0.directory != DataMount.device }
-        if isEvident, !awaitingDeploy.contains(task.serviceName) { throw violation }
-        return
-      }
+      guard let machine = machines.first(where: { $0.id == finding.node }) else { return }
       homes.append(machine)
     }
     let isApart = homes.contains { $0 !== homes.first }
     if allowed.contains(where: { machine in homes.allSatisfy { $0 === machine } }) { throw violation }
     // Warren itself must not put a slot's data on two nodes.
-    if isApart, !hasReturnedData, !hasRestored, places.allSatisfy({ $0.machine === places.first?.machine }) {
+    if isApart, !hasReturnedData, places.allSatisfy({ $0.machine === places.first?.machine }) {
       throw violation
     }
   }
@@ -260,15 +275,21 @@ final class DataJudge {
   private func checkReads(of container: ModelMachine.Container, on machine: ModelMachine, _ view: StoreView) throws {
     let task = container.task
     for use in uses(of: task) where !use.isWritten && task.slot > 0 {
-      let writers = machines.filter { other in
-        other.containers.contains { $0.isRunning && uses(of: $0.task).contains { $0.isWritten && $0.name == use.name } }
+      let written = machines.flatMap(\.containers).filter(\.isRunning).flatMap { uses(of: $0.task) }.map {
+        ($0.isWritten, $0.name)
       }
-      guard !writers.isEmpty, let marker = account.entries[use.name]?.marker else { continue }
+      .filter { $0 && $1.kind == use.name.kind && $1.inStack.scope == use.name.project && $1.text == use.name.text }
+      let markers = written.compactMap { account.entries[$1]?.marker }
+      guard let marker = markers.first else { continue }
       let found = container.directories[use.target].flatMap { machine.disk.markers[$0] }
       // Replicas that were asked to spread have a directory each, and any of them will do.
-      let isReplica = found.flatMap { names[$0] }?.contains { $0.scope.hasPrefix("\(use.name.scope)_") } == true
-      let isWarned = mentions(readerWarnings[task.serviceName] ?? [], [.dataMissing], place(of: marker))
-      if found == marker || isReplica || isWarned { continue }
+      let isReplica =
+        found.flatMap { names[$0] }?.contains { $0.kind == .path && $0.project == use.name.project && $0.inStack == $0 }
+        == true
+      let isWarned = markers.contains {
+        mentions(readerWarnings[task.serviceName] ?? [], [.dataMissing], place(of: $0))
+      }
+      if found.map(markers.contains) == true || isReplica || isWarned { continue }
       throw DataViolation(.sameData, "\(task.displayName) does not see #\(marker), which is written to \(use.name)")
     }
   }

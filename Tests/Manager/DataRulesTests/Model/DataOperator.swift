@@ -30,7 +30,7 @@ struct DataOperator {
     // In the end everything is within reach, and is deployed once more.
     plan.steps += [.heal, .wait(seconds: nil)]
     for index in plan.files.indices { plan.deploy(index) }
-    return plan.steps + [.wait(seconds: nil)]
+    return plan.steps + [.wait(seconds: nil), .followChoices]
   }
 
   private mutating func begin() {
@@ -55,7 +55,7 @@ struct DataOperator {
     let stack = pick(["shop", "shop", "blog"])
     let choice = DataStep.Pick.number(number(0...999))
     let machine = number(1...Self.machines)
-    switch number(0...115) {
+    switch number(0...122) {
     case 0..<22:
       edit(file)
       deploy(file)
@@ -86,6 +86,8 @@ struct DataOperator {
     case 104..<107: steps.append(.backUpVolumes)
     case 107..<110: steps.append(.restoreVolume(pick: choice))
     case 110..<112: steps.append(.drain(machine))
+    case 112..<116: steps.append(.crash(pick: choice))
+    case 116..<119: steps.append(.followChoices)
     default: steps.append(.restore(pick: choice))
     }
   }

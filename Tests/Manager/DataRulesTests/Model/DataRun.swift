@@ -19,6 +19,7 @@ struct DataRun {
   init(_ steps: [DataStep], bug: SeededDataBug? = nil, traces: Bool = false) throws {
     let cluster = try DataCluster(machines: DataOperator.machines, isOld: steps.contains(.upgrade), bug: bug)
     self.cluster = cluster
+    var grouped = cluster.view.index
     var done: [DataStep] = []
     for step in steps where violation == nil {
       done.append(step)
@@ -28,7 +29,10 @@ struct DataRun {
       do {
         try step.perform(on: cluster)
         try cluster.judge.checkDisks()
-        if case .wait = step { try cluster.checkGroups() }
+        if case .wait = step, grouped != cluster.view.index {
+          try cluster.checkGroups()
+          grouped = cluster.view.index
+        }
         performed.append(step)
       } catch let error as WarrenError {
         cluster.trace.append("#   refused: \(error)")
@@ -46,7 +50,8 @@ struct DataRun {
 
   /// The trace of the fewest of its steps that still break the same rule, in the form of `Traces/`.
   func shortestTrace() throws -> String {
-    var steps = steps
+    // With labels, a step picks the same thing when earlier steps are left out.
+    var steps = try DataStep.parse(trace: DataRun(steps, traces: true).cluster.trace.joined(separator: "\n"))
     var length = max(1, steps.count / 4)
     while length > 0 {
       var start = steps.count - length
@@ -60,7 +65,7 @@ struct DataRun {
       length /= 2
     }
     let run = try DataRun(steps, traces: true)
-    return (run.cluster.trace + ["\(run.violation?.description ?? "the violation does not repeat")"]).joined(
+    return (run.cluster.trace + ["# \(run.violation?.description ?? "the violation does not repeat")"]).joined(
       separator: "\n")
   }
 }

@@ -23,7 +23,7 @@ extension DataStep: CustomStringConvertible {
       return "\(kind) \(stack)" + flag("volumes", volumes) + flag("now", now)
     case .scale(let pick, let number), .move(let pick, let number): return "\(kind) \(pick) \(number)"
     case .restart(let pick), .rollBackService(let pick), .deleteService(let pick), .adopt(let pick), .release(let pick),
-      .addStandby(let pick), .restoreVolume(let pick), .restore(let pick):
+      .addStandby(let pick), .restoreVolume(let pick), .restore(let pick), .crash(let pick):
       return "\(kind) \(pick)"
     case .renew(let pick, let now), .deleteVolume(let pick, let now): return "\(kind) \(pick)" + flag("now", now)
     case .prune(let all): return kind + flag("all", all)
@@ -35,6 +35,7 @@ extension DataStep: CustomStringConvertible {
     case .reboot(let machine, let point): return "\(kind) \(machine)" + (point.map { " without=\($0)" } ?? "")
     case .wait(let seconds): return kind + (seconds.map { " \($0)" } ?? "")
     case .backUpVolumes: return "backUpVolumes"
+    case .followChoices: return "followChoices"
     case .heal: return "heal"
     case .backUp: return "backUp"
     case .upgrade: return "upgrade"
@@ -74,6 +75,7 @@ extension DataStep: CustomStringConvertible {
     case "addStandby": self = .addStandby(pick: pick)
     case "failOver": self = .failOver(pick: pick, losesNode: has("lost"))
     case "restoreVolume": self = .restoreVolume(pick: pick)
+    case "crash": self = .crash(pick: pick)
     case "drain": self = .drain(try number(1))
     case "cutOff": self = .cutOff(try number(1))
     case "reboot": self = .reboot(try number(1), without: option("without"))
@@ -81,7 +83,7 @@ extension DataStep: CustomStringConvertible {
     case "restore": self = .restore(pick: pick)
     case "wait": self = .wait(seconds: words.count > 1 ? try number(1) : nil)
     default:
-      let plain: [DataStep] = [.backUpVolumes, .heal, .backUp, .upgrade]
+      let plain: [DataStep] = [.backUpVolumes, .followChoices, .heal, .backUp, .upgrade]
       self = try #require(plain.first { $0.description == words[0] })
     }
   }

@@ -48,6 +48,10 @@ enum DataStep: Hashable {
   case failOver(pick: Pick, losesNode: Bool)
   case backUpVolumes
   case restoreVolume(pick: Pick)
+  /// A container exits, and its node starts it again.
+  case crash(pick: Pick)
+  /// The operator runs what the waiting tasks offer.
+  case followChoices
   case drain(Int)
   case cutOff(Int)
   case reboot(Int, without: String?)
@@ -60,7 +64,7 @@ enum DataStep: Hashable {
   /// Nil for as long as something happens.
   case wait(seconds: Int?)
 
-  static let kinds = 28
+  static let kinds = 30
 
   /// `deploy`.
   var kind: String { Mirror(reflecting: self).children.first?.label ?? "\(self)" }
@@ -121,6 +125,11 @@ enum DataStep: Hashable {
     case .restoreVolume(let pick):
       let saved = cluster.snapshots.map(\.volumeID)
       try cluster.restore(volume: record(pick) { saved.contains($0.id) && $0.hasData && !$0.isRetired })
+    case .crash(let pick):
+      let running = cluster.machines.flatMap(\.containers).filter(\.isRunning).map(\.task)
+      let task = try choose(pick, running.sorted(on: \.displayName), \.displayName)
+      for machine in cluster.machines { machine.crash(task.id) }
+    case .followChoices: try cluster.followChoices()
     case .drain(let machine): try cluster.drain(machine)
     case .cutOff(let machine): try cluster.cutOff(machine)
     case .reboot(let machine, let point):

@@ -67,7 +67,8 @@ struct ModelDisk {
 
   mutating func note(_ binding: VolumeBinding) {
     var note = VolumeCopy(dataID: binding.dataID, name: binding.name)
-    note.path = binding.path
+    note.path = binding.options.boundPath ?? binding.path
+    note.notes = (notes.first { $0.dataID == binding.dataID }?.notes ?? []).adding(binding.note)
     note.usedAt = [notes.first { $0.dataID == binding.dataID }?.usedAt, binding.boundAt].compactMap(\.self).max()
     notes = notes.filter { $0.dataID != binding.dataID } + [note]
   }

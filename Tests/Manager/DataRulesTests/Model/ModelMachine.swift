@@ -49,6 +49,10 @@ final class ModelMachine {
     for index in containers.indices { containers[index].isRunning = false }
   }
 
+  func crash(_ task: TaskID) {
+    for index in containers.indices where containers[index].task.id == task { containers[index].isRunning = false }
+  }
+
   /// One second of the worker.
   /// - Parameter started: told of each start, with the container as it is then.
   /// - Returns: what it reports to the managers.
@@ -98,6 +102,7 @@ final class ModelMachine {
       status.state = container.isRunning ? .running : .waiting
       status.message = container.obstacle.map { "\($0)" } ?? ""
       if status.state < task.status.state { status.attempt += 1 }
+      status.attempt = max(status.attempt, container.starts - 1)
       if container.starts > 0 {
         status.hasMountedVolumes = true
         status.anonymousVolumes = Self.bindings(of: task).filter(\.isAnonymous).map(\.target)
@@ -146,10 +151,12 @@ final class ModelMachine {
     for binding in Self.bindings(of: task) {
       guard binding.options.isEmpty else {
         container.directories[binding.target] = binding.options.device
+        if binding.note != nil { disk.note(binding) }
         continue
       }
       disk.update(binding.dataID) { copy in
         copy.name = binding.name
+        copy.notes = copy.notes.adding(binding.note)
         copy.usedAt = [copy.usedAt, binding.boundAt].compactMap(\.self).max()
         copy.owner = binding.isAnonymous ? task.newAnonymousVolume(at: binding.target).owner : nil
       }

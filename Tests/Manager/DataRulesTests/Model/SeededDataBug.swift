@@ -3,7 +3,7 @@ enum SeededDataBug: CaseIterable {
   /// A deploy does not ask the nodes what they have.
   case emptySurvey
   /// The records of paths vanish with their services, as pins did.
-  case dropsClaims
+  case dropsPaths
   /// Tasks start after a restore on what the backup says.
   case skipsVerification
   /// `volume prune` keeps only what the next task would mount.

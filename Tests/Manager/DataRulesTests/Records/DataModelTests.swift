@@ -36,38 +36,33 @@ import Testing
     #expect(comparisons >= 10 * Self.seeds.count)
   }
 
-  /// Each of these has found a fault.
-  @Test(
-    arguments: [
-      785, 2430, 10187, 10325, 10549, 10561, 10728, 10968, 10976, 10991, 11175,
-      20227, 20239, 20253, 20261, 20369, 20553, 21643, 30060, 30288, 31160, 31702, 32361,
-      20741, 21192, 21557, 32172, 32426, 32765, 32945, 40027, 50198, 50268, 50418, 50451, 50630, 50812, 51186, 51201,
-      51576,
-      51872, 60291, 60300, 70606, 71206, 71961,
-      80022, 80112, 80151, 80439, 80616, 81017, 81124, 81505, 81514, 81731, 90172, 90384, 90576, 90680, 91591, 92441,
-      92826, 92878, 93010, 93050, 93188, 93227, 93232, 93637, 93648, 93817, 95109, 95244, 95256, 95657, 97072, 97168,
-      94759, 94840, 94979, 95092, 95510, 95777, 96098, 96337, 96461, 96489, 96508, 96585, 96636, 96867, 96937, 97321,
-      97621, 100176, 101098, 101194, 101489, 102512, 102537, 102794, 102942, 111518, 112215, 112677, 112751, 120146,
-      120635, 120803, 121180, 122237, 123188, 123728, 131002, 132016, 132170, 132898, 140023, 140393,
-      122034, 141280, 141386, 141662, 150124, 150275, 150381, 151319, 151445, 151888, 160318, 160508, 160561, 171995,
-      181395, 181568, 181901, 65_585_652, 65_586_208, 65_586_511, 65_586_898,
-    ] as [UInt64])
-  func aFixedFaultStaysFixed(seed: UInt64) throws {
-    #expect(try DataRun(seed: seed).violation?.description == nil)
+  private static let traceDirectory = URL(filePath: #filePath).appending(path: "../../Traces").standardized.path
+
+  /// Each trace has found a fault. Blank lines separate them, and the first line of each names it.
+  @Test(arguments: try FileManager.default.contentsOfDirectory(atPath: traceDirectory).sorted())
+  func aFixedFaultStaysFixed(file: String) throws {
+    let text = try String(contentsOfFile: "\(Self.traceDirectory)/\(file)", encoding: .utf8)
+    for trace in text.split(separator: "\n\n") {
+      let run = try DataRun(DataStep.parse(trace: trace))
+      #expect(run.violation?.description == nil, "\(trace.prefix { $0 != "\n" })")
+      #expect(run.performed.contains { $0.kind == "deploy" }, "\(trace.prefix { $0 != "\n" })")
+    }
   }
 
-  @Test func aSeedReplays() throws {
-    for seed in Self.seeds.prefix(3) {
-      #expect(try DataRun(seed: seed).cluster.starts == DataRun(seed: seed).cluster.starts, "seed \(seed)")
+  @Test func theTraceOfASeedReplays() throws {
+    for seed in 1...3 as ClosedRange<UInt64> {
+      let run = try DataRun(DataOperator.steps(seed: seed, count: DataRun.actionsPerSeed), traces: true)
+      let replay = try DataRun(DataStep.parse(trace: run.cluster.trace.joined(separator: "\n")))
+      #expect(replay.cluster.starts == run.cluster.starts, "seed \(seed)")
     }
   }
 
   /// The search begins at a seed that is known to show the bug, and goes on in case the planner has changed since.
   @Test(arguments: SeededDataBug.allCases) func theJudgeCatches(_ bug: SeededDataBug) throws {
     let known: [SeededDataBug: UInt64] = [
-      .emptySurvey: 7, .dropsClaims: 11, .skipsVerification: 16, .prunesByUsers: 3, .deletesCopies: 28,
-      .keepsOldRecord: 6, .hidesSharing: 2, .hidesVolumeNote: 3, .makesMissingPaths: 7, .makesMissingVolumes: 5,
-      .doesNotWaitForWriters: 4,
+      .emptySurvey: 8, .dropsPaths: 7, .skipsVerification: 5, .prunesByUsers: 36, .deletesCopies: 11,
+      .keepsOldRecord: 6, .hidesLeftBehind: 3, .hidesVolumeNote: 3, .makesMissingPaths: 74, .makesMissingVolumes: 8,
+      .doesNotWaitForWriters: 7,
     ]
     let seed = try (known[bug, default: 1]...200).first { seed in
       try DataRun(seed: seed, bug: bug).violation != nil && DataRun(seed: seed).violation == nil

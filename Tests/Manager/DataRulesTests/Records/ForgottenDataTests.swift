@@ -11,14 +11,15 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aPathThatWasUsedOnItsOwnNodeAndThenOnAnotherIsChosen() throws {
+  @Test func replicasThatHaveSpreadSinceKeepTheirDirectories() throws {
     var db = DataService("db", .path("/srv/db"), replicas: 2)
     try cluster.deploy(DataFile(db), from: .on(1))
     cluster.backUp()
     db.spreads = true
     try cluster.up(DataFile(db))
+    let data = cluster.data(of: "shop_db")
     try cluster.restore()
-    #expect(try cluster.task(of: "shop_db").dataFindings.map(\.node) == ["n1", "n2"])
+    #expect(cluster.data(of: "shop_db") == data)
   }
 
   @Test func aFurtherReplicaCanBeGivenTheDirectoryOfTheFirst() throws {
@@ -86,15 +87,13 @@ import Testing
     #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
   }
 
-  @Test func aRelativePathThatHasGotAnotherDirectoryWaitsForADeploy() throws {
+  @Test func aRelativePathThatHasGotAnotherDirectoryKeepsThat() throws {
     let file = DataFile(DataService("db", .path("./data")))
     try cluster.deploy(file, from: .on(1, "/mnt/b"))
     cluster.backUp()
     try cluster.up(file, from: .on(1))
     let data = cluster.data(of: "shop_db")
     try cluster.restore()
-    #expect(cluster.nodes(of: "shop_db").isEmpty)
-    try cluster.up(file)
     #expect(cluster.data(of: "shop_db") == data)
   }
 }

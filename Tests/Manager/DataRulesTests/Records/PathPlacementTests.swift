@@ -43,14 +43,12 @@ import Testing
     #expect(findings.text(.dataLeftBehind).contains("/srv/db on node n1 is left behind"))
   }
 
-  @Test func replicasThatARestoredStoreHasForgottenAreChosenByTheOperator() throws {
+  @Test func replicasThatARestoredStoreHasForgottenGetTheirDirectoriesBack() throws {
     let file = DataFile(DataService("db", .path("/srv/db"), replicas: 2), stack: nil)
     cluster.backUp()
     try cluster.up(file, from: .on(2))
     let data = cluster.data(of: "db")
     try cluster.restore()
-    #expect(try cluster.refusal { try cluster.up(file, from: .on(1)) }.contains("NODE:/srv/db --service db.1"))
-    try cluster.choose(PathChoice(path: "/srv/db", user: "db.1"), on: 2)
     try cluster.up(file, from: .on(1))
     #expect(cluster.data(of: "db") == data)
   }
@@ -87,21 +85,14 @@ import Testing
     #expect(cluster.nodes(of: "shop_job") == ["n1"])
   }
 
-  @Test func aRollbackToACopyThatHasBecomeAPathIsRefused() throws {
+  @Test func aRollbackToACopyThatHasBecomeAPathGetsThePath() throws {
     try cluster.up(DataFile(DataService("db", .path("./data"))))
     try cluster.up(DataFile(DataService("db", .anonymous)))
     try cluster.delete(volume: cluster.volume("./data"))
-    try cluster.up(DataFile(DataService("db", .path("./data")), DataService("job", .path("./data"))), from: .on(1))
-    var service = try cluster.find("shop_db")
-    try service.rollBack(to: 1, at: cluster.now)
-    let plan = DataPlan(survey: DataSurvey(), now: cluster.now)
-    let refusal = try cluster.refusal {
-      try cluster.update { transaction in
-        try transaction.put(service)
-        _ = try plan.apply(to: [service.id], in: &transaction)
-      }
-    }
-    #expect(refusal.contains("as a volume, but that is now /home/a/shop/data on node n1"))
+    try cluster.up(DataFile(DataService("db", .anonymous), DataService("job", .path("./data"))), from: .on(1))
+    try cluster.rollBack(service: "shop_db")
+    try cluster.settle()
+    #expect(cluster.data(of: "shop_db") == cluster.data(of: "shop_job"))
   }
 
   @Test func aReleaseFreesAServiceThatHasTwoPathsOnALostNode() throws {

@@ -19,7 +19,7 @@ import Testing
     #expect(try cluster.volume("/srv/db").hasUser("shop_db"))
   }
 
-  @Test func aPathThatIsNotMountedKeepsItsClaim() throws {
+  @Test func aPathThatIsNotMountedKeepsItsEntry() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/www"))), from: .on(1))
     try cluster.up(DataFile(DataService("db", .path("/srv/db"))))
     try cluster.release(cluster.volume("/srv/db"))

@@ -64,23 +64,18 @@ import Testing
     let file = DataFile(DataService("db", .volume("data")))
     cluster.backUp()
     try cluster.up(file)
-    try cluster.restore()
     try cluster.cutOff(1)
+    try cluster.restore()
     #expect(try cluster.up(file).text(.dataMissing).contains("node n1 could not be asked"))
   }
 
-  @Test func aSlotWithoutDataWaitsForAChoiceIfAnotherNodeHasUsedItsPathSince() throws {
+  @Test func aPathFollowsItsNewestNote() throws {
     let db = DataService("db", .path("/srv/db"))
     try cluster.deploy(DataFile(db), from: .on(2))
     cluster.backUp()
     try cluster.up(DataFile(db, machine: 1))
     let data = cluster.data(of: "shop_db")
     try cluster.restore()
-    let task = try cluster.task(of: "shop_db")
-    #expect(task.dataFindings.map(\.node) == ["n1", "n2"])
-    #expect(task.status.message.hasSuffix("warren volume adopt NODE:/srv/db --service shop_db"))
-    try cluster.choose(.init(path: "/srv/db", user: "shop_db"), on: 1)
-    try cluster.settle()
     #expect(cluster.data(of: "shop_db") == data)
   }
 
@@ -128,7 +123,7 @@ import Testing
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     try cluster.restore()
     let refusal = try cluster.refusal { try cluster.importVolume("shop_data", on: 2) }
-    #expect(refusal.hasPrefix("node n1 has data of volume shop_data that the cluster does not know"))
+    #expect(refusal.hasPrefix("volume shop_data has data already"))
   }
 
   @Test func aRestoredRecordGetsTheLastUseThatItsNodeHasNoted() throws {
@@ -137,7 +132,7 @@ import Testing
     try cluster.restart("shop_db")
     try cluster.settle()
     let usedAt = try cluster.volume("shop_data").usedAt
-    try cluster.restore()
+    try cluster.restore(try #require(cluster.backups.last))
     #expect(try cluster.volume("shop_data").usedAt == usedAt)
   }
 }

@@ -54,13 +54,18 @@ import Testing
     #expect(refusal.hasPrefix("shop_db.1 has had /opt/existing on node n1, but has volume"))
   }
 
-  @Test func aReaderIsNotRolledBackToADirectoryThatItsWriterHasLeft() throws {
+  @Test func aRollbackDoesNotReturnToADirectoryThatARelativePathHasLeft() throws {
     let file = DataFile(DataService("db", .path("./data")), DataService("job", .reads("./data")))
     try cluster.up(file, from: .on(1))
-    try cluster.deploy(file, from: .on(2), usesLocal: true)
+    var newer = file
+    for index in newer.services.indices { newer.services[index].image = "app:2" }
+    try cluster.deploy(newer, from: .on(2), usesLocal: true)
     try cluster.settle()
-    let refusal = try cluster.refusal { try cluster.rollBack(service: "shop_job") }
-    #expect(refusal.contains("./data is now /home/a/shop/data on node n2"))
+    let data = cluster.data(of: "shop_db")
+    for service in ["shop_db", "shop_job"] { try cluster.rollBack(service: service) }
+    try cluster.settle()
+    #expect(try cluster.task(of: "shop_job").spec.container.image == "app:1")
+    #expect(cluster.nodes(of: "shop_job") == ["n2"] && cluster.data(of: "shop_db") == data)
   }
 
   @Test func useLocalNamesADirectoryThatOnlyAnEarlierTemplateHad() throws {

@@ -129,7 +129,8 @@ import WarrenProto
     let data = cluster.data(of: "shop_db")
     try cluster.rejoin(1)
     try cluster.settle()
-    #expect(try cluster.task(of: "shop_db").status.message == "volume shop_data is on node n1, which was removed")
+    #expect(
+      try cluster.task(of: "shop_db").status.message.hasPrefix("volume shop_data is on node n1, which was removed"))
     try cluster.adopt(try #require(cluster.unknownVolumes.first))
     try cluster.settle()
     #expect(cluster.data(of: "shop_db") == data)

@@ -64,7 +64,7 @@ import Testing
     var lost = PlanFixture.node("n1")
     lost.state = .down
     site.view.set(lost)
-    try site.update { [day] in try VolumeRecords.repoint(old, to: "copy", on: "n2", now: day(2), in: &$0) }
+    try site.update { [day] in try VolumeRecords.makeCurrent(old, data: "copy", on: "n2", now: day(2), in: &$0) }
     for later in [2.5, 3.5, 4.5] {
       site.save("rows", day: later) {
         $0.volume = old

@@ -22,6 +22,7 @@ struct SimulatedTransaction: ReconcilerTransaction {
   var services: [ClusterService] { view.services }
   var volumes: [ClusterVolume] { view.volumes }
   var isVerifyingData: Bool { false }
+  var dataRecovery: DataRecovery? { nil }
   func mayDelete(_ service: ClusterService) -> Bool { true }
   func service(_ id: ServiceID) -> ClusterService? { view.service(id) }
   func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }

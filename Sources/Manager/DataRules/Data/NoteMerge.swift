@@ -1,0 +1,259 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// Merges the nodes' notes into a restored store: each key gets the directory with its highest counter. Pure.
+///
+/// A note can be merged again, so the nodes may answer one after another. Nothing is deleted.
+struct NoteMerge {
+  /// What one note says about one key.
+  struct Candidate {
+    let key: DataKey
+    let counter: Timestamp
+    let found: DataSurvey.Found
+    /// Nil for a directory that no task of this version has mounted.
+    let note: KeyNote?
+  }
+
+  let survey: DataSurvey
+  let recovery: DataRecovery
+  let now: Timestamp
+
+  /// The highest counter first, so that no key changes twice.
+  func candidates(in view: StoreView) -> [Candidate] {
+    let unmerged = survey.copies { _ in true }.filter {
+      !recovery.awaited.isEmpty || !recovery.answered.contains($0.node)
+    }
+    let all = unmerged.flatMap { found -> [Candidate] in
+      let copy = found.copy
+      guard copy.path.isEmpty || copy.notes.isEmpty else {
+        return copy.notes.map { Candidate(key: $0.key, counter: $0.counter, found: found, note: $0) }
+      }
+      return [Candidate(key: key(of: found, in: view), counter: found.usedAt, found: found, note: copy.notes.last)]
+    }
+    let isOver = recovery.awaited.isEmpty && view.cluster?.verifiesData != true
+    return (isOver ? filling(all, in: view) : all).sorted { $0.counter > $1.counter }
+  }
+
+  /// A node that was not awaited may come years later, or from another cluster. It takes no key from data in use.
+  private func filling(_ candidates: [Candidate], in view: StoreView) -> [Candidate] {
+    let bindings = DataBindings(view)
+    return candidates.filter { candidate in
+      let keys = [candidate.key] + (candidate.note.map { ownKeys(of: $0.user, narrowerThan: candidate.key) } ?? [])
+      let entries = (keys.map { bindings[$0] } + [view.volume(named: candidate.found.copy.name)]).compactMap(\.self)
+      return candidate.counter <= view.cluster?.restoration?.at ?? .epoch
+        && entries.allSatisfy {
+          !$0.hasData && $0.bindings == 0 || !$0.isPath && $0.options.isEmpty && survey.lacks($0)
+        }
+    }
+  }
+
+  func apply(_ candidate: Candidate, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let copy = candidate.found.copy
+    if candidate.key.isAbsolutePath { return try mergeAbsolutePath(candidate, in: &transaction) }
+    if !copy.path.isEmpty, candidate.key.kind == .volume, candidate.note != nil {
+      return try mergeDevice(candidate, in: &transaction)
+    }
+    if let origin = candidate.key.origin { try DataAdoption.recognise(origin, in: &transaction) }
+    let findings = try mergeDirectory(candidate, in: &transaction)
+    if !copy.path.isEmpty, candidate.counter > recovery.since { try recordPath(of: candidate, in: &transaction) }
+    return findings
+  }
+
+  /// A volume's directory names its key by its owner, origin or name, in every version.
+  private func key(of found: DataSurvey.Found, in view: StoreView) -> DataKey {
+    let copy = found.copy
+    if let owner = copy.owner { return .anonymous(owner, on: found.node) }
+    if copy.name == copy.path { return .path(copy.path, ofService: "", slot: 0) }
+    let name = volumeName(of: found, in: view)
+    let origin = copy.notes.last?.key.origin ?? copy.origin ?? view.volume(named: name)?.origin
+    return origin.flatMap { $0.path.isEmpty || name.contains("@") ? nil : .path($0) } ?? .volume(name)
+  }
+
+  /// A global service's directory belongs to the volume that its node mounts. If the service was created again after
+  /// the backup, another node may have had the plain name.
+  private func volumeName(of found: DataSurvey.Found, in view: StoreView) -> String {
+    let plain = String(found.copy.name.prefix { $0 != "@" })
+    let first = view.volume(named: plain)
+    guard found.copy.notes.last.map({ $0.user.slot == 0 }) ?? (first?.isOfGlobalService == true),
+      first?.dataID != found.copy.dataID
+    else { return found.copy.name }
+    let own = "\(plain)@\(found.node)"
+    if view.volume(named: own) != nil { return own }
+    let isFirst = first?.nodeID.map { $0 == found.node } ?? (plain == found.copy.name)
+    return isFirst ? plain : own
+  }
+
+  // MARK: Absolute paths
+
+  private func mergeAbsolutePath(_ candidate: Candidate, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let key = candidate.key
+    let rebinding = Rebinding(because: .note(candidate.counter), now: now)
+    let isNew = candidate.counter > recovery.since
+    let counter = DataBindings(transaction.view).counter(of: key)
+    guard isNew || candidate.counter > counter ?? now else { return [] }
+    var record = try recordPath(of: candidate, in: &transaction)
+    guard var user = candidate.note?.user, !recovery.chosen.contains(key) else { return [] }
+    var findings: [Finding] = []
+    // The slot has used a wider key, so it had given up its own.
+    for own in ownKeys(of: user, narrowerThan: key) {
+      guard DataBindings(transaction.view).counter(of: own).map({ $0 < candidate.counter }) == true else { continue }
+      findings += try rebinding.rebind([own], to: nil, in: &transaction)
+    }
+    let hasWon = user.slot > 0 && candidate.counter > counter ?? .epoch && !isGivenUp(key, after: candidate.counter)
+    record = transaction.view.volume(record.id) ?? record
+    guard hasWon || user.slot == 0 || DataBindings(transaction.view)[key]?.id == record.id else { return findings }
+    if user.slot != max(key.slot, 1) { user.slot = 0 }
+    if !record.hasUser(user.service, slot: 0) { record.addUser(user) }
+    return try findings + rebinding.rebind(hasWon ? [key] : [], to: record, in: &transaction)
+  }
+
+  private func ownKeys(of user: ClusterVolume.User, narrowerThan key: DataKey) -> [DataKey] {
+    guard user.slot > 0, key.isAbsolutePath else { return [] }
+    return Array([user.slot, 1].map { DataKey.path(key.name, ofService: user.service, slot: $0) }.prefix { $0 != key })
+  }
+
+  private func isGivenUp(_ key: DataKey, after counter: Timestamp) -> Bool {
+    survey.nodes.values.flatMap(\.copies).flatMap(\.notes).contains {
+      $0.counter > counter && ownKeys(of: $0.user, narrowerThan: $0.key).contains(key)
+    }
+  }
+
+  /// Without a record that has data, a later deploy would take the path for new while its node or disk is away.
+  @discardableResult
+  private func recordPath(of candidate: Candidate, in transaction: inout StoreTransaction) throws -> ClusterVolume {
+    let record = record(of: candidate.found.copy.path, notedBy: candidate, in: transaction.view)
+    try transaction.put(record)
+    return record
+  }
+
+  private func record(of path: String, notedBy candidate: Candidate, in view: StoreView) -> ClusterVolume {
+    let found = candidate.found
+    var record = view.pathRecord(path, on: found.node)
+    // The node finds its note by this id, and tells by the note whether the path's disk is mounted.
+    if view.volume(record.id) == nil, path == found.copy.path { record.dataID = found.copy.dataID }
+    record.hasData = true
+    return record
+  }
+
+  /// A note lacks the options of a volume with `o=bind`. If the store lacks them too, the directory is kept as its
+  /// user's path, which the next deploy gives to the volume.
+  private func mergeDevice(_ candidate: Candidate, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let found = candidate.found
+    guard let user = candidate.note?.user, user.slot > 0, !isDiscarded(candidate, in: transaction.view) else {
+      return []
+    }
+    guard let volume = transaction.view.volume(named: found.copy.name), volume.hostPath == found.copy.path else {
+      let path = found.copy.path
+      let key: DataKey =
+        user.stack.isEmpty ? .path(path, ofService: user.service, slot: 1) : .path(path, ofStack: user.stack)
+      return try mergeAbsolutePath(
+        Candidate(key: key, counter: candidate.counter, found: found, note: candidate.note), in: &transaction)
+    }
+    guard candidate.counter > volume.usedAt ?? .epoch else { return [] }
+    return try Rebinding(because: .note(candidate.counter), now: now)
+      .repoint(volume, to: found.copy.dataID, on: found.node, in: &transaction)
+  }
+
+  // MARK: Volumes and relative paths
+
+  private func mergeDirectory(_ candidate: Candidate, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let view = transaction.view
+    let found = candidate.found
+    let name = candidate.key.origin?.name ?? volumeName(of: found, in: view)
+    let key = candidate.key.kind == .volume ? .volume(name) : candidate.key
+    let old = DataBindings(view)[key] ?? view.volume(named: name)
+    guard (try? ClusterVolume.validate(name: name)) != nil, old?.options.isEmpty != false, old?.transfer == nil,
+      !recovery.chosen.contains(key), !isDiscarded(candidate, in: view), outranks(candidate, old, in: view)
+    else { return [] }
+    let rebinding = Rebinding(because: .note(candidate.counter), now: now)
+    if let old, old.isPath, found.copy.labels[RelativePaths.promotedLabel] != nil {
+      let isFile = found.copy.labels[RelativePaths.fileLabel] != nil
+      try PromotedData(old: old, node: found.node, dataID: found.copy.dataID, isFile: isFile)
+        .convertPath(with: rebinding, in: &transaction)
+      return [old.leftBehind]
+    }
+    let named =
+      found.copy.path.isEmpty
+      ? volume(named: name, of: candidate, old, in: view) : root(named: name, of: candidate, old, in: view)
+    guard var new = named else { return [] }
+    new.hasData = true
+    new.origin = key.origin ?? new.origin
+    if let user = candidate.note?.user { new.addUser(.init(service: user.service, stack: user.stack)) }
+    return try rebinding.rebind([key], to: new, in: &transaction)
+  }
+
+  /// Nil if the operator has given the directory to another name, or a failover has kept it as superseded.
+  private func volume(
+    named name: String, of candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView
+  ) -> ClusterVolume? {
+    let stored = candidate.key.kind == .anonymous ? view.volume(named: name) : entry
+    var volume = stored.flatMap { $0.isPath ? nil : $0 } ?? newVolume(named: name, of: candidate, in: view)
+    volume.nodeID = candidate.found.node
+    volume.dataID = candidate.found.copy.dataID
+    volume.hold = nil
+    volume.disposal = nil
+    return view.volumes.contains { $0.id != volume.id && $0.place == volume.place } ? nil : volume
+  }
+
+  /// The directory of a relative path. A note of 0.4.0 has only the record's name, by which the next deploy finds it.
+  private func root(
+    named name: String, of candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView
+  ) -> ClusterVolume? {
+    if candidate.key.kind == .volume, entry != nil { return nil }
+    let below = candidate.note?.subpath ?? ""
+    let path = String(candidate.found.copy.path.dropLast(below.isEmpty ? 0 : below.count + 1))
+    var root = record(of: path, notedBy: candidate, in: view)
+    if root.place == entry?.place { return entry }
+    // Another project has the same directory as a relative path.
+    if root.ownKey != nil { root = ClusterVolume(id: .random(), path: path, on: candidate.found.node) }
+    root.name = name
+    // What the operator has set belongs to the path, and not to its former directory.
+    root.backup = root.backup ?? entry?.backup
+    root.standby = root.standby ?? entry?.standby
+    return root
+  }
+
+  private func outranks(_ candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView) -> Bool {
+    let copy = candidate.found.copy
+    let rivals = view.volumes.filter {
+      $0.owner.map { [node = $0.nodeID] in .anonymous($0, on: node) } == candidate.key
+    }
+    guard let entry, entry.owner?.isCurrent != false else {
+      // An anonymous volume has the time of its task, which may have started only after the backup.
+      guard candidate.key.kind == .anonymous else { return candidate.counter > recovery.since }
+      return rivals.allSatisfy { candidate.counter > $0.usedAt ?? .epoch }
+    }
+    if candidate.counter > entry.usedAt ?? .epoch { return true }
+    guard copy.path.isEmpty, copy.name == entry.name, copy.dataID != entry.dataID, let node = entry.nodeID else {
+      return false
+    }
+    // A move or a failover gives its copy the counter of the original, and so does one that was interrupted. The copy
+    // counts only if the original is gone, or if the slot would start empty instead of waiting for it.
+    let isAway = survey.copies { $0.dataID == entry.dataID }.isEmpty
+    let isGone = survey.lacks(entry) || view.node(node) == nil || entry.kind == .anonymous && entry.standby == nil
+    return isAway && isGone
+      && candidate.counter >= (survey.copy(of: entry).map { $0.usedAt ?? .epoch } ?? entry.usedAt ?? .epoch)
+  }
+
+  private func isDiscarded(_ candidate: Candidate, in view: StoreView) -> Bool {
+    let name = candidate.key.origin?.name ?? candidate.found.copy.name
+    return view.cluster?.discardedVolumes[name.lowercased()].map { candidate.counter <= $0 } ?? false
+  }
+
+  private func newVolume(named name: String, of candidate: Candidate, in view: StoreView) -> ClusterVolume {
+    let copy = candidate.found.copy
+    // A task that is still running derives the id of its anonymous volume.
+    let id = VolumeID(copy.dataID)
+    var volume = ClusterVolume(id: copy.owner != nil && view.volume(id) == nil ? id : .random(), name: name)
+    volume.labels = copy.labels
+    volume.owner = copy.owner
+    if let owner = copy.owner.flatMap({ view.service(named: $0.serviceName) }) { volume.addUser(.init(owner.spec)) }
+    guard let user = candidate.note?.user, copy.owner == nil else { return volume }
+    volume.isOfGlobalService = user.slot == 0
+    // A volume of another name may be external to the stack, and must not be deleted with it.
+    if name.hasPrefix("\(user.stack)_") { volume.labels[ServiceSpec.stackLabel] = user.stack }
+    return volume
+  }
+}

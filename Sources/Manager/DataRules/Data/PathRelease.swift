@@ -1,0 +1,137 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// Ends entries of absolute paths, so that placement decides their keys anew. The files stay where they are. Pure.
+struct PathRelease {
+  let survey: DataSurvey
+  let now: Timestamp
+
+  /// To copy the files and change the constraint is how a path is moved. But a mistyped constraint must not start a
+  /// deployed service empty, so without a copy its entries stay, and its tasks wait.
+  func leaveExcludedNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let view = transaction.view
+    if service.spec.task.placement.constraints.isEmpty { return [] }
+    let bindings = DataBindings(view)
+    let deployed = transaction.base.service(service.id)?.slots.filter(\.task.pinsSlots) ?? []
+    let homes = deployed.flatMap { slot in
+      slot.task.writtenPaths.map { bindings.entry(of: $0, for: slot)?.record.nodeID }
+    }
+    let entries = service.slots.flatMap { slot in
+      slot.task.writtenPaths.compactMap { bindings.entry(of: $0, for: slot) }
+    }
+    let held = entries.map(\.record).filter { record in
+      let recorded = bindings.paths.overlapping(record.path).compactMap(\.nodeID)
+      let filled = survey.nodes(where: record.path, is: .hasContent).filter { service.spec.allows($0, in: view) }
+      let isCopied = !filled.isEmpty && !filled.contains(where: recorded.contains)
+      return (record.hasData || record.bindings > 0) && !isCopied && homes.contains(record.nodeID)
+    }.map(\.nodeID)
+    return try leave(service.slots, because: .deploy, in: &transaction) { key, record in
+      !service.spec.allows(record.nodeID ?? "", in: view) && !held.contains(record.nodeID) && record.hold != .lost
+        && view.cluster?.dataRecovery?.isOpen(key) != true
+    }
+  }
+
+  /// `volume release` of a path. Its writers also leave their other paths on that node, which would hold them there.
+  func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let view = transaction.view
+    let bindings = DataBindings(view)
+    let writers = view.liveSlots.filter {
+      $0.task.writtenPaths.contains(record.path) && bindings.entry(of: record.path, for: $0)?.record.id == record.id
+    }
+    try requireNoSharedPath(inside: record, leftBy: writers, in: view)
+    for var service in writers.map(\.serviceID).distinct(by: \.self).compactMap(view.service) {
+      service.pins = service.pins.filter { $0.value != record.nodeID }
+      try transaction.put(service)
+    }
+    let findings = try VolumeRecords.unbind(record, Rebinding(because: .release, now: now), in: &transaction)
+    let others = view.liveSlots.filter { slot in !writers.contains { $0.serviceID == slot.serviceID } }
+    return try findings
+      + leave(writers, because: .release, in: &transaction) { key, path in
+        // Nothing would be reported as left behind, and the stack's writers would get a directory each.
+        let isShared = others.contains {
+          $0.task.writtenPaths.contains(key.name) && $0.keys(of: key.name).contains(key)
+        }
+        return path.nodeID == record.nodeID && (path.hasData || !isShared)
+      }
+  }
+
+  /// `--release-pins`: the service leaves its paths on nodes that are down, draining or removed.
+  func leaveLostNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let view = transaction.view
+    for path in service.spec.task.container.mounts.compactMap(\.dataPath) {
+      guard let root = PathRecords(view.volumes).relativeRoot(of: path, in: service.spec.task),
+        let origin = root.origin,
+        let node = root.nodeID, view.isLost(node)
+      else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "service \(service.spec.name) has \(origin.path) on node \(node); nothing was changed; "
+          + "to give that up, deploy its Compose file with --use-local \(origin.path) first")
+    }
+    let held = view.placedTasks(of: service).filter {
+      $0.slot > 0 && $0.paths.contains(where: \.pins) && view.isLost($0.nodeID ?? "")
+    }
+    try VolumeRecords.stop(held, now: now, in: &transaction)
+    return try leave(service.slots, because: .release, in: &transaction) { view.isLost($1.nodeID ?? "") }
+  }
+
+  /// A stack keeps its key while another of its services writes to the path. The leaving one then gets its own.
+  private func leave(
+    _ slots: [DataSlot], because cause: Rebinding.Cause, in transaction: inout StoreTransaction,
+    where isLeft: (DataKey, ClusterVolume) -> Bool
+  ) throws -> [Finding] {
+    var findings: [Finding] = []
+    var bindings = DataBindings(transaction.view)
+    for slot in slots where slot.number > 0 {
+      for path in slot.task.writtenPaths where bindings.paths.relativeRoot(of: path, in: slot.task) == nil {
+        for key in slot.keys(of: path) {
+          guard var record = bindings[key] else { continue }
+          guard isLeft(key, record) else { break }
+          let isShared = transaction.view.liveSlots.contains {
+            $0.serviceID != slot.serviceID && $0.task.writtenPaths.contains(path) && record.hasUser($0.service)
+              && bindings.entry(of: path, for: $0)?.key == key
+          }
+          if isShared {
+            if record.hasData { findings.append(record.leftBehind) }
+            record.removeUser(slot.service)
+            try transaction.put(record)
+            let tasks = transaction.view.tasks(using: [record]).filter { $0.serviceID == slot.serviceID }
+            try VolumeRecords.stop(tasks.filter { $0.status.state < .running }, now: now, in: &transaction)
+          } else {
+            findings += try Rebinding(because: cause, now: now).rebind([key], to: nil, in: &transaction)
+          }
+          bindings = DataBindings(transaction.view)
+        }
+      }
+    }
+    return findings
+  }
+
+  /// Refuses a release that would give two writers of a stack a directory each for a path inside the released one.
+  private func requireNoSharedPath(inside released: ClusterVolume, leftBy writers: [DataSlot], in view: StoreView)
+    throws
+  {
+    let names = Set(writers.map(\.service))
+    for inner in view.volumes.sorted(on: \.name)
+    where inner.isPath && inner.id != released.id && inner.isInside(released) {
+      let users = view.liveSlots.filter { inner.hasUser($0.service) && $0.task.writtenPaths.contains(inner.path) }
+      let stacks = users.filter { names.contains($0.service) }.compactMap(\.stack)
+      guard let other = users.first(where: { !names.contains($0.service) && $0.stack.map(stacks.contains) == true })
+      else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "\(released.placeText) cannot be released; \(other.service) also writes to \(inner.path); nothing was changed; "
+          + "to give up both, run: warren volume release \(inner.id)")
+    }
+  }
+}
+
+extension StoreView {
+  /// The slots of the replicated services that write to a path.
+  var liveSlots: [DataSlot] {
+    services.filter { !$0.deleting && $0.spec.mode != .global && !$0.spec.task.writtenPaths.isEmpty }
+      .sorted(on: \.spec.name).flatMap(\.slots)
+  }
+}

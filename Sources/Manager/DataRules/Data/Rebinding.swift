@@ -1,0 +1,209 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// The one way in which a command changes the directory of a key. See docs/design/data.md. Pure.
+package struct Rebinding {
+  package enum Cause: Equatable {
+    /// The key's first entry, or the end of one that never had data.
+    case placement
+    /// A changed file: a constraint excludes the directory, or another checkout replaces it.
+    case deploy
+    /// The machine has joined again under another name.
+    case rejoin
+    /// The operator has named the node of a path.
+    case choice
+    case release
+    /// A move or an import has written a new directory.
+    case copy
+    /// A failover, a restore, an undelete or an adoption. The data exists on that node only.
+    case returningData
+    /// After a restore of the store, a node has noted this higher counter.
+    case note(Timestamp)
+  }
+
+  /// Beyond this number of keys, a path forgets those of services that no longer exist.
+  private static let mostKeys = 128
+
+  let cause: Cause
+  let now: Timestamp
+
+  package init(because cause: Cause, now: Timestamp) {
+    self.cause = cause
+    self.now = now
+  }
+
+  /// Gives the keys this record's directory, or none. Tasks that have another one are replaced, and templates follow.
+  /// No file is touched.
+  /// - Returns: a finding for each directory with data that is left.
+  /// - Throws: `failedPrecondition` if a choice or a copy would put the data of a slot on two nodes.
+  @discardableResult
+  package func rebind(
+    _ keys: [DataKey], to record: ClusterVolume?, in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    var new = try record.map { try takingStandby($0, of: keys, in: &transaction) }
+    let before = transaction.view
+    var bindings = DataBindings(before)
+    new?.beginEpoch(ifLeavingFor: record?.nodeID, now: now, in: transaction.base)
+    let left = (keys.map { bindings[$0] } + [record.flatMap { bindings.record($0.id) }]).compactMap(\.self)
+      .distinct(by: \.id).filter { $0.place != record?.place }
+    if keys.isEmpty, let new { try transaction.put(new) }
+    for key in keys {
+      let counter = counter(of: key, in: bindings, before.cluster?.dataRecovery)
+      for changed in bindings.rebind(key, to: new, counter: counter) {
+        let isReplaced = key.kind == .relativePath && changed.id != new?.id
+        try isReplaced ? retire(changed, in: &transaction) : transaction.put(changed)
+      }
+    }
+    for key in new.map({ surplusKeys(of: $0, in: transaction.view) }) ?? [] where !keys.contains(key) {
+      for changed in bindings.rebind(key, to: nil, counter: nil) { try transaction.put(changed) }
+    }
+    try noteChoice(of: keys, in: &transaction)
+    if !left.isEmpty || cause != .placement {
+      try VolumeRecords.stop(outdatedTasks(of: keys, leaving: left, for: new, in: before), now: now, in: &transaction)
+    }
+    for old in left where old.id == new?.id { try movePins(from: old, to: new?.nodeID, before, in: &transaction) }
+    if keys.contains(where: { $0.kind == .relativePath })
+      || left.contains(where: { $0.id == new?.id && $0.origin != nil })
+    {
+      try RelativeTemplates(from: left.first, to: new, in: before)?.rewrite(in: &transaction)
+    }
+    if cause == .choice || cause == .copy { try requireWholeSlots(since: before, in: transaction.view) }
+    return left.filter(\.hasData).map(\.leftBehind)
+  }
+
+  /// Gives a record, with all its keys, another directory or node.
+  @discardableResult
+  package func repoint(
+    _ record: ClusterVolume, to dataID: String, on node: NodeID?, hasData: Bool = true,
+    in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    var new = record
+    new.dataID = dataID
+    new.nodeID = node
+    new.hasData = hasData
+    new.transfer = nil
+    new.hold = nil
+    return try rebind(new.allKeys, to: new, in: &transaction)
+  }
+
+  /// The standby is that of the slot's data. A failover of the anonymous volume that it leaves would bring that back.
+  private func takingStandby(
+    _ record: ClusterVolume, of keys: [DataKey], in transaction: inout StoreTransaction
+  ) throws -> ClusterVolume {
+    guard let key = keys.first, key.kind == .anonymous, var old = DataBindings(transaction.view)[key],
+      old.id != record.id
+    else { return record }
+    var heir = record
+    heir.standby = record.standby ?? old.standby
+    old.standby = nil
+    try transaction.put(old)
+    return heir
+  }
+
+  /// Nil leaves the counter as it is, so that a node which has not answered yet can still outrank the entry.
+  private func counter(of key: DataKey, in bindings: DataBindings, _ recovery: DataRecovery?) -> Timestamp? {
+    if case .note(let counter) = cause { return counter }
+    let isProvisional = !isOperatorsChoice && recovery?.isOpen(key) == true
+    return isProvisional ? bindings.counter(of: key) : bindings.nextCounter(of: key, at: now)
+  }
+
+  private var isOperatorsChoice: Bool { [.deploy, .choice, .release, .copy, .returningData].contains(cause) }
+
+  private func noteChoice(of keys: [DataKey], in transaction: inout StoreTransaction) throws {
+    guard isOperatorsChoice, var cluster = transaction.view.cluster, let recovery = cluster.dataRecovery,
+      keys.contains(where: recovery.isOpen)
+    else { return }
+    cluster.dataRecovery?.chosen.formUnion(keys)
+    try transaction.put(cluster)
+  }
+
+  /// The former directory of a relative path stays known as an absolute path. A former copy is listed as unknown.
+  private func retire(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
+    let twin = transaction.view.volumes.first { $0.id != record.id && $0.place == record.place }
+    if record.isPath, twin == nil { return try transaction.put(record) }
+    if let twin, let keys = record.keys?.keys { try rebind(keys.sorted(), to: twin, in: &transaction) }
+    try transaction.remove(record)
+  }
+
+  private func surplusKeys(of record: ClusterVolume, in view: StoreView) -> [DataKey] {
+    guard let keys = record.keys, keys.count > Self.mostKeys else { return [] }
+    let unused = keys.filter { $0.key.kind == .slotPath && view.service(named: $0.key.scope) == nil }
+    return unused.sorted(on: \.value).prefix(keys.count - Self.mostKeys).map(\.key)
+  }
+
+  /// The placed tasks that have, or would make, another directory for one of the keys.
+  private func outdatedTasks(
+    of keys: [DataKey], leaving left: [ClusterVolume], for new: ClusterVolume?, in view: StoreView
+  ) -> [ClusterTask] {
+    let bindings = DataBindings(view)
+    let replaced = Set(left.filter { $0.id == new?.id || !$0.isPath }.map(\.id))
+    return view.tasks.filter { task in
+      guard task.isPlaced, !task.status.state.isTerminal else { return false }
+      if !replaced.isDisjoint(with: task.volumeIDs) { return true }
+      if let new, let owner = new.owner, new.nodeID != nil, !keys.isEmpty, !task.uses(data: new.dataID) {
+        return task.newAnonymousVolume(at: owner.target).ownKey.map(keys.contains) == true
+      }
+      let service = view.service(task.serviceID)
+      let slot = DataSlot(task, of: service)
+      // The rollout replaces such a task, once its successor's image is there.
+      let isRolledOut = cause == .deploy && task.status.state == .running && task.revision != service?.revision
+      return task.spec.container.mounts.contains { mount in
+        guard let path = mount.dataPath, let key = bindings.entry(of: path, for: slot)?.key else { return false }
+        if key.kind == .relativePath { return keys.contains(key) && !left.isEmpty }
+        let applying = slot.keys(of: path).prefix { $0 != key } + [key]
+        return !mount.readOnly && !isRolledOut && task.nodeID != new?.nodeID && applying.contains(where: keys.contains)
+      }
+    }
+  }
+
+  /// A pin follows the data of its slot, unless the slot writes to another path of that node.
+  private func movePins(
+    from old: ClusterVolume, to node: NodeID?, _ before: StoreView, in transaction: inout StoreTransaction
+  ) throws {
+    guard old.nodeID != node, before.services.contains(where: { !$0.pins.isEmpty }) else { return }
+    for user in DataGraph(before).users where user.uses.contains(where: { $0.record.id == old.id }) {
+      guard var service = transaction.view.service(user.service.id), service.pins[user.slot] == old.nodeID,
+        old.nodeID != nil, old.isPath || !before.isReady(old.nodeID) || service.spec.task.writableBinds.isEmpty
+      else { continue }
+      service.pins[user.slot] = node
+      try transaction.put(service)
+    }
+  }
+
+  /// A deploy changes several keys, so `DataPlan` checks its slots at the end. So does a move, with its last volume.
+  private func requireWholeSlots(since before: StoreView, in view: StoreView) throws(WarrenError) {
+    if cause == .copy, view.volumes.contains(where: { $0.transfer != nil }) { return }
+    let earlier = MountResolver(before)
+    let resolver = MountResolver(view)
+    for service in view.services.sorted(on: \.spec.name) where !service.deleting {
+      for slot in service.dataSlots {
+        guard case .conflict(let reason) = resolver.home(of: service, slot: slot),
+          !earlier.home(of: service, slot: slot).isConflict
+        else { continue }
+        throw .split(of: service, slot: slot, reason)
+      }
+    }
+  }
+}
+
+extension ClusterVolume {
+  /// Identifies the directory. A path stays the same directory when its record gets a new data id.
+  var place: String { "\(nodeID ?? ""):\(isPath ? path : dataID)" }
+
+  var leftBehind: Finding {
+    guard let path = hostPath else {
+      let advice = "to get it back while that node is in the cluster: warren volume adopt \(dataID)"
+      return finding(.dataLeftBehind, "the data of \(placeText) is left behind; \(advice)")
+    }
+    let advice = "to get it back, mount it on that node again"
+    return finding(.dataLeftBehind, "\(path) on node \(nodeID ?? "") is left behind; \(advice)")
+  }
+
+  /// A node that is out of reach does not learn that its data was replaced, and may go on making backups of it.
+  fileprivate mutating func beginEpoch(ifLeavingFor node: NodeID?, now: Timestamp, in view: StoreView) {
+    guard let old = view.volume(id)?.nodeID, old != node, !view.isReady(old) else { return }
+    epochStart = now
+  }
+}

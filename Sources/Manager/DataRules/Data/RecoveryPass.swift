@@ -1,0 +1,143 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// What the leader does with one survey of the nodes after a restore, or after the return of a lost node. Pure.
+struct RecoveryPass {
+  /// Each fits one log entry, and can be repeated by the next leader.
+  enum Step {
+    case record(VolumeID)
+    case note(NoteMerge.Candidate)
+    case service(ServiceID)
+    case end
+  }
+
+  private let survey: DataSurvey
+  private let now: Timestamp
+  private let merge: NoteMerge?
+
+  init(survey: DataSurvey, now: Timestamp, in view: StoreView) {
+    self.survey = survey
+    self.now = now
+    merge = view.recovery.map { NoteMerge(survey: survey, recovery: $0, now: now) }
+  }
+
+  /// A node notes no path that only `backup restore` has filled.
+  static func pathsToSurvey(in view: StoreView) -> Set<String> { Set(view.volumes.compactMap(\.hostPath)) }
+
+  func steps(in view: StoreView) -> [Step] {
+    let records = view.volumes.map(\.id).sorted().map(Step.record)
+    guard let merge else { return records }
+    return merge.candidates(in: view).map(Step.note) + records
+      + view.services.sorted(on: \.spec.name).map { .service($0.id) }
+      + [.end]
+  }
+
+  func perform(_ step: Step, in transaction: inout StoreTransaction) throws -> [Finding] {
+    switch step {
+    case .note(let candidate): return try merge?.apply(candidate, in: &transaction) ?? []
+    case .record(let id): try transaction.view.volume(id).map { try review($0, in: &transaction) }
+    case .service(let id): return try transaction.view.service(id).map { try review($0, in: &transaction) } ?? []
+    case .end: return try end(in: &transaction)
+    }
+    return []
+  }
+
+  private func review(_ stored: ClusterVolume, in transaction: inout StoreTransaction) throws {
+    let view = transaction.view
+    var record = stored
+    if record.hold == .lost, hasReturned(record, in: view) { record.hold = nil }
+    if let node = record.nodeID, merge?.recovery.answered.contains(node) == false, survey.nodes[node] != nil {
+      if !survey.lacks(record) { record.hasData = true }
+      // An earlier anonymous volume that was deleted since the backup would hold up a failover to its node.
+      if record.owner?.isCurrent == false, record.transfer == nil, survey.lacks(record) {
+        return try transaction.remove(record)
+      }
+      // A node does not note an undelete, so a renewed volume that is not in its trash may have come back from there.
+      if record.disposal == .trash, record.owner?.isRenewed == true,
+        record.meta.updatedAt <= merge?.recovery.since ?? now,
+        !view.tasks(using: [record]).contains(where: \.isMeantToRun)
+      {
+        record.disposal = nil
+      }
+    }
+    if record != stored { try transaction.put(record) }
+  }
+
+  /// Whether a node that was taken for lost has come back with this data. It has no note of a path that no task has
+  /// mounted, but its other directories show that it is not a new machine of the same name.
+  private func hasReturned(_ record: ClusterVolume, in view: StoreView) -> Bool {
+    guard let data = record.nodeID.flatMap({ survey.nodes[$0] }) else { return false }
+    if !survey.lacks(record) || !record.hasData { return true }
+    let recovery = view.cluster?.restoration?.at ?? now
+    return record.hostPath.flatMap { data.paths[$0] } == .hasContent
+      && data.copies.contains { $0.usedAt ?? .epoch < recovery }
+  }
+
+  /// A task of the backup goes on if its node still has it. Any other is replaced, so that it passes the guard.
+  private func review(_ service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    var budget = TransactionBudget()
+    for task in transaction.view.tasksAndRuns(ofService: service.id) where task.awaitsVerification {
+      guard task.nodeID.flatMap({ survey.nodes[$0]?.tasks?.contains(task.id) }) == false, budget.take(task) else {
+        continue
+      }
+      try VolumeRecords.stop([task], now: now, in: &transaction)
+    }
+    guard service.spec.mode != .global, !service.deleting else { return [] }
+    return try PathReaders(plan: DataPlan(survey: survey, now: now)).follow(service, in: &transaction)
+  }
+
+  private func end(in transaction: inout StoreTransaction) throws -> [Finding] {
+    let view = transaction.view
+    guard var cluster = view.cluster, var recovery = view.recovery else { return [] }
+    let unused = unusedData(in: view).filter { !recovery.answered.contains($0.nodeID ?? "") }
+    recovery.answered = recovery.answered.union(survey.nodes.keys).filter { view.node($0) != nil }
+    recovery.awaited = recovery.awaited.subtracting(recovery.answered).intersection(view.dataNodes.map(\.id))
+    if recovery.awaited.isEmpty { recovery.chosen = [] }
+    cluster.dataRecovery = recovery
+    cluster.verifiesData = false
+    try transaction.put(cluster)
+    return unused.map { $0.finding(.dataLeftBehind, "the restored cluster does not use \($0.placeText)") }
+  }
+
+  /// A node learns that a key has got one of its directories only from the next task, so the restore has undone any
+  /// later change. What the operator had brought back is among these.
+  private func unusedData(in view: StoreView) -> [ClusterVolume] {
+    let volumes = survey.copies { $0.path.isEmpty }.map(\.record)
+    let paths = Self.pathsToSurvey(in: view).sorted().flatMap { path in
+      survey.nodes(where: path, is: .hasContent).map { ClusterVolume(id: "", path: path, on: $0) }
+    }
+    let used = view.volumes.filter { !$0.isRetired && !$0.allKeys.isEmpty }
+    return (volumes + paths).filter { data in !used.contains { $0.place == data.place || data.isInside($0) } }
+  }
+
+  /// Lets the tasks of the backup start on the nodes that have answered, as many as fit one log entry.
+  /// - Returns: false when more are left.
+  static func releaseTasks(in transaction: inout StoreTransaction) throws -> Bool {
+    var budget = TransactionBudget()
+    for var task in transaction.view.tasks where task.awaitsVerification && !transaction.view.isAwaited(task.nodeID) {
+      guard budget.take(task) else { return false }
+      task.awaitsVerification = false
+      try transaction.put(task)
+    }
+    return true
+  }
+}
+
+extension StoreView {
+  /// A cluster that an earlier version has restored asks its nodes once more, and waits for none of them.
+  var recovery: DataRecovery? {
+    guard let cluster, cluster.dataRecovery == nil else { return cluster?.dataRecovery }
+    return cluster.restoration != nil || cluster.verifiesData
+      ? DataRecovery(since: cluster.restoration?.from ?? .epoch) : nil
+  }
+
+  /// The workers whose notes the store has not seen since it was restored.
+  var unaskedNodes: [ClusterNode] {
+    guard let recovery, cluster?.restoration != nil else { return [] }
+    return dataNodes.filter { !recovery.answered.contains($0.id) }
+  }
+
+  func isAwaited(_ node: NodeID?) -> Bool { node.map(awaitedNodes.contains) ?? false }
+}

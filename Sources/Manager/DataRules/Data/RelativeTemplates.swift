@@ -1,0 +1,102 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// Keeps the stored templates in step with the entry of a relative path. Pure.
+///
+/// A template spells the entry out, because that is what a worker of any version mounts: a directory is a bind mount
+/// with a constraint for its node, and a copy is a volume. Earlier revisions and deploys change too, so no rollback can
+/// return to a directory that the path no longer has.
+struct RelativeTemplates {
+  private let old: ClusterVolume
+  private let new: ClusterVolume
+  /// The services that follow the data although they mount it by its absolute path.
+  private var followers: Set<String> = []
+
+  /// A path without an entry is spelled as a volume that does not exist, to which a rollback refuses to return.
+  /// - Parameter view: from before the change.
+  init?(from old: ClusterVolume?, to new: ClusterVolume?, in view: StoreView) {
+    guard let origin = (old ?? new)?.origin else { return nil }
+    let absent = ClusterVolume(id: "", name: origin.name)
+    self.old = old ?? absent
+    self.new = new ?? absent
+    guard self.old.isPath || self.new.isPath else { return nil }
+    guard let old, old.id == new?.id, new?.isPath == false else { return }
+    // A global service goes on reading what each node has.
+    let users = view.volumes.filter { $0.isInside(old) }.flatMap(\.lastUsers).map(\.service)
+    followers = Set(users).filter { view.service(named: $0)?.spec.mode != .global }
+  }
+
+  /// - Parameter keepsCurrent: changes only what a rollback would return to.
+  func rewrite(keepsCurrent: Bool = false, in transaction: inout StoreTransaction) throws {
+    let view = transaction.view
+    let staying = view.volumes.filter { $0.kind == .relativePath && $0.nodeID == old.nodeID }
+    for stored in view.services {
+      var service = stored
+      if !keepsCurrent { convert(&service.spec.task, of: stored.spec, staying) }
+      for index in service.revisions.indices where !keepsCurrent || service.revisions[index].number != stored.revision {
+        convert(&service.revisions[index].task, of: stored.spec, staying)
+      }
+      if service != stored { try transaction.put(service) }
+      for var task in view.tasksAndRuns(ofService: stored.id) where task.status.state == .pending && !keepsCurrent {
+        convert(&task.spec, of: stored.spec, staying)
+        if task != view.task(task.id) { try transaction.put(task) }
+      }
+    }
+    for stored in view.stackDeploys {
+      var deploy = stored
+      for (index, spec) in stored.services.enumerated() { convert(&deploy.services[index].task, of: spec, staying) }
+      if deploy != stored { try transaction.put(deploy) }
+    }
+  }
+
+  /// - Parameter staying: the relative paths that are on the old node afterwards.
+  private func convert(_ task: inout TaskSpec, of spec: ServiceSpec, _ staying: [ClusterVolume]) {
+    // On another node the same path is other data.
+    guard !old.isPath || task.placement.names(old.nodeID) || followers.contains(spec.name) else { return }
+    var isChanged = false
+    var isHeld = false
+    for (index, mount) in task.container.mounts.enumerated() {
+      let roots = staying.filter { mount.dataPath?.isWithin($0.path) == true }
+      let isForeignWriter = old.isPath && old.id != new.id && spec.project != old.origin?.project && !mount.readOnly
+      guard let subpath = subpath(of: mount), !isForeignWriter, !roots.contains(where: { $0.isInside(old) }) else {
+        isHeld = isHeld || !roots.isEmpty
+        continue
+      }
+      task.container.mounts[index] = mount.mounting(subpath, of: new)
+      isChanged = true
+    }
+    guard isChanged else { return }
+    if old.isPath, !isHeld { task.placement.constraints.removeAll { $0 == old.nodeConstraint } }
+    if new.isPath, !task.placement.names(new.nodeID) { task.placement.constraints.append(new.nodeConstraint) }
+  }
+
+  /// Nil if the mount is not of the old directory.
+  private func subpath(of mount: Mount) -> String? {
+    guard old.isPath else {
+      return mount.kind == .volume && mount.source == old.name ? (old.holdsOneFile ? "" : mount.subpath) : nil
+    }
+    return mount.dataPath.flatMap { $0.isWithin(old.path) ? String($0.dropFirst(old.path.count + 1)) : nil }
+  }
+}
+
+extension Mount {
+  /// This mount of a relative path, with the record's directory as its source.
+  func mounting(_ subpath: String, of record: ClusterVolume) -> Mount {
+    guard record.isPath else {
+      var copy = Mount(kind: .volume, source: record.name, target: target, readOnly: readOnly)
+      copy.noCopy = true
+      copy.subpath = subpath.isEmpty && record.holdsOneFile ? source.normalisedPath.pathNames.last ?? "" : subpath
+      return copy
+    }
+    var bind = kind == .bind ? self : Mount(kind: .bind, source: "", target: target, readOnly: readOnly)
+    bind.source = subpath.isEmpty ? record.path : "\(record.path)/\(subpath)"
+    bind.createsSource = createsSource || kind != .bind
+    return bind
+  }
+}
+
+extension ClusterVolume {
+  var holdsOneFile: Bool { labels[RelativePaths.fileLabel] != nil }
+  var nodeConstraint: String { Placement.nodeConstraint + (nodeID?.rawValue ?? "") }
+}

@@ -1,0 +1,126 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// Finds the data of a service on machines that have joined again, under their name or another. Pure.
+///
+/// Only a command does this, and never the leader by itself, because a clone of a machine's disk looks the same.
+struct ReturningMachines {
+  let survey: DataSurvey
+  let now: Timestamp
+
+  func follow(_ service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    if survey.nodes.isEmpty { return [] }
+    let mounted = MountResolver(transaction.view).data(of: service).map(\.record).filter { !$0.isPath }
+    var findings: [Finding] = []
+    for name in mounted.map(\.name) + volumesOfFurtherNodes(of: service) {
+      findings += try follow(volume: name, of: service.spec, in: &transaction)
+    }
+    findings += try adoptAnonymousVolumes(of: service, in: &transaction)
+    guard service.spec.mode != .global else {
+      return findings + volumesOfFormerNames(of: service, in: transaction.view)
+    }
+    let records = PathRecords(transaction.view.volumes)
+    let paths = service.spec.task.container.mounts.compactMap(\.dataPath).flatMap(records.overlapping)
+    for id in (paths + mounted.filter { $0.hostPath != nil }).map(\.id) {
+      findings += try follow(path: id, in: &transaction)
+    }
+    return findings
+  }
+
+  /// Follows the machine of a removed node, or forgets a path of that node which never had data.
+  func follow(path id: VolumeID, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let view = transaction.view
+    guard let record = view.volume(id), let old = record.nodeID, view.node(old) == nil else { return [] }
+    if let node = successor(of: record, in: transaction) {
+      try DataRelocation.move(
+        path: view.outermost(record), to: node, Rebinding(because: .rejoin, now: now), in: &transaction)
+      var moved = record
+      moved.nodeID = node
+      return [
+        moved.finding(.dataFound, "the node of \(record.placeText) was removed; node \(node) has that path; it is used")
+      ]
+    }
+    // A part of a tree that has data waits with that.
+    guard record.origin == nil, !view.volumes.contains(where: { $0.hasData && $0.overlaps(record) }) else { return [] }
+    try VolumeRecords.unbind(record, Rebinding(because: .placement, now: now), in: &transaction)
+    return []
+  }
+
+  /// The node that has the path of a record whose own node was removed.
+  private func successor(of record: ClusterVolume, in transaction: StoreTransaction) -> NodeID? {
+    guard let path = record.hostPath else { return nil }
+    // The transaction may have followed the machine with its other volumes already.
+    let ofOld = Set(transaction.base.volumes.filter { $0.nodeID == record.nodeID }.map(\.dataID))
+    let noted = (survey.copies { $0.dataID == record.dataID } + survey.copies { ofOld.contains($0.dataID) }).map(\.node)
+    guard noted.isEmpty else { return noted.first { survey.state(of: path, on: $0) != .missing } }
+    // A node that has mounted the path has other data in it.
+    let recorded = PathRecords(transaction.view.volumes)[record.path].compactMap(\.nodeID)
+    let taken = survey.copies { $0.path == path }.map(\.node) + recorded
+    let possible = survey.nodes(where: path, is: .hasContent).filter { !taken.contains($0) }
+    return possible.count == 1 && survey.silent.isEmpty ? possible.first : nil
+  }
+
+  /// A volume gets its own directory back from a renamed machine. One without data gets unknown data of its name.
+  private func follow(volume name: String, of spec: ServiceSpec, in transaction: inout StoreTransaction) throws
+    -> [Finding]
+  {
+    let view = transaction.view
+    var record = view.volume(named: name) ?? ClusterVolume(id: .random(), name: name)
+    if view.volume(record.id) == nil { record.labels[ServiceSpec.stackLabel] = spec.stack }
+    guard record.options.isEmpty, record.transfer == nil, record.disposal == nil, survey.copy(of: record) == nil else {
+      return []
+    }
+    let isRemoved = record.nodeID.map { view.node($0) == nil } == true
+    let strays = survey.strays(in: view) { $0.path.isEmpty && $0.name.lowercased() == name.lowercased() }
+    let own = strays.first { $0.copy.dataID == record.dataID && isRemoved }
+    guard let found = own ?? (record.hasData ? nil : strays.first) else { return [] }
+    // On that node a global service mounts another volume, so only `volume adopt` can give it this data.
+    let ofNode = "\(name.prefix { $0 != "@" })@\(found.node)"
+    if own != nil, name != ofNode, name.contains("@") || view.volume(named: ofNode) != nil { return [] }
+    try Rebinding(because: .rejoin, now: now).repoint(record, to: found.copy.dataID, on: found.node, in: &transaction)
+    let text = "node \(found.node) has the newest data of volume \(name), which the cluster did not know; it is used"
+    return [found.record.finding(.dataFound, text)]
+  }
+
+  /// Only for a slot that has never had a volume at that target in this cluster.
+  private func adoptAnonymousVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws
+    -> [Finding]
+  {
+    var findings: [Finding] = []
+    for found in survey.strays(in: transaction.view, where: { $0.owner?.isOf(service) == true }) {
+      var record = found.record
+      guard let owner = record.owner, (try? record.validate()) != nil,
+        !transaction.view.volumes.contains(where: { $0.name == record.name || $0.owner?.isSameMount(as: owner) == true }
+        )
+      else { continue }
+      record.addUser(ClusterVolume.User(service.spec))
+      try Rebinding(because: .rejoin, now: now).rebind(
+        [.anonymous(owner, on: found.node)], to: record, in: &transaction)
+      let text = "node \(found.node) has the newest data of \(owner.target) of \(service.spec.name); it is used"
+      findings.append(record.finding(.dataFound, text))
+    }
+    return findings
+  }
+
+  /// Warns of a global service's data on a machine that had another name when it wrote that.
+  private func volumesOfFormerNames(of service: ClusterService, in view: StoreView) -> [Finding] {
+    service.volumeNames(ofSlot: 0).flatMap { name in
+      survey.strays(in: view) { $0.path.isEmpty && $0.name.lowercased().hasPrefix("\(name)@") }.compactMap { found in
+        let own = "\(name)@\(found.node)"
+        guard view.volume(named: own)?.hasData != true else { return nil }
+        let advice = "to use that: warren volume adopt \(found.copy.dataID) --name \(own)"
+        let text = "node \(found.node) has \(found.copy.name), which \(service.spec.name) does not mount; \(advice)"
+        return found.record.finding(.dataLeftBehind, text)
+      }
+    }
+  }
+
+  /// On all nodes but its first, a global service has a volume `NAME@NODE`.
+  private func volumesOfFurtherNodes(of service: ClusterService) -> [String] {
+    guard service.spec.mode == .global else { return [] }
+    return service.volumeNames(ofSlot: 0).flatMap { name in
+      survey.copies { $0.name.lowercased().hasPrefix("\(name)@") }.filter { $0.copy.name.hasSuffix("@\($0.node)") }
+    }.map(\.copy.name)
+  }
+}

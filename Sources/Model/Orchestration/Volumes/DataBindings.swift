@@ -1,0 +1,174 @@
+package import ClusterModel
+
+/// The table of which directory each key has. See docs/design/data.md.
+///
+/// An entry is stored in the record that it points to, so the two cannot disagree. This type is the index of them.
+package struct DataBindings {
+  package struct Entry {
+    package let key: DataKey
+    package let record: ClusterVolume
+  }
+
+  package private(set) var paths: PathRecords
+  /// Nodes that a command gives up. A service that is new to a path does not join its stack there.
+  package var abandoned: Set<NodeID> = []
+  private var records: [VolumeID: ClusterVolume] = [:]
+  private var entries: [DataKey: VolumeID] = [:]
+  /// The records by lower-case name.
+  private var names: [String: VolumeID] = [:]
+  /// The anonymous volumes by the lower-case name of their service.
+  private var owned: [String: Set<VolumeID>] = [:]
+  let nodes: NodeDirectory
+
+  package init(_ stored: some Sequence<ClusterVolume>, nodes: some Sequence<ClusterNode>) {
+    self.nodes = NodeDirectory(nodes)
+    paths = PathRecords([])
+    for record in LegacyClaims.withKeys(Array(stored)) { store(record) }
+  }
+
+  // MARK: Reading
+
+  package subscript(key: DataKey) -> ClusterVolume? { entries[key].flatMap { records[$0] } }
+
+  package func record(_ id: VolumeID) -> ClusterVolume? { records[id] }
+  package func record(named name: String) -> ClusterVolume? { names[name.lowercased()].flatMap { records[$0] } }
+
+  package func counter(of key: DataKey) -> Timestamp? { key.isAbsolutePath ? self[key]?.keys?[key] : self[key]?.usedAt }
+
+  /// The counter for a change or a use of the key at this time.
+  package func nextCounter(of key: DataKey, at now: Timestamp) -> Timestamp {
+    counter(of: key).map { max(now, $0 + .nanoseconds(1)) } ?? now
+  }
+
+  /// The anonymous volumes of all of a service's slots, also those that no key has any more. Sorted by name.
+  package func anonymousVolumes(ofService name: String) -> [ClusterVolume] {
+    (owned[name.lowercased()] ?? []).compactMap { records[$0] }.sorted(on: \.name)
+  }
+
+  /// The entry that applies when the slot writes to this path. For a relative path, its record may be above the path.
+  package func entry(of path: String, for slot: DataSlot) -> Entry? {
+    if let root = paths.relativeRoot(of: path, in: slot.task), let key = root.ownKey {
+      return Entry(key: key, record: root)
+    }
+    for key in slot.keys(of: path) where slot.number > 0 {
+      guard let record = self[key], let node = record.nodeID else { continue }
+      // Services of one stack that are constrained to different nodes have a directory each.
+      let isApart =
+        key.kind == .stackPath && !record.hasUser(slot.service)
+        && (abandoned.contains(node) || !slot.task.placement.allows(node, nodes[node]))
+      return isApart ? nil : Entry(key: key, record: record)
+    }
+    return nil
+  }
+
+  /// The key for the slot's first entry of a path: the widest one that is free.
+  package func firstKey(of path: String, for slot: DataSlot) -> DataKey {
+    slot.keys(of: path).last { self[$0] == nil } ?? slot.ownKey(of: path)
+  }
+
+  /// The records that a slot's mount resolves to. A named volume that does not exist yet is returned with an empty id.
+  /// Only a global service, and a slot that just reads a path, can have several.
+  package func records(of mount: Mount, for slot: DataSlot) -> [ClusterVolume] {
+    if let path = mount.dataPath { return records(ofPath: path, for: slot) }
+    guard let name = slot.volumeName(of: mount) else { return [] }
+    let further = slot.number > 0 ? [] : nodes.nodes.keys.sorted().compactMap { record(named: "\(name)@\($0)") }
+    let first = record(named: name) ?? ClusterVolume(id: "", name: name)
+    // A node that has its own `NAME@NODE` volume mounts that, even if the plain-named volume has been moved there.
+    return (further.contains { $0.nodeID == first.nodeID } ? [] : [first]) + further
+  }
+
+  /// The paths that hold a slot on their node. A mount that does not create its source only prefers that node.
+  package func anchors(of slot: DataSlot) -> [ClusterVolume] {
+    slot.task.container.mounts.filter(\.createsSource).compactMap { mount in
+      let found = records(of: mount, for: slot)
+      if found.isEmpty { return mount.dataPath.flatMap { paths.relativeRoot(of: $0, in: slot.task) } }
+      return found.count == 1 ? found.first : nil
+    }
+  }
+
+  private func records(ofPath path: String, for slot: DataSlot) -> [ClusterVolume] {
+    guard slot.number > 0, slot.task.writtenPaths.contains(path) else {
+      let node = paths.relativeRoot(of: path, in: slot.task)?.nodeID
+      return paths[path].filter { $0.hasUser(slot.service) && (node == nil || $0.nodeID == node) }
+    }
+    guard let record = entry(of: path, for: slot)?.record else { return [] }
+    return [record.path == path ? record : paths.record(of: path, on: record.nodeID) ?? record]
+  }
+
+  // MARK: Changing
+
+  /// Gives the key this record's directory, or none. The directory that it had stays on its node.
+  /// - Returns: the records to store, in this order.
+  package mutating func rebind(_ key: DataKey, to record: ClusterVolume?, counter: Timestamp?) -> [ClusterVolume] {
+    var changed: [ClusterVolume] = []
+    if var old = self[key], old.id != record?.id {
+      old.remove(key)
+      changed.append(old)
+    }
+    if var new = record {
+      // The caller's copy may be from before another key was changed.
+      new.keys = new.isPath ? records[new.id]?.keys ?? [:] : nil
+      new.add(key, counter: counter)
+      changed.append(new)
+    }
+    entries[key] = nil
+    for record in changed { store(record) }
+    return changed
+  }
+
+  /// Adds a record, or updates its fields other than its keys.
+  mutating func store(_ record: ClusterVolume) {
+    records[record.id] = record
+    names[record.name.lowercased()] = record.id
+    if record.isPath { paths.set(record) }
+    if let owner = record.owner { owned[owner.serviceName.lowercased(), default: []].insert(record.id) }
+    for key in record.allKeys {
+      // A client creates the copy that replaces a relative path before the deploy that gives it the key.
+      if key.kind == .relativePath, let other = self[key],
+        (other.isPath ? 0 : 1, other.name) < (record.isPath ? 0 : 1, record.name)
+      {
+        continue
+      }
+      entries[key] = record.id
+    }
+  }
+}
+
+extension ClusterVolume {
+  /// The key that the record's name, owner or origin stands for. Nil for an absolute path, and for an anonymous volume
+  /// that its slot has left.
+  package var ownKey: DataKey? {
+    if let owner { return owner.isCurrent ? .anonymous(owner, on: nodeID) : nil }
+    if let origin, !origin.path.isEmpty, isPath || !name.contains("@") { return .path(origin) }
+    return isPath ? nil : .volume(name)
+  }
+
+  package var allKeys: [DataKey] { (ownKey.map { [$0] } ?? []) + (keys?.keys.sorted() ?? []) }
+
+  fileprivate mutating func add(_ key: DataKey, counter: Timestamp?) {
+    if key.isAbsolutePath {
+      keys?[key] = counter ?? .epoch
+      return
+    }
+    usedAt = counter ?? usedAt
+    origin = key.origin ?? origin
+    owner?.isSuperseded = false
+    owner?.isRenewed = false
+  }
+
+  fileprivate mutating func remove(_ key: DataKey) {
+    switch key.kind {
+    case .volume: break
+    case .anonymous: owner?.isSuperseded = true
+    case .relativePath:
+      origin = nil
+      if isPath { name = path }
+    case .stackPath, .slotPath:
+      keys?[key] = nil
+      lastUsers.removeAll { [keys, path] user in
+        let own = DataKey.path(path, ofService: user.service, slot: max(user.slot, 1))
+        return key.kind == .slotPath ? own == key : user.stack == key.scope && keys?[own] == nil
+      }
+    }
+  }
+}

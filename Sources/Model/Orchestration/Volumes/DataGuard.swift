@@ -1,0 +1,237 @@
+import ClusterModel
+
+/// Says where a task's data needs it to run. A task whose key has an entry gets that directory, or waits with a typed
+/// choice. Only an anonymous volume, and a path that is expected on every node, are left behind on a lost node.
+struct DataGuard {
+  /// The requirements and preferences that a task's data puts on its node.
+  struct Demand {
+    var home = VolumeHome.anywhere
+    /// The nodes that have a path which the task reads, if several do.
+    var candidates: (nodes: [NodeID], path: String)?
+    /// Data that the task stays with, and leaves behind only if that node is lost or excluded.
+    var unpinned: ClusterVolume?
+    /// The records that determine the task's node.
+    var records: [ClusterVolume] = []
+    var preferred: NodeID?
+    /// The placement rules of the services that will have to follow the task to its node.
+    var followers: [Placement] = []
+    /// The nodes on which the task's new data could not get the standby that was requested.
+    var avoided: Set<NodeID> = []
+    /// Why the task has to wait, whatever the node.
+    var obstacle: String?
+    /// How the operator can end a wait.
+    var choices: [Finding] = []
+  }
+
+  private static let mostChoices = 16
+
+  /// Includes what earlier tasks of this scheduling pass have changed.
+  var bindings = DataBindings([], nodes: [])
+  private(set) var recovery: DataRecovery?
+  /// The pins made in this pass, not stored yet. A slot added during a blue-green update gets two tasks at once.
+  private var newPins: [ServiceID: [Int: NodeID]] = [:]
+  /// The lower-case names of the services whose network another one shares.
+  private var networkOwners: Set<String> = []
+  private var vitalManagers: Set<NodeID> = []
+  private var nodesWithoutStandbys: Set<NodeID> = []
+  private var isVerifying = false
+  /// During the verification after a restore: the images that are known to have no `VOLUME`.
+  private var plainImages: Set<String> = []
+  private lazy var graph = makeGraph()
+  private let makeGraph: () -> DataGraph
+  let service: (ServiceID) -> ClusterService?
+  private let tasks: (ServiceID) -> [ClusterTask]
+
+  init(_ transaction: some ReconcilerTransaction) {
+    bindings = DataBindings(transaction.volumes, nodes: transaction.nodes)
+    recovery = transaction.dataRecovery
+    networkOwners = Set(transaction.services.map { $0.spec.task.networkOf.lowercased() })
+    vitalManagers = transaction.nodes.vitalManagers
+    nodesWithoutStandbys = Set(transaction.nodes.filter { $0.description.featureLevel < .availability }.map(\.id))
+    isVerifying = transaction.isVerifyingData
+    for task in transaction.tasks where isVerifying && task.status.state == .running {
+      if task.status.anonymousVolumes.isEmpty { plainImages.insert(task.spec.container.image) }
+    }
+    makeGraph = { DataGraph(transaction) }
+    service = transaction.service
+    tasks = { Array(transaction.tasks(ofService: $0)) }
+  }
+
+  init() {
+    makeGraph = { DataGraph(services: [], records: [], nodes: []) }
+    service = { _ in nil }
+    tasks = { _ in [] }
+  }
+
+  func slot(of task: ClusterTask) -> DataSlot { DataSlot(task, of: service(task.serviceID)) }
+
+  mutating func demand(of task: ClusterTask) -> Demand {
+    let slot = slot(of: task)
+    var demand = demand(of: task, in: slot)
+    if demand.obstacle == nil, let recovery {
+      demand.choices = Array(DataChoices.open(for: slot, in: bindings, recovery).prefix(Self.mostChoices))
+      if !demand.choices.isEmpty {
+        demand.obstacle = DataChoices.message(of: demand.choices, awaiting: recovery.awaited)
+      }
+    }
+    guard demand.choices.isEmpty else { return demand }
+    if demand.home == .anywhere, let data = demand.unpinned { demand.records.append(data) }
+    let placed = demand.records.filter { $0.nodeID != nil || $0.hold != nil }.distinct(by: \.id)
+    demand.choices = Array(DataChoices.holding(placed, slot, in: bindings).prefix(Self.mostChoices))
+    return demand
+  }
+
+  private mutating func demand(of task: ClusterTask, in slot: DataSlot) -> Demand {
+    let names = task.slot > 0 ? task.spec.namedVolumes.compactMap(slot.volumeName) : []
+    let named = names.compactMap(volume)
+    let earlier = anonymousVolumes(of: task)
+    var demand = Demand(preferred: earlier.first?.nodeID, obstacle: (named + earlier).lazy.compactMap(Self.lock).first)
+    let hasVolumes =
+      !earlier.isEmpty || task.spec.container.mounts.contains { $0.kind == .volume || $0.dataPath != nil }
+    if isVerifying, hasVolumes || !plainImages.contains(task.spec.container.image) {
+      demand.obstacle = "the cluster was restored, and the nodes are being asked where its volumes are"
+    }
+    let current = earlier.filter { $0.owner.map { $0.isCurrent && !task.spec.container.covers($0.target) } == true }
+    demand.records = named + current.filter { $0.standby != nil || Self.lock($0) != nil }
+    guard task.slot > 0 else { return demand }
+    if !task.isOneOff { demand.unpinned = current.first }
+    if task.slot == 1, !task.isOneOff { demand.preferred = demand.preferred ?? service(task.serviceID)?.portNode }
+    var anchors: [ClusterVolume] = []
+    var holding = current
+    for mount in task.spec.container.mounts {
+      guard let path = mount.dataPath else { continue }
+      var records = paths(of: mount, for: task, in: slot)
+      if records.isEmpty, let root = bindings.paths.relativeRoot(of: path, in: task.spec) { records = [root] }
+      guard let first = records.first else {
+        if !mount.readOnly { demand.preferred = nodeOfStack(around: path, for: slot) ?? demand.preferred }
+        requireEvident(path, for: slot, &demand)
+        continue
+      }
+      demand.records += records.filter { mount.createsSource || Self.lock($0) != nil }
+      if records.allSatisfy({ Self.lock($0) != nil }) { demand.obstacle = demand.obstacle ?? Self.lock(first) }
+      // A one-off command must go to the node of the entry. Elsewhere it would take the path away from its service.
+      if !mount.createsSource, !task.isOneOff {
+        demand.preferred = demand.preferred ?? first.nodeID
+        guard !mount.readOnly, demand.unpinned?.isPath != true else { continue }
+        holding.removeAll { $0.nodeID != first.nodeID && isLeft($0, for: first, by: task) }
+        demand.unpinned = holding.first { !isLeft($0, for: first, by: task) } ?? first
+      } else if records.allSatisfy({ $0.nodeID == first.nodeID }) {
+        anchors.append(first)
+      } else {
+        let nodes = records.compactMap(\.nodeID).filter { demand.candidates?.nodes.contains($0) ?? true }
+        demand.candidates = (nodes, first.path)
+      }
+    }
+    let pin = service(task.serviceID)?.pins[task.slot] ?? newPins[task.serviceID]?[task.slot]
+    // With a standby, an anonymous volume fails over, so its slot must not start empty elsewhere first.
+    let guarded = holding.filter { $0.standby != nil }
+    demand.home = VolumeHome(of: task.spec, volumes: named + guarded, paths: anchors, pin: pin)
+    if demand.home == .anywhere, named.count(where: \.options.isShared) < names.count { followGroup(of: task, &demand) }
+    if !task.spec.networkOf.isEmpty || networkOwners.contains(task.serviceName.lowercased()), !task.isOneOff {
+      demand.unpinned = demand.unpinned ?? graph.dataInNetwork(of: task)
+    }
+    let declared = service(task.serviceID)?.spec.standbys ?? [:]
+    let standbys = named.compactMap(\.standby) + Array(declared.values)
+    demand.avoided = Set(standbys.compactMap(\.node))
+    if !standbys.isEmpty { demand.avoided.formUnion(nodesWithoutStandbys) }
+    if standbys.contains(where: { $0.failover == .auto }) { demand.avoided.formUnion(vitalManagers) }
+    return demand
+  }
+
+  /// A store of 0.4.0 can have a slot that has written to a path on several nodes. The scheduler does not guess.
+  private func requireEvident(_ path: String, for slot: DataSlot, _ demand: inout Demand) {
+    let used = bindings.paths[path].filter { $0.hasUser(slot.service, slot: slot.user.slot) }.compactMap(\.nodeID)
+    guard Set(used).count > 1, slot.task.createdPaths.contains(path) else { return }
+    let choice = DataChoices.node(of: path, for: slot)
+    let nodes = used.prefix(20).map { "node \($0)" }.joined(separator: " or ")
+    demand.obstacle = "its \(path) may be on \(nodes); \(choice.text)"
+    demand.choices = [choice]
+  }
+
+  /// Whether the slot has abandoned this anonymous volume in favour of a path that it still mounts. A service that was
+  /// deleted and created again has no earlier templates to show that, so the times of last use decide.
+  private func isLeft(_ volume: ClusterVolume, for path: ClusterVolume, by task: ClusterTask) -> Bool {
+    guard let owner = volume.owner, task.spec.container.mount(at: owner.target) == nil else { return false }
+    return service(task.serviceID)?.mayMount(anonymousVolume: owner.target, after: tasks(task.serviceID)) == false
+      || owner.serviceID != task.serviceID && path.usedAt ?? .epoch > volume.usedAt ?? .epoch
+  }
+
+  /// If no node fitted at the deploy, a stack's nested paths follow the first one that is placed.
+  private func nodeOfStack(around path: String, for slot: DataSlot) -> NodeID? {
+    guard slot.sharesPaths || slot.number == 1 else { return nil }
+    return bindings.paths.overlapping(path).first { $0.lastUsers.contains { $0.stack == slot.stack } }?.nodeID
+  }
+
+  /// The task's own data has no node yet, so it follows the data of any service that has to be on the same node.
+  private mutating func followGroup(of task: ClusterTask, _ demand: inout Demand) {
+    let group = graph.sameNode(slot: (task.serviceID, task.slot))
+    // Volumes are looked up by name, because an earlier task of this pass may have created or placed one.
+    let names = group.users.flatMap { $0.service.volumeNames(ofSlot: $0.slot) }
+    let tied = (names + group.records.map(\.name)).compactMap(volume)
+    let anchors = group.users.flatMap { bindings.anchors(of: DataSlot($0.service, $0.slot)) }
+    let pinned = group.users.filter(\.service.spec.task.pinsSlots)
+    let pin = anchors.isEmpty ? pinned.compactMap { $0.service.pins[$0.slot] }.first : nil
+    let holding = tied.filter { $0.kind != .anonymous || $0.standby != nil } + anchors
+    let home = VolumeHome(volumes: holding, pin: pin)
+    if case .node(let node, _) = home {
+      // New constraints win if only an earlier template ties the task here, and no standby holds another of its slots.
+      let isHeld = holding.contains { $0.owner?.serviceID == task.serviceID && $0.standby != nil }
+      let others = group.users.filter { $0.service.id != task.serviceID || isHeld && $0.slot != task.slot }
+      let isFree = !task.spec.placement.constraints.isEmpty && !others.contains { mayShareData(task, with: $0) }
+      demand.records += holding
+      if isFree { demand.preferred = node } else { demand.home = home }
+    }
+    demand.preferred = demand.preferred ?? tied.first { $0.kind == .anonymous }?.nodeID
+    demand.followers = Array(Set(group.users.map(\.service.spec.task.placement)))
+  }
+
+  /// Whether the task's own template may share data with `user`. The graph also counts a rollback's template.
+  private func mayShareData(_ task: ClusterTask, with user: DataGraph.User) -> Bool {
+    let template = TaskTemplate(service: task.serviceID, name: task.serviceName, slot: task.slot)
+    let names = task.spec.namedVolumes.compactMap { template.resolve($0.source)?.lowercased() }
+    return user.service.volumeNames(ofSlot: user.slot).contains(where: names.contains)
+      || task.spec.container.mounts.contains { $0.dataPath != nil } || !anonymousVolumes(of: task).isEmpty
+      || !task.spec.networkOf.isEmpty || networkOwners.contains(task.serviceName.lowercased())
+  }
+
+  mutating func notePin(of placed: ClusterTask) {
+    if placed.needsPin, !placed.isOneOff { newPins[placed.serviceID, default: [:]][placed.slot] = placed.nodeID }
+  }
+
+  func volume(named name: String) -> ClusterVolume? { bindings.record(named: name).flatMap { $0.isPath ? nil : $0 } }
+
+  func paths(of mount: Mount, for task: ClusterTask, in slot: DataSlot) -> [ClusterVolume] {
+    guard let path = mount.dataPath else { return [] }
+    let records = bindings.records(of: mount, for: slot)
+    guard records.isEmpty, mount.readOnly, task.slot > 0, !task.spec.pinsSlots, task.spec.placement.constraints.isEmpty,
+      anonymousVolumes(of: task).allSatisfy({ $0.standby == nil }),
+      task.spec.container.mounts.allSatisfy({ bindings.records(of: $0, for: slot).isEmpty })
+    else { return records }
+    // No deploy has recorded where this reader has something to read, so it follows its stack's writer.
+    return bindings.paths.overlapping(path).filter { $0.lastUsers.contains { $0.stack == slot.stack } }
+  }
+
+  /// The anonymous volumes of the task's slot: the current ones first, and among those the most recently used.
+  func anonymousVolumes(of task: ClusterTask) -> [ClusterVolume] {
+    let own = bindings.anonymousVolumes(ofService: task.serviceName).filter {
+      $0.owner?.isRenewed == false && $0.owner?.slot == task.slot && (task.slot > 0 || $0.nodeID == task.nodeID)
+    }
+    let rank = { (volume: ClusterVolume) in volume.owner?.isCurrent == true ? 0 : 1 }
+    return own.sorted { (rank($0), $1.usedAt ?? .epoch, $0.name) < (rank($1), $0.usedAt ?? .epoch, $1.name) }
+  }
+
+  static func lock(_ volume: ClusterVolume) -> String? {
+    if let transfer = volume.transfer { return "volume \(volume.name) is being \(transfer.action)" }
+    let name = volume.argument
+    let subject = volume.isPath ? volume.path : "volume \(volume.name)"
+    switch volume.hold {
+    case nil: return nil
+    case .lost:
+      return "\(subject) waits for its data, which was on a lost machine; if 'warren operation list' shows no restore, "
+        + "run 'warren backup restore --lost', or start without it: warren volume release \(name)"
+    case .switching:
+      return "\(subject) is being restored; if 'warren operation list' shows no restore, "
+        + "run: warren backup restore \(name)"
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package import ClusterModel
+
+/// One slot of a service with one of its templates: all that decides which keys its mounts have.
+package struct DataSlot {
+  package let serviceID: ServiceID
+  package let service: String
+  package let stack: String?
+  package let project: String?
+  /// 0 for a global service.
+  package let number: Int
+  package let task: TaskSpec
+
+  package init(_ service: ClusterService, _ number: Int) {
+    serviceID = service.id
+    self.service = service.spec.name
+    stack = service.spec.stack
+    project = service.spec.project
+    self.number = number
+    task = service.spec.task
+  }
+
+  package init(_ task: ClusterTask, of service: ClusterService?) {
+    serviceID = task.serviceID
+    self.service = task.serviceName
+    stack = service?.spec.stack
+    project = service?.spec.project
+    number = task.slot
+    self.task = task.spec
+  }
+
+  /// Whether all replicas use the same host paths on one node, as in Compose. They do unless the file has a setting
+  /// that spreads them over several nodes.
+  package var sharesPaths: Bool {
+    let spreads =
+      task.pin || task.placement.maxPerNode > 0 || !task.placement.spread.isEmpty
+      || task.ports.contains { !$0.isMesh } || task.namedVolumes.contains { $0.source.contains("{") }
+    return project != nil && !spreads && task.pinsSlots
+  }
+
+  /// The slot as `lastUsers` lists it.
+  package var user: ClusterVolume.User { .init(service: service, stack: stack ?? "", slot: sharesPaths ? 0 : number) }
+
+  package func ownKey(of path: String) -> DataKey { .path(path, ofService: service, slot: number) }
+
+  /// The keys that an absolute path can have, the narrowest scope first. The first that has an entry applies.
+  package func keys(of path: String) -> [DataKey] {
+    guard number == 1 || number > 1 && sharesPaths else { return [ownKey(of: path)] }
+    let own = Set([number, 1]).sorted(by: >).map { DataKey.path(path, ofService: service, slot: $0) }
+    return own + (stack.map { [.path(path, ofStack: $0)] } ?? [])
+  }
+
+  /// Nil if the mount is not of a named volume, or its name depends on the node or the task.
+  package func volumeName(of mount: Mount) -> String? {
+    guard mount.kind == .volume, !mount.source.isEmpty else { return nil }
+    guard mount.source.contains("{") else { return mount.source }
+    return TaskTemplate(service: serviceID, name: service, slot: number).resolve(mount.source)
+  }
+}
+
+extension ServiceSpec {
+  /// The stack, or the project name of `warren apply`, whose Compose file defines the service.
+  package var project: String? { stack ?? labels[Self.projectLabel] }
+}
+
+extension Placement {
+  /// Begins the constraint with which a template says on which node its relative paths are.
+  package static let nodeConstraint = "node.id=="
+
+  package func names(_ node: NodeID?) -> Bool { constraints.contains(Self.nodeConstraint + (node?.rawValue ?? "")) }
+
+  /// - Parameter node: nil if it was removed. Only its id is compared then.
+  package func allows(_ id: NodeID, _ node: ClusterNode?) -> Bool {
+    if constraints.isEmpty { return true }
+    let known = node ?? ClusterNode(id: id, roles: [], description: NodeDescription(hostname: ""))
+    return constraints.compactMap { try? Constraint(parsing: $0) }.allSatisfy {
+      $0.matches(known) || node == nil && $0.key != .id
+    }
+  }
+}
+
+extension TaskSpec {
+  /// The written paths that a node would make, empty, if it lacked them. Their entries hold a slot on their node.
+  package var createdPaths: [String] { writableBinds.filter(\.createsSource).compactMap(\.dataPath) }
+
+  /// Whether a pin holds each slot on its node: the user has asked for that, or no entry does it.
+  package var needsPins: Bool { pin || pinsSlots && createdPaths.isEmpty }
+}

@@ -1,0 +1,151 @@
+import ClusterModel
+import WarrenAPI
+import WarrenProto
+
+@testable import ClusterStore
+@testable import DataRules
+@testable import ManagerTestKit
+@testable import Orchestration
+
+/// The operator runs the commands that waiting tasks offer.
+extension DataCluster {
+  /// With every machine in reach, that has to start all tasks. Otherwise one command is tried, and may be refused.
+  func followChoices() throws {
+    try settle()
+    guard judge.isWhole else {
+      for task in judge.waitingTasks(in: view) where !task.isPlaced {
+        if let choice = task.dataFindings.first(where: { $0.remedy != nil }) { return try follow(choice, of: task) }
+      }
+      return
+    }
+    var redeployed: Set<ServiceID> = []
+    for _ in 0..<40 {
+      guard let task = judge.waitingTasks(in: view).first else { return }
+      trace.append("#   \(task.displayName) waits: \(task.status.message)")
+      let waitsForRemovedNode = !task.isPlaced && task.dataFindings.contains { $0.node.flatMap(view.node) == nil }
+      if waitsForRemovedNode, redeployed.insert(task.serviceID).inserted {
+        try redeploy(task)
+      } else {
+        try followAnyChoice()
+      }
+      try settle()
+    }
+    throw DataViolation(.wayOut, "the offered commands do not start every task")
+  }
+
+  /// A deploy has to follow a machine that has joined again, unless it refuses and says why.
+  private func redeploy(_ task: ClusterTask) throws {
+    do { try choosingPaths { try restart(task.serviceName) } } catch is WarrenError { return }
+    try settle()
+    for waiting in judge.waitingTasks(in: view) where waiting.serviceID == task.serviceID {
+      try judge.checkFollowed(by: waiting)
+    }
+  }
+
+  /// A command may be refused until another waiting task has been dealt with.
+  private func followAnyChoice() throws {
+    var refusals: [String] = []
+    for task in judge.waitingTasks(in: view) {
+      let offered = task.dataFindings.filter { $0.remedy != nil }.map { choice in { try self.follow(choice, of: task) }
+      }
+      for command in task.isPlaced ? [{ try self.followNode(of: task) }] : offered {
+        do {
+          return try choosingPaths(command)
+        } catch let error as WarrenError {
+          refusals.append("\(error)")
+        }
+      }
+    }
+    throw DataViolation(.wayOut, "every choice is refused: \(refusals)")
+  }
+
+  private func follow(_ choice: Finding, of task: ClusterTask) throws {
+    trace.append("#   follows: \(choice.text)")
+    let record = records.first { $0.name == choice.object.name && $0.nodeID == choice.node }
+    let argument = String(choice.text.split(separator: " ").last ?? "")
+    switch (choice.remedy, record) {
+    case (.adopt, let record?): try update { try VolumeRecords.keep(record, now: now, in: &$0) }
+    case (.adopt, nil):
+      guard let machine = machines.first(where: \.isConnected) else { throw Self.unreachable }
+      let slot = DataSlot(task, of: view.service(task.serviceID)).user.slot
+      try choose(PathChoice(path: choice.path, service: task.serviceName, slot: slot), on: machine.number)
+    case (.create, nil):
+      let volume = ClusterVolume(id: newID(), name: choice.object.name)
+      try update {
+        try VolumeRecords.create(volume, in: &$0)
+        try VolumeRecords.keep(volume, now: now, in: &$0)
+      }
+    case (.move, let record?):
+      guard let target = reach(NodeID(argument)) else { throw Self.unreachable }
+      try move(record, to: target.number)
+    case (.removeConstraint, _): try edit(task) { $0.placement.constraints.removeAll { $0 == argument } }
+    case (.removeMount, _): try edit(task) { $0.container.mounts.removeAll { $0.target == argument } }
+    // A volume can have a standby without asking for one. The release then answers with this command.
+    case (.release, let record?) where view.failoverAdvice(for: record) != nil: try removeStandby(of: record)
+    case (.release, let record?): try release(record)
+    case (.removeStandby, let record?): try removeStandby(of: record)
+    case (.useLocal, _): try useLocal(for: task)
+    default: throw DataViolation(.wayOut, "\(task.displayName) offers no command: \(choice.text)")
+    }
+    if [.adopt, .create].contains(choice.remedy) {
+      judge.noteChoice(of: record ?? ClusterVolume(id: "", name: choice.object.name))
+    }
+  }
+
+  /// The advice of a node that lacks a directory, as `PathGuard` and `VolumeDirectories` give it.
+  private func followNode(of task: ClusterTask) throws {
+    let container = machines.flatMap(\.containers).first { $0.task.id == task.id }
+    guard case .missingData(let target) = container?.obstacle else { throw Self.unreachable }
+    let binding = (task.allVolumes(imageVolumes: task.spec.imageVolumes) + task.paths).first { $0.target == target }
+    let record = binding.flatMap { view.volume($0.volumeID) }
+    if let found = trash.first(where: { $0.copy.dataID == binding?.dataID }) { return try undelete(found) }
+    if binding?.isAnonymous == true { return try renew(task.serviceName) }
+    // The other two commands answer with this one.
+    if let record, view.failoverAdvice(for: record) != nil { return try removeStandby(of: record) }
+    if let record, !record.isPath { try release(record) } else { try restart(task.serviceName) }
+  }
+
+  private func edit(_ task: ClusterTask, _ change: (inout TaskSpec) -> Void) throws {
+    var spec = try find(task.serviceName).spec
+    change(&spec.task)
+    try update(spec.name, .with { $0.spec = spec.wire })
+  }
+
+  private func removeStandby(of record: ClusterVolume) throws {
+    try update { _ = try StandbyPolicies.removeStandby(of: record.id.rawValue, force: true, in: &$0) }
+  }
+
+  /// Deploys the task's service as it is stored, from the first machine on which that is accepted.
+  private func useLocal(for task: ClusterTask) throws {
+    let file = DataFile(of: try find(task.serviceName).spec)
+    var refusal = Self.unreachable
+    let clients = machines.filter(\.isConnected).map { DataClient.on($0.number, "/home/fresh") }
+    for client in clients {
+      do {
+        _ = try deploy(file, from: client, usesLocal: true)
+        return
+      } catch let error as WarrenError { refusal = error }
+    }
+    throw refusal
+  }
+}
+
+extension DataFile {
+  /// The file that declares this service alone.
+  fileprivate init(of spec: ServiceSpec) {
+    let label = spec.task.placement.constraints.first { $0.hasPrefix("node.labels") }
+    let prefix = "\(spec.stack ?? "")_"
+    var service = DataService(String(spec.name.trimmingPrefix(prefix)), replicas: spec.mode.replicas)
+    service.image = spec.task.container.image
+    service.spreads = !spec.task.placement.spread.isEmpty
+    service.mounts = spec.task.container.mounts.filter { !$0.target.dropFirst().contains("/") }.map { mount in
+      if let path = spec.task.variable(mount.target.dropFirst()) ?? mount.dataPath {
+        return mount.readOnly ? .reads(path) : .path(path)
+      }
+      if mount.source.hasSuffix("device") { return .bindVolume("device") }
+      if mount.source.hasPrefix(prefix) { return .volume(String(mount.source.dropFirst(prefix.count))) }
+      return mount.isAnonymousVolume ? .anonymous : .named(mount.source)
+    }
+    self.init(service, stack: spec.stack, machine: label?.last?.wholeNumberValue)
+  }
+}

@@ -1,0 +1,78 @@
+import ClusterModel
+import Orchestration
+import Testing
+
+@testable import ClusterStore
+@testable import DataRules
+@testable import ManagerTestKit
+
+/// The table of bindings, and how it is built from the records of earlier releases.
+@Suite struct BindingTests {
+  let cluster: DataCluster
+
+  init() throws { cluster = try DataCluster() }
+
+  private func claimed(on node: NodeID, by users: (service: String, slot: Int)...) -> ClusterVolume {
+    var record = ClusterVolume(id: VolumeID(node.rawValue), path: "/srv", on: node)
+    record.keys = nil
+    record.lastUsers = users.map { .init(service: $0.service, stack: "shop", slot: $0.slot) }
+    return record
+  }
+
+  @Test func claimsOnOneDirectoryBecomeTheKeyOfTheirStack() {
+    let records = [claimed(on: "n1", by: ("db", 1), ("job", 0)), claimed(on: "n2", by: ("db", 2))]
+    let bindings = DataBindings(records, nodes: [])
+    #expect(bindings.record("n1")?.allKeys == [.path("/srv", ofStack: "shop")])
+    #expect(bindings.record("n2")?.allKeys == [.path("/srv", ofService: "db", slot: 2)])
+  }
+
+  @Test func servicesWithADirectoryEachGetAKeyEachAndAnUndecidedOneGetsNone() {
+    let records = [claimed(on: "n1", by: ("db", 0), ("web", 0)), claimed(on: "n2", by: ("job", 0), ("web", 0))]
+    let bindings = DataBindings(records, nodes: [])
+    #expect(bindings.record("n1")?.allKeys == [.path("/srv", ofService: "db", slot: 1)])
+    #expect(bindings.record("n2")?.allKeys == [.path("/srv", ofService: "job", slot: 1)])
+  }
+
+  @Test func aCounterRisesAlsoWhenTheClockIsSetBack() throws {
+    try cluster.up(DataFile(DataService("db", .volume("data"))))
+    let bindings = DataBindings(cluster.view)
+    let counter = try #require(bindings.counter(of: .volume("shop_data")))
+    #expect(bindings.nextCounter(of: .volume("shop_data"), at: .epoch) > counter)
+  }
+
+  @Test func aChoiceThatWouldSplitASlotIsRefused() throws {
+    try cluster.up(DataFile(DataService("db", .path("/srv/db"), .volume("data"))), from: .on(1))
+    try cluster.scale("shop_db", to: 0)
+    try cluster.settle()
+    let refusal = try cluster.refusal { try cluster.choose(PathChoice(path: "/srv/db", user: "shop_db"), on: 2) }
+    #expect(refusal.hasPrefix("shop_db.1 could run nowhere"))
+    #expect(try cluster.find("shop_db").pins.isEmpty)
+  }
+
+  @Test func servicesOfAStackThatAreConstrainedApartKeepADirectoryEach() throws {
+    for (name, machine) in [("one", 1), ("two", 2), ("one", nil), ("two", nil)] {
+      try cluster.up(DataFile(DataService(name, .path("/srv/db")), machine: machine))
+    }
+    #expect(cluster.nodes(of: "shop_one") + cluster.nodes(of: "shop_two") == ["n1", "n2"])
+  }
+
+  @Test func replicasKeepTheirNodesWhenTheirPathIsRenamed() throws {
+    try cluster.up(DataFile(DataService("db", .path("/srv/db"), replicas: 2), stack: nil), from: .on(2))
+    for machine in cluster.machines { cluster.judge.write("/srv/www", on: machine) }
+    try cluster.up(DataFile(DataService("db", .path("/srv/www"), replicas: 2), stack: nil))
+    #expect(cluster.nodes(of: "db") == ["n2", "n1"])
+  }
+
+  @Test(arguments: [DataService("db", .anonymous), DataService("db", .existingPath), DataService("db", image: "db:1")])
+  func aScaleDownKeepsTheFirstReplicaThoughItHasRestarted(service: DataService) throws {
+    try cluster.up(DataFile(service, stack: nil))
+    let data = cluster.data(of: "db")
+    let first = try cluster.task(of: "db").id
+    for machine in cluster.machines { machine.crash(first) }
+    for replicas in [2, 1] {
+      try cluster.scale("db", to: replicas)
+      try cluster.settle()
+    }
+    #expect(cluster.data(of: "db") == data)
+  }
+}

@@ -1,0 +1,69 @@
+import ClusterModel
+import Testing
+
+@testable import ClusterStore
+@testable import DataRules
+@testable import ManagerTestKit
+@testable import NodeMembership
+
+/// The store is restored while n2, to which the data has gone since the backup, does not answer.
+@Suite struct SilentNodeTests {
+  let cluster: DataCluster
+  let older: [Marker]
+  let newer: [Marker]
+
+  init() throws {
+    cluster = try DataCluster()
+    let file = DataFile(DataService("db", .path("./data")))
+    try cluster.up(file, from: .on(1))
+    try cluster.up(DataFile(DataService("db", .volume("data")), stack: "blog", machine: 1))
+    older = cluster.data(of: "shop_db")
+    cluster.backUp()
+    try cluster.deploy(file, from: .on(2), usesLocal: true)
+    try cluster.settle()
+    newer = cluster.data(of: "shop_db")
+    try cluster.cutOff(2)
+    cluster.machine(2).containers = []
+    try cluster.restore()
+  }
+
+  @Test func theTaskWaitsForTheAnswerAndThenTheRestoreIsOver() throws {
+    #expect(try cluster.task(of: "shop_db").dataFindings.map(\.remedy) == [.adopt])
+    try cluster.reconnect(2)
+    try cluster.settle()
+    #expect(cluster.data(of: "shop_db") == newer)
+    #expect(!DataUpkeep.needsSurvey(cluster.view) { _ in true })
+    let stateless = DataFile().spec(of: DataService("web"), from: .laptop)
+    #expect(DataSurvey.pathsToSurvey(for: [stateless], in: cluster.view) == nil)
+  }
+
+  @Test func aTaskThatItsNodeStillHasGoesOn() {
+    #expect(cluster.nodes(of: "blog_db") == ["n1"])
+    #expect(cluster.starts.count { $0.hasPrefix("blog_db") } == 1)
+  }
+
+  @Test func theOperatorsChoiceOutlastsTheAnswer() throws {
+    try cluster.followChoices()
+    try cluster.reconnect(2)
+    try cluster.settle()
+    #expect(cluster.data(of: "shop_db") == older)
+  }
+
+  @Test func aMachineThatReturnsAfterItsRemovalTakesNoKeyFromDataInUse() throws {
+    cluster.judge.forget(newer)
+    try cluster.scale("shop_db", to: 0)
+    let node = try #require(cluster.view.node("n2"))
+    try cluster.update { try NodeRemoval.removeNode(node, in: &$0) }
+    try cluster.reconnect(1)
+    #expect(cluster.view.awaitedNodes.isEmpty)
+    try cluster.rejoin(2)
+    try cluster.scale("shop_db", to: 1)
+    try cluster.settle()
+    #expect(cluster.data(of: "shop_db") == older)
+  }
+
+  @Test func dataThatMayBeOutdatedIsNotMoved() throws {
+    let refusal = try cluster.refusal { try cluster.move(cluster.volume("blog_data"), to: 2) }
+    #expect(refusal.hasSuffix("warren volume adopt blog_data"))
+  }
+}
