@@ -78,7 +78,7 @@ check "which stays" is_in late h3:volume
 check "nor does it hide a volume that the backup lacks" refuses 4 'nothing was imported' \
   api volume import unknown "$MACHINE/import.tar"
 check "a service that names that volume" tell create unknown --mount unknown:/d
-check "is told of its data" told "node $home has the newest data of volume unknown"
+check "is told of its data" told "volume unknown on node $home, with its data"
 check "and has it" has unknown /d unknown
 api service delete unknown >/dev/null 2>&1
 
