@@ -52,12 +52,8 @@ package struct DataPlan: Sendable {
   }
 
   private func followMachines(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
-    try ids.flatMap { id in
-      try transaction.view.service(id).map {
-        try ReturningMachines(survey: survey, now: now).follow($0, in: &transaction)
-      }
-        ?? []
-    }
+    let machines = ReturningMachines(survey: survey, now: now)
+    return try ids.compactMap(transaction.view.service).flatMap { try machines.follow($0, in: &transaction) }
   }
 
   /// The record of a relative path has a name like a volume's, also when it is a directory on a node.
@@ -79,8 +75,7 @@ package struct DataPlan: Sendable {
   ) throws(WarrenError) {
     for service in ids.compactMap(transaction.view.service) {
       let isChanged = service.spec != transaction.base.service(service.id)?.spec
-      let old = earlier.service(service.id) ?? service
-      guard isChanged || (try? VolumeUsage.checkVolumes(of: old, in: earlier)) != nil else { continue }
+      guard isChanged || VolumeUsage.isWhole(service.id, in: earlier) else { continue }
       try VolumeUsage.checkVolumes(of: service, in: transaction.view)
       try requireReturningPaths(besideVolumesOf: service, in: transaction)
     }
@@ -166,7 +161,7 @@ extension DataPlan {
     let isSameTemplate = transaction.base.service(id)?.revision == transaction.view.service(id)?.revision
     if isSameTemplate { plan.remakesPaths = false }
     let findings = try plan.apply(to: [id], in: &transaction).filter { $0.kind != .dataKept || !isSameTemplate }
-    return findings.adding(released)
+    return (findings + released).distinctByDirectory
   }
 
   package func apply(toRollbackOf service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
@@ -216,27 +211,24 @@ extension DataPlan {
     var plan = self
     plan.abandoned = Set([record.nodeID].compactMap(\.self))
     plan.remakesPaths = false
-    let findings = try plan.apply(to: ids, in: &transaction).adding(released)
+    let findings = try (plan.apply(to: ids, in: &transaction) + released).distinctByDirectory
     for service in ids.compactMap(transaction.view.service) {
       let again = PathRecords(transaction.view.volumes)[record.path].first { $0.nodeID == record.nodeID }
       guard again?.hasUser(service.spec.name) == true else { continue }
+      let paths = MountResolver(transaction.view).data(of: service).map(\.record).filter { $0.kind == .absolutePath }
+      let inner = paths.first { $0.isInside(record) && $0.path != record.path }
       throw WarrenError(
         .failedPrecondition,
         "\(record.placeText) cannot be released; \(service.spec.name) has other data on that node; "
-          + "move or release that first")
+          + (inner.map { "to give up both, run: warren volume release \($0.id)" } ?? "move or release that first"))
     }
     return findings.filter { $0.kind != .dataKept }
   }
 }
 
 extension [Finding] {
-  /// Leaves out those that are about a directory of which the same has been said.
-  fileprivate func adding(_ others: [Finding]) -> [Finding] {
-    others.reduce(into: self) { all, new in
-      let isSaid = all.contains {
-        $0.kind == new.kind && $0.node == new.node && $0.path == new.path && !$0.path.isEmpty
-      }
-      if !isSaid { all.append(new) }
-    }
+  /// Only the first of the findings that say of one path that it is left behind.
+  fileprivate var distinctByDirectory: [Finding] {
+    distinct { $0.kind == .dataLeftBehind && !$0.path.isEmpty ? "\($0.node ?? ""):\($0.path)" : $0.text }
   }
 }

@@ -156,7 +156,7 @@ struct DataReport {
       if let advice = view.failoverAdvice(for: record) { return record.finding(.dataMissing, "\(text); \(advice)") }
       let relative = record.isPath ? record.origin?.path : nil
       let way = relative.map { "deploy with --use-local \($0.isEmpty ? "PATH" : $0)" }
-      let release = "run: warren volume release \(record.isPath ? record.id.rawValue : record.name)"
+      let release = "run: warren volume release \(record.argument)"
       return record.finding(.dataMissing, "\(text); to give that data up, \(way ?? release)")
     }
     let move = record.isPath ? "copy the files there, and run: warren volume release \(record.id)" : nil

@@ -74,10 +74,7 @@ package struct DataSurvey: Sendable {
     copies(where: isWanted).filter { found in
       let discardedAt = view.cluster?.discardedVolumes[found.copy.name.lowercased()]
       let isDiscarded = discardedAt.map { found.usedAt <= $0 } ?? false
-      // It was undeleted or adopted since, and its machine has another name now.
-      let isWantedAgain = view.volume(named: found.copy.name)?.dataID == found.copy.dataID
-      return (!isDiscarded || isWantedAgain)
-        && !view.knows(data: found.copy.dataID, on: found.node)
+      return !isDiscarded && !view.knows(data: found.copy.dataID, on: found.node)
     }
   }
 

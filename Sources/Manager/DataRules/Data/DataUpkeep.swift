@@ -123,7 +123,7 @@ extension DataUpkeep {
         view.tasks(using: [volume]).contains(where: { $0.isMeantToRun && $0.serviceID == service.id && !$0.isOneOff })
       else { continue }
       volume.owner?.isRenewed = false
-      volume.owner?.isSuperseded = view.volumes.contains { $0.isCurrent(for: owner, on: node) }
+      volume.owner?.isSuperseded = DataBindings(view)[.anonymous(owner, on: node)] != nil
       volume.disposal = nil
       try transaction.put(volume)
     }

@@ -31,6 +31,7 @@ struct PathPlacement {
     // Replicas that spread come after their equals, so that the first of them joins the stack's other writers.
     let order = slots.enumerated().map { (priority($1), isAlone($1, in: view) ? 0 : 1, $0) }.sorted { $0 < $1 }
     for (_, _, index) in order { findings += try place(slots[index], among: services, in: &transaction) }
+    for service in users { try dropFormerUses(of: service, in: &transaction) }
     // The other services of a stack may read what these write.
     let stacks = Set(users.compactMap(\.spec.stack)).sorted()
     let others = stacks.flatMap(view.services(ofStack:)).filter { !$0.deleting && $0.spec.mode != .global }
@@ -52,6 +53,18 @@ struct PathPlacement {
           let node = bindings.paths.relativeRoot(of: path, in: old)?.nodeID
         else { continue }
         try bind(bindings.firstKey(of: path, for: slot), to: node, for: slot, in: &transaction)
+      }
+    }
+  }
+
+  /// A writer is no user of the directories that it has only read, or had under a wider key.
+  private func dropFormerUses(of service: ClusterService, in transaction: inout StoreTransaction) throws {
+    let bindings = DataBindings(transaction.view)
+    for path in Set(service.spec.task.writtenPaths) {
+      let nodes = Set(service.slots.compactMap { bindings.entry(of: path, for: $0)?.record.nodeID })
+      for var record in bindings.paths[path] where !nodes.isEmpty && !nodes.contains(record.nodeID ?? "") {
+        for slot in 0...1 { record.removeUser(service.spec.name, slot: slot) }
+        try transaction.put(record)
       }
     }
   }

@@ -51,17 +51,20 @@ struct PathReaders {
 
   /// Warns if its project writes to the path only on nodes that the reader may not use.
   private func excludedWriter(of path: String, for spec: ServiceSpec, in view: StoreView) -> [Finding] {
-    let written = PathRecords(view.volumes).overlapping(path).filter { record in
-      record.lastUsers.compactMap { view.service(named: $0.service) }.contains {
-        !$0.deleting && $0.spec.project == spec.project && $0.spec.task.writtenPaths.contains(record.path)
-      }
-    }
-    let nodes = written.compactMap(\.nodeID)
+    let nodes = writes(around: path, in: view).filter { $0.project == spec.project }.map(\.node)
     guard spec.project != nil, let node = nodes.first, !nodes.contains(where: { spec.allows($0, in: view) }) else {
       return []
     }
     let text = "\(spec.name) reads \(path), which is on node \(node), but its constraints exclude that node"
     return [ClusterVolume(id: "", path: path, on: node).finding(.dataMissing, text)]
+  }
+
+  private func writes(around path: String, in view: StoreView) -> [(project: String?, path: String, node: NodeID)] {
+    PathRecords(view.volumes).overlapping(path).flatMap { record in
+      record.lastUsers.compactMap { view.service(named: $0.service) }
+        .filter { !$0.deleting && $0.spec.task.writtenPaths.contains(record.path) }
+        .map { ($0.spec.project, record.path, record.nodeID ?? "") }
+    }
   }
 
   /// The nodes that its volumes and written paths keep it on; nil for any.
@@ -76,21 +79,11 @@ struct PathReaders {
   /// The nodes of its writers; else those with content, unless all have it.
   private func sources(of path: String, for spec: ServiceSpec, in view: StoreView) -> [NodeID] {
     let isUsable = { (node: NodeID) in spec.allows(node, in: view) && !plan.abandoned.contains(node) }
-    let records = PathRecords(view.volumes).overlapping(path).filter { spec.allows($0.nodeID ?? "", in: view) }
-    func writtenNodes(by isWriter: (ServiceSpec, ClusterVolume) -> Bool) -> [NodeID] {
-      let written = records.filter { record in
-        record.lastUsers.compactMap { view.service(named: $0.service) }.contains {
-          !$0.deleting && $0.spec.task.writtenPaths.contains(record.path) && isWriter($0.spec, record)
-        }
-      }
-      return Set(written.compactMap(\.nodeID)).sorted()
-    }
-    let ofProject = writtenNodes { writer, _ in writer.project == spec.project && spec.project != nil }
-    let exact = writtenNodes { writer, record in writer.project == spec.project && record.path == path }
-    if !ofProject.isEmpty { return exact.isEmpty ? ofProject : exact }
-    let ofOthers = writtenNodes { _, record in path.isWithin(record.path) }
-    if !ofOthers.isEmpty { return ofOthers }
-    let own = records.filter { $0.path == path && $0.hasData && $0.hasUser(spec.name) }.compactMap(\.nodeID)
+    let allowed = writes(around: path, in: view).filter { spec.allows($0.node, in: view) }
+    let ofProject = allowed.filter { $0.project == spec.project && spec.project != nil }
+    let ranked = [ofProject.filter { $0.path == path }, ofProject, allowed.filter { path.isWithin($0.path) }]
+    if let nearest = ranked.first(where: { !$0.isEmpty }) { return Set(nearest.map(\.node)).sorted() }
+    let own = PathRecords(view.volumes)[path].filter { $0.hasData && $0.hasUser(spec.name) }.compactMap(\.nodeID)
       .filter(isUsable)
     let filled = plan.survey.nodes(where: path, is: .hasContent).filter(isUsable)
     // A node that has lost the path, or was removed, no longer counts once another has it.

@@ -40,7 +40,6 @@ struct PathRelease {
     let writers = view.liveSlots.filter {
       $0.task.writtenPaths.contains(record.path) && bindings.entry(of: record.path, for: $0)?.record.id == record.id
     }
-    try requireNoSharedPath(inside: record, leftBy: writers, in: view)
     for var service in writers.map(\.serviceID).distinct(by: \.self).compactMap(view.service) {
       service.pins = service.pins.filter { $0.value != record.nodeID }
       try transaction.put(service)
@@ -49,11 +48,11 @@ struct PathRelease {
     let others = view.liveSlots.filter { slot in !writers.contains { $0.serviceID == slot.serviceID } }
     return try findings
       + leave(writers, because: .release, in: &transaction) { key, path in
-        // Nothing would be reported as left behind, and the stack's writers would get a directory each.
+        // The stack's writers would get a directory each, for a part of the released tree or with nothing to report.
         let isShared = others.contains {
           $0.task.writtenPaths.contains(key.name) && $0.keys(of: key.name).contains(key)
         }
-        return path.nodeID == record.nodeID && (path.hasData || !isShared)
+        return path.nodeID == record.nodeID && (!isShared || path.hasData && !path.isInside(record))
       }
   }
 
@@ -107,24 +106,6 @@ struct PathRelease {
       }
     }
     return findings
-  }
-
-  /// Refuses a release that would give two writers of a stack a directory each for a path inside the released one.
-  private func requireNoSharedPath(inside released: ClusterVolume, leftBy writers: [DataSlot], in view: StoreView)
-    throws
-  {
-    let names = Set(writers.map(\.service))
-    for inner in view.volumes.sorted(on: \.name)
-    where inner.isPath && inner.id != released.id && inner.isInside(released) {
-      let users = view.liveSlots.filter { inner.hasUser($0.service) && $0.task.writtenPaths.contains(inner.path) }
-      let stacks = users.filter { names.contains($0.service) }.compactMap(\.stack)
-      guard let other = users.first(where: { !names.contains($0.service) && $0.stack.map(stacks.contains) == true })
-      else { continue }
-      throw WarrenError(
-        .failedPrecondition,
-        "\(released.placeText) cannot be released; \(other.service) also writes to \(inner.path); nothing was changed; "
-          + "to give up both, run: warren volume release \(inner.id)")
-    }
   }
 }
 

@@ -175,16 +175,8 @@ package struct Rebinding {
   /// A deploy changes several keys, so `DataPlan` checks its slots at the end. So does a move, with its last volume.
   private func requireWholeSlots(since before: StoreView, in view: StoreView) throws(WarrenError) {
     if cause == .copy, view.volumes.contains(where: { $0.transfer != nil }) { return }
-    let earlier = MountResolver(before)
-    let resolver = MountResolver(view)
-    for service in view.services.sorted(on: \.spec.name) where !service.deleting {
-      for slot in service.dataSlots {
-        guard case .conflict(let reason) = resolver.home(of: service, slot: slot),
-          !earlier.home(of: service, slot: slot).isConflict
-        else { continue }
-        throw .split(of: service, slot: slot, reason)
-      }
-    }
+    let whole = view.services.filter { !$0.deleting && VolumeUsage.isWhole($0.id, in: before) }
+    for service in whole.sorted(on: \.spec.name) { try VolumeUsage.checkVolumes(of: service, in: view) }
   }
 }
 

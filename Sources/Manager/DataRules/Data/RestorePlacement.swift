@@ -56,7 +56,7 @@ package struct RestorePlacement {
     if arriving.isEmpty, view.isReady(id) { return nil }
     if let obstacle = node.obstacleToVolumes { return obstacle }
     for record in arriving {
-      if let owner = record.owner, owner.slot == 0, view.volumes.contains(where: { $0.isCurrent(for: owner, on: id) }) {
+      if let owner = record.owner, owner.slot == 0, DataBindings(view)[.anonymous(owner, on: id)] != nil {
         return "the global service \(owner.serviceName) has its own volume on node \(id) (--as NEW gives a copy)"
       }
       guard let home = record.nodeID, view.node(home) != nil else { continue }
@@ -65,7 +65,7 @@ package struct RestorePlacement {
       }
     }
     // A deploy has added these for the relative paths, and they follow the data.
-    let own = tied.filter { $0.kind == .relativePath }.map { "\(RelativePaths.constraint)\($0.nodeID ?? "")" }
+    let own = tied.filter { $0.kind == .relativePath }.map(\.nodeConstraint)
     for spec in graph.services(using: tied).map(\.spec) {
       if spec.mode == .global, let other = arriving.compactMap(\.nodeID).first {
         return "the global service \(spec.name) mounts it only on node \(other) (--as NEW gives a copy)"

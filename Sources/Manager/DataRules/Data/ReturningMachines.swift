@@ -17,9 +17,7 @@ struct ReturningMachines {
       findings += try follow(volume: name, of: service.spec, in: &transaction)
     }
     findings += try adoptAnonymousVolumes(of: service, in: &transaction)
-    guard service.spec.mode != .global else {
-      return findings + volumesOfFormerNames(of: service, in: transaction.view)
-    }
+    guard service.spec.mode != .global else { return findings }
     let records = PathRecords(transaction.view.volumes)
     let paths = service.spec.task.container.mounts.compactMap(\.dataPath).flatMap(records.overlapping)
     for id in (paths + mounted.filter { $0.hostPath != nil }).map(\.id) {
@@ -73,7 +71,9 @@ struct ReturningMachines {
     }
     let isRemoved = record.nodeID.map { view.node($0) == nil } == true
     let strays = survey.strays(in: view) { $0.path.isEmpty && $0.name.lowercased() == name.lowercased() }
-    let own = strays.first { $0.copy.dataID == record.dataID && isRemoved }
+    let own = survey.copies { $0.dataID == record.dataID && isRemoved }.first {
+      !view.knows(data: record.dataID, on: $0.node)
+    }
     guard let found = own ?? (record.hasData ? nil : strays.first) else { return [] }
     // On that node a global service mounts another volume, so only `volume adopt` can give it this data.
     let ofNode = "\(name.prefix { $0 != "@" })@\(found.node)"
@@ -101,19 +101,6 @@ struct ReturningMachines {
       findings.append(record.finding(.dataFound, text))
     }
     return findings
-  }
-
-  /// Warns of a global service's data on a machine that had another name when it wrote that.
-  private func volumesOfFormerNames(of service: ClusterService, in view: StoreView) -> [Finding] {
-    service.volumeNames(ofSlot: 0).flatMap { name in
-      survey.strays(in: view) { $0.path.isEmpty && $0.name.lowercased().hasPrefix("\(name)@") }.compactMap { found in
-        let own = "\(name)@\(found.node)"
-        guard view.volume(named: own)?.hasData != true else { return nil }
-        let advice = "to use that: warren volume adopt \(found.copy.dataID) --name \(own)"
-        let text = "node \(found.node) has \(found.copy.name), which \(service.spec.name) does not mount; \(advice)"
-        return found.record.finding(.dataLeftBehind, text)
-      }
-    }
   }
 
   /// On all nodes but its first, a global service has a volume `NAME@NODE`.

@@ -34,15 +34,13 @@ package struct VolumeMovePlan: Sendable {
     }
     let bindings = DataBindings(view)
     let pathRemedy = remedy ?? "make that a volume first"
-    for user in group.users where user.service.spec.task.pinsSlots {
-      let home = user.service.pins[user.slot] ?? bindings.anchors(of: DataSlot(user.service, user.slot)).first?.nodeID
-      guard let bind = user.service.spec.task.writableBinds.first, home != node?.id else {
-        continue
-      }
-      throw refusal("\(user.displayName) also writes to \(bind.source) of its node; \(pathRemedy)")
-    }
     for user in group.users {
-      let anchors = bindings.anchors(of: DataSlot(user.service, user.slot))
+      let slot = DataSlot(user.service, user.slot)
+      let anchors = bindings.anchors(of: slot)
+      let home = user.service.pins[user.slot] ?? anchors.first?.nodeID
+      if slot.task.pinsSlots, let bind = slot.task.writableBinds.first, home != node?.id {
+        throw refusal("\(user.displayName) also writes to \(bind.source) of its node; \(pathRemedy)")
+      }
       guard let anchor = anchors.first(where: { $0.nodeID != node?.id }) else { continue }
       throw refusal("\(user.displayName) also needs \(anchor.placeText); \(pathRemedy)")
     }

@@ -25,7 +25,7 @@ package enum VolumeRecords {
         .invalidArgument, "the owner of volume \(volume.name) is not valid; name a node, a service and an absolute path"
       )
     }
-    let isTaken = view.volumes.contains { $0.isCurrent(for: owner, on: node) }
+    let isTaken = DataBindings(view)[.anonymous(owner, on: node)] != nil
     guard isTaken || view.service(named: owner.serviceName) != nil else { return }
     throw WarrenError(
       .alreadyExists, "service \(owner.serviceName) exists, or has a volume at \(owner.target); delete that first")
@@ -69,10 +69,7 @@ package enum VolumeRecords {
   ) throws -> [Finding] {
     let findings = try unbind(volume, Rebinding(because: .release, now: now), in: &transaction)
     try noteDiscard(of: volume, now: now, in: &transaction)
-    if let path = volume.options.boundPath, let node = volume.nodeID {
-      let text = "the files of volume \(volume.name) stay in \(path) on node \(node)"
-      return [ClusterVolume(id: "", path: path, on: node).finding(.dataLeftBehind, text)]
-    }
+    if volume.hostPath != nil { return [volume.leftBehind] }
     return volume.options.isEmpty ? findings : []
   }
 
@@ -190,12 +187,6 @@ package enum VolumeRecords {
 }
 
 extension ClusterVolume {
-  /// Whether it is the anonymous volume that the owner's slot mounts now.
-  package func isCurrent(for other: Owner, on node: NodeID?) -> Bool {
-    guard let owner, owner.isCurrent else { return false }
-    return owner.isSameMount(as: other) && (other.slot > 0 || nodeID == node)
-  }
-
   package func requireUnlocked() throws(WarrenError) {
     if let transfer {
       throw WarrenError(

@@ -1,6 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 package import ManagerCore
+import Orchestration
 
 /// Brings a volume back from the trash: first its directory, then its record.
 package enum VolumeUndeleter {
@@ -97,17 +98,13 @@ package enum VolumeUndeleter {
     if name == nil {
       record.labels = copy.labels
       record.origin = copy.origin
-      record.owner = copy.owner.map {
-        .init(serviceID: $0.serviceID, serviceName: $0.serviceName, slot: $0.slot, target: $0.target)
-      }
+      record.owner = copy.owner
     }
     try record.validate()
     try VolumeRecords.requireNoStackDeletion(of: record, in: transaction.view)
     let named = transaction.view.volume(named: record.name)
-    let rivals = transaction.view.volumes.filter { other in
-      guard let owner = record.owner, other.id != named?.id else { return false }
-      return other.isCurrent(for: owner, on: node)
-    }
+    let current = record.owner.flatMap { DataBindings(transaction.view)[.anonymous($0, on: node)] }
+    let rivals = [current].compactMap(\.self).filter { $0.id != named?.id }
     for other in [named].compactMap(\.self) + rivals {
       try other.requireUnlocked()
       try other.requireOwnData(toBe: "given other data")

@@ -155,8 +155,16 @@ package enum VolumeUsage {
       if let common, case .node(let node, let reason) = home, let other = others.first(where: { $0 != node }) {
         home = .conflict("\(reason), but it shares volume \(common) with a replica on node \(other)")
       }
-      if case .conflict(let reason) = home { throw .split(of: service, slot: slot, reason) }
+      guard case .conflict(let reason) = home else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "\(service.spec.name).\(slot) could run nowhere: \(reason); nothing was changed; "
+          + "bring them together with 'warren volume move', or give one up with 'warren volume release'")
     }
+  }
+
+  static func isWhole(_ id: ServiceID, in view: StoreView) -> Bool {
+    view.service(id).map { (try? checkVolumes(of: $0, in: view)) != nil } ?? true
   }
 
   /// The nodes on which their other data keeps the slots that mount the volume of this name.
@@ -255,14 +263,5 @@ package enum VolumeUsage {
 extension ClusterTask {
   package var volumeIDs: [VolumeID] {
     (volumes + paths).map(\.volumeID) + status.anonymousVolumes.map { newAnonymousVolume(at: $0).id }
-  }
-}
-
-extension WarrenError {
-  static func split(of service: ClusterService, slot: Int, _ reason: String) -> Self {
-    WarrenError(
-      .failedPrecondition,
-      "\(service.spec.name).\(slot) could run nowhere: \(reason); nothing was changed; "
-        + "bring them together with 'warren volume move', or give one up with 'warren volume release'")
   }
 }

@@ -59,7 +59,7 @@ struct DrillPlan: Sendable {
     let originals = view.services(ofStack: stack).filter { !$0.deleting }
     let resolver = MountResolver(view)
     let mounted = originals.flatMap(resolver.data).map(\.record)
-    // A read-only path has no claim on a record, and may have a backup all the same.
+    // A read-only path may not be bound to a record, and may have a backup all the same.
     let read = originals.flatMap(view.wantedTasks).flatMap { task in
       task.spec.container.mounts.compactMap(\.dataPath).map { (node: task.nodeID, path: $0) }
     }

@@ -137,7 +137,7 @@ extension BackupSnapshot {
   fileprivate func isOf(_ record: ClusterVolume) -> Bool {
     if volumeID == record.id || name == record.backupName { return true }
     // A slot's anonymous volume gets another name each time that it is made.
-    return volume?.owner.map { record.isCurrent(for: $0, on: node) } ?? false
+    return volume?.owner.map { record.ownKey == .anonymous($0, on: node) } ?? false
   }
 }
 

@@ -62,6 +62,26 @@ package struct ServiceUpdate: Sendable {
     return DataSurvey.pathsToSurvey(for: [spec], in: view)
   }
 
+  /// The planner knows a slot only by its tasks. If a low slot has just lost them, as with the removal of its node, a
+  /// scale-down would keep a higher slot instead, which has other data.
+  private static func keepVacantSlots(
+    scaling old: ClusterService, to new: ClusterService, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
+    guard let before = old.spec.mode.replicas, let after = new.spec.mode.replicas, after > 0, after < before else {
+      return
+    }
+    let tasks = transaction.view.tasks(ofService: old.id).filter { $0.desiredState != .remove }
+    let slots = Set(tasks.map(\.slot))
+    guard !slots.isSuperset(of: 1...after), slots.allSatisfy({ $0 <= before }),
+      MountResolver(transaction.view).data(of: old).contains(where: \.isWritten)
+    else { return }
+    for var task in tasks where task.slot > after {
+      task.desiredState = .remove
+      task.retiredAt = task.retiredAt ?? now
+      try transaction.put(task)
+    }
+  }
+
   /// The service as it becomes.
   package func apply(to old: ClusterService, in transaction: inout StoreTransaction, now: Timestamp) throws
     -> ClusterService
@@ -123,6 +143,7 @@ package struct ServiceUpdate: Sendable {
         if isDeclared, spec.stack != nil, new.rollout?.isPausedByFailure == true { try? new.resumeRollout() }
       }
     }
+    try Self.keepVacantSlots(scaling: old, to: new, now: now, in: &transaction)
     if renewsAnonymousVolumes { try VolumeRecords.renewAnonymousVolumes(of: old, disposal: disposal, in: &transaction) }
     if releasesPins { try VolumeRecords.releasePins(of: &new, now: now, in: &transaction) }
     return new

@@ -122,15 +122,12 @@ package struct DataBindings {
     names[record.name.lowercased()] = record.id
     if record.isPath { paths.set(record) }
     if let owner = record.owner { owned[owner.serviceName.lowercased(), default: []].insert(record.id) }
-    for key in record.allKeys {
-      // A client creates the copy that replaces a relative path before the deploy that gives it the key.
-      if key.kind == .relativePath, let other = self[key],
-        (other.isPath ? 0 : 1, other.name) < (record.isPath ? 0 : 1, record.name)
-      {
-        continue
-      }
-      entries[key] = record.id
-    }
+    for key in (record.keys ?? [:]).keys { entries[key] = record.id }
+    guard let key = record.ownKey else { return }
+    // A client creates the copy that replaces a relative path before the deploy that gives it the key.
+    let rank = { (record: ClusterVolume) in (record.isPath ? 0 : 1, record.name) }
+    if key.kind == .relativePath, let other = self[key], rank(other) < rank(record) { return }
+    entries[key] = record.id
   }
 }
 

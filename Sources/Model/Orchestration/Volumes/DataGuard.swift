@@ -81,6 +81,12 @@ struct DataGuard {
     return demand
   }
 
+  /// A writer that is replaced start-first stops only when its successor starts, which may be waiting for data itself.
+  mutating func choices(ofSuccessorOf writer: ClusterTask) -> [Finding] {
+    let successor = tasks(writer.serviceID).first { $0.slot == writer.slot && $0.isMeantToRun && !$0.isPlaced }
+    return successor.map { demand(of: $0).choices.filter { $0.remedy != nil } } ?? []
+  }
+
   private mutating func demand(of task: ClusterTask, in slot: DataSlot) -> Demand {
     let names = task.slot > 0 ? task.spec.namedVolumes.compactMap(slot.volumeName) : []
     let named = names.compactMap(volume)

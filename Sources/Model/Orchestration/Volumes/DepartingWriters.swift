@@ -35,8 +35,8 @@ struct DepartingWriters {
   }
 
   /// - Parameter task: a task whose node and bindings are set.
-  /// - Returns: a message that names the writer which the task has to wait for, or nil.
-  func obstacle(to task: ClusterTask) -> String? {
+  /// - Returns: the writer which the task has to wait for, with a message that names it.
+  func obstacle(to task: ClusterTask) -> (writer: ClusterTask, message: String)? {
     if writes.isEmpty { return nil }
     for own in Self.writes(of: task, where: { _ in true }) {
       let other = writes.first { other in
@@ -47,7 +47,7 @@ struct DepartingWriters {
       }
       guard let other else { continue }
       let name = task.volumes.first { $0.volumeID == own.volume }.map { "volume \($0.name)" } ?? own.path ?? ""
-      return "\(other.task.displayName) still writes to \(name)"
+      return (other.task, "\(other.task.displayName) still writes to \(name)")
     }
     return nil
   }

@@ -87,7 +87,10 @@ package struct VolumeBinder {
     trial.volumes = bound.filter { !$0.volume.isPath }.map { VolumeBinding($0.volume, at: $0.target, pins: $0.pins) }
     let writers = writers ?? makeWriters()
     self.writers = writers
-    if let obstacle = writers.obstacle(to: trial) { return obstacle }
+    if let (writer, message) = writers.obstacle(to: trial) {
+      task.dataFindings += dataGuard.choices(ofSuccessorOf: writer)
+      return message
+    }
     for item in bound {
       let binding = use(item, for: task.id, in: slot, now: now)
       if binding.path.isEmpty { placed.volumes.append(binding) } else { placed.paths.append(binding) }

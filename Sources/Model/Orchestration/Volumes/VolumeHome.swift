@@ -9,7 +9,6 @@ package enum VolumeHome: Equatable {
   case conflict(String)
 
   package var node: NodeID? { if case .node(let node, _) = self { node } else { nil } }
-  package var isConflict: Bool { if case .conflict = self { true } else { false } }
 
   /// - Parameter volumes: the records of the slot's volumes and paths.
   package init(volumes: [ClusterVolume], pin: NodeID?) {

@@ -62,7 +62,9 @@ extension DataCluster {
   private func follow(_ choice: Finding, of task: ClusterTask) throws {
     trace.append("#   follows: \(choice.text)")
     let record = records.first { $0.name == choice.object.name && $0.nodeID == choice.node }
-    let argument = String(choice.text.split(separator: " ").last ?? "")
+    let words = choice.text.split(separator: " ").map(String.init)
+    let argument = words[words.count - 1]
+    let service = words[words.count - 3]
     switch (choice.remedy, record) {
     case (.adopt, let record?): try update { try VolumeRecords.keep(record, now: now, in: &$0) }
     case (.adopt, nil):
@@ -78,8 +80,8 @@ extension DataCluster {
     case (.move, let record?):
       guard let target = reach(NodeID(argument)) else { throw Self.unreachable }
       try move(record, to: target.number)
-    case (.removeConstraint, _): try edit(task) { $0.placement.constraints.removeAll { $0 == argument } }
-    case (.removeMount, _): try edit(task) { $0.container.mounts.removeAll { $0.target == argument } }
+    case (.removeConstraint, _): try edit(service) { $0.placement.constraints.removeAll { $0 == argument } }
+    case (.removeMount, _): try edit(service) { $0.container.mounts.removeAll { $0.target == argument } }
     // A volume can have a standby without asking for one. The release then answers with this command.
     case (.release, let record?) where view.failoverAdvice(for: record) != nil: try removeStandby(of: record)
     case (.release, let record?): try release(record)
@@ -105,8 +107,8 @@ extension DataCluster {
     if let record, !record.isPath { try release(record) } else { try restart(task.serviceName) }
   }
 
-  private func edit(_ task: ClusterTask, _ change: (inout TaskSpec) -> Void) throws {
-    var spec = try find(task.serviceName).spec
+  private func edit(_ service: String, _ change: (inout TaskSpec) -> Void) throws {
+    var spec = try find(service).spec
     change(&spec.task)
     try update(spec.name, .with { $0.spec = spec.wire })
   }

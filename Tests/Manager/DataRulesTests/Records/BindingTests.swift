@@ -41,9 +41,9 @@ import Testing
   }
 
   @Test func aChoiceThatWouldSplitASlotIsRefused() throws {
-    try cluster.up(DataFile(DataService("db", .path("/srv/db"), .volume("data"))), from: .on(1))
-    try cluster.scale("shop_db", to: 0)
-    try cluster.settle()
+    let db = DataService("db", .path("/srv/db"), .volume("data"))
+    try cluster.up(DataFile(db), from: .on(1))
+    try cluster.up(DataFile(db, machine: 2))
     let refusal = try cluster.refusal { try cluster.choose(PathChoice(path: "/srv/db", user: "shop_db"), on: 2) }
     #expect(refusal.hasPrefix("shop_db.1 could run nowhere"))
     #expect(try cluster.find("shop_db").pins.isEmpty)
