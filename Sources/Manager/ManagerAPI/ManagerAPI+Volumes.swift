@@ -26,7 +26,6 @@ extension ManagerAPI {
     let id = try await once("CreateVolume", request.requestID) { transaction in
       try VolumeRecords.requireFreeMount(for: volume, in: transaction.view)
       try VolumeRecords.create(try sealer.sealed(volume, in: transaction.view), in: &transaction)
-      if volume.origin == nil { try VolumeRecords.keep(volume, now: store.now(), in: &transaction) }
       return volume.id.rawValue
     }
     return try .with { $0.volume = try answer(VolumeID(id)) }
@@ -108,7 +107,7 @@ extension ManagerAPI {
     if !request.service.isEmpty || request.id.contains(":/") { return try await adoptPath(request) }
     if request.name.isEmpty, let known = try await restoredVolume(request.id) {
       _ = try await once("AdoptVolume", request.requestID) { transaction in
-        try VolumeRecords.keep(try transaction.view.findVolume(known.id.rawValue), now: store.now(), in: &transaction)
+        try Rebinding.keep(known, in: &transaction)
         return known.id.rawValue
       }
       return try .with { $0.volume = try answer(known.id) }

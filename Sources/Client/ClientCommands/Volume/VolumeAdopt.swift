@@ -33,7 +33,8 @@ struct VolumeAdopt: AsyncParsableCommand {
       }
       return (before, answer.volume)
     }
-    try format.print(volume, id: volume.id, text: "✓ Volume adopted on \(volume.nodeID): \(volume.name)\n")
+    let place = volume.nodeID.isEmpty ? "" : " on \(volume.nodeID)"
+    try format.print(volume, id: volume.id, text: "✓ Volume adopted\(place): \(volume.name)\n")
     if !service.isEmpty { Terminal.notes(["the service whose full name is \(service) gets it at its next deploy"]) }
     guard let old = before.first(where: { $0.id == volume.id && $0.dataID != volume.dataID }), old.hasData_p else {
       return

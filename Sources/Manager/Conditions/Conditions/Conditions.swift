@@ -65,8 +65,8 @@ enum Conditions {
   }
 
   private static func unfinishedRestore(_ inputs: ConditionInputs) -> [Condition] {
-    guard let cluster = inputs.view.cluster, let nodes = cluster.dataRecovery?.awaited.sorted(), let first = nodes.first
-    else { return [] }
+    let nodes = inputs.view.awaitedNodes
+    guard let cluster = inputs.view.cluster, let first = nodes.first else { return [] }
     return [
       Condition(
         "restore-incomplete", .warning, .cluster, since: cluster.restoration?.at ?? inputs.now,

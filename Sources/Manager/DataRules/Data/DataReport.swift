@@ -125,6 +125,7 @@ struct DataReport {
       return record.finding(
         .dataLeftBehind, "\(start), which has failed over and may be outdated; its data is in \(successor.placeText)")
     }
+    if view.isOpen(record) { return record.finding(.dataMissing, "\(start), unless a node has newer data") }
     let isExcluded = record.nodeID.map { view.service(named: data.service)?.spec.allows($0, in: view) == false } == true
     if !record.options.isEmpty {
       if let node = record.nodeID, view.node(node) == nil, let problem = problem(with: record) {

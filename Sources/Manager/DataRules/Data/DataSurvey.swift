@@ -84,6 +84,7 @@ package struct DataSurvey: Sendable {
       throw WarrenError(
         .alreadyExists, "volume \(volume.name) has data already; nothing was imported; use --replace, or another name")
     }
+    try view.requireSettled(volume)
     let strays = strays(in: view) { $0.path.isEmpty && !$0.isEmpty && $0.name.lowercased() == volume.name.lowercased() }
     guard let stray = strays.first else { return }
     throw WarrenError(

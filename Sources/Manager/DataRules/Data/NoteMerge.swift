@@ -94,7 +94,7 @@ struct NoteMerge {
     let counter = DataBindings(transaction.view).counter(of: key)
     guard isNew || candidate.counter > counter ?? now else { return [] }
     var record = try recordPath(of: candidate, in: &transaction)
-    guard var user = candidate.note?.user, !recovery.chosen.contains(key) else { return [] }
+    guard var user = candidate.note?.user, counter != nil || !recovery.chosen.contains(key) else { return [] }
     var findings: [Finding] = []
     // The slot has used a wider key, so it had given up its own.
     for own in ownKeys(of: user, narrowerThan: key) {
@@ -165,7 +165,7 @@ struct NoteMerge {
     let key = candidate.key.kind == .volume ? .volume(name) : candidate.key
     let old = DataBindings(view)[key] ?? view.volume(named: name)
     guard (try? ClusterVolume.validate(name: name)) != nil, old?.options.isEmpty != false, old?.transfer == nil,
-      !recovery.chosen.contains(key), !isDiscarded(candidate, in: view), outranks(candidate, old, in: view)
+      !isDiscarded(candidate, in: view), outranks(candidate, old, in: view)
     else { return [] }
     let rebinding = Rebinding(because: .note(candidate.counter), now: now)
     if let old, old.isPath, found.copy.labels[RelativePaths.promotedLabel] != nil {

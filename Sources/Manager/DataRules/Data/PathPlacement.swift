@@ -31,7 +31,7 @@ struct PathPlacement {
     // Replicas that spread come after their equals, so that the first of them joins the stack's other writers.
     let order = slots.enumerated().map { (priority($1), isAlone($1, in: view) ? 0 : 1, $0) }.sorted { $0 < $1 }
     for (_, _, index) in order { findings += try place(slots[index], among: services, in: &transaction) }
-    for service in users { try dropFormerUses(of: service, in: &transaction) }
+    for service in users { try Self.dropFormerUses(of: service, in: &transaction) }
     // The other services of a stack may read what these write.
     let stacks = Set(users.compactMap(\.spec.stack)).sorted()
     let others = stacks.flatMap(view.services(ofStack:)).filter { !$0.deleting && $0.spec.mode != .global }
@@ -58,7 +58,7 @@ struct PathPlacement {
   }
 
   /// A writer is no user of the directories that it has only read, or had under a wider key.
-  private func dropFormerUses(of service: ClusterService, in transaction: inout StoreTransaction) throws {
+  static func dropFormerUses(of service: ClusterService, in transaction: inout StoreTransaction) throws {
     let bindings = DataBindings(transaction.view)
     for path in Set(service.spec.task.writtenPaths) {
       let nodes = Set(service.slots.compactMap { bindings.entry(of: path, for: $0)?.record.nodeID })
@@ -181,7 +181,7 @@ struct PathPlacement {
     func fitting(_ service: ClusterService) -> [NodeID] {
       Scheduler.nodes(fitting: service, beside: view.tasks, nodes: scratch.view.nodes, now: plan.now)
     }
-    let own = fitting(service).filter { !plan.abandoned.contains($0) }
+    let own = fitting(service).filter { !plan.abandoned.contains($0) && !view.isAwaited($0) }
     let forAll = companions.filter { $0.id != service.id }.map(fitting).reduce(own) { $0.filter($1.contains) }
     let nodes = forAll.isEmpty ? own : forAll
     // A service that may run on one node only waits for that.

@@ -59,14 +59,12 @@ package struct Rebinding {
     for key in new.map({ surplusKeys(of: $0, in: transaction.view) }) ?? [] where !keys.contains(key) {
       for changed in bindings.rebind(key, to: nil, counter: nil) { try transaction.put(changed) }
     }
-    try noteChoice(of: keys, in: &transaction)
+    if isOperatorsChoice { try Self.noteChoice(of: keys, in: &transaction) }
     if !left.isEmpty || cause != .placement {
       try VolumeRecords.stop(outdatedTasks(of: keys, leaving: left, for: new, in: before), now: now, in: &transaction)
     }
     for old in left where old.id == new?.id { try movePins(from: old, to: new?.nodeID, before, in: &transaction) }
-    if keys.contains(where: { $0.kind == .relativePath })
-      || left.contains(where: { $0.id == new?.id && $0.origin != nil })
-    {
+    if keys.contains(where: { $0.kind == .relativePath }) || left.contains(where: { $0.id == new?.id }) {
       try RelativeTemplates(from: left.first, to: new, in: before)?.rewrite(in: &transaction)
     }
     if cause == .choice || cause == .copy { try requireWholeSlots(since: before, in: transaction.view) }
@@ -102,7 +100,7 @@ package struct Rebinding {
     return heir
   }
 
-  /// Nil leaves the counter as it is, so that a node which has not answered yet can still outrank the entry.
+  /// A provisional change keeps the counter, so that a node which has not answered yet can still outrank the entry.
   private func counter(of key: DataKey, in bindings: DataBindings, _ recovery: DataRecovery?) -> Timestamp? {
     if case .note(let counter) = cause { return counter }
     let isProvisional = !isOperatorsChoice && recovery?.isOpen(key) == true
@@ -111,8 +109,14 @@ package struct Rebinding {
 
   private var isOperatorsChoice: Bool { [.deploy, .choice, .release, .copy, .returningData].contains(cause) }
 
-  private func noteChoice(of keys: [DataKey], in transaction: inout StoreTransaction) throws {
-    guard isOperatorsChoice, var cluster = transaction.view.cluster, let recovery = cluster.dataRecovery,
+  /// After a restore: lets tasks start on the record without waiting for the remaining nodes. Its counters stay, so
+  /// until a task gets it, a node with newer data still wins.
+  package static func keep(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
+    try noteChoice(of: DataBindings(transaction.view).record(record.id)?.allKeys ?? [], in: &transaction)
+  }
+
+  private static func noteChoice(of keys: [DataKey], in transaction: inout StoreTransaction) throws {
+    guard var cluster = transaction.view.cluster, let recovery = cluster.dataRecovery,
       keys.contains(where: recovery.isOpen)
     else { return }
     cluster.dataRecovery?.chosen.formUnion(keys)

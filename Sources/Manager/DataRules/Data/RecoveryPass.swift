@@ -78,13 +78,11 @@ struct RecoveryPass {
   /// A task of the backup goes on if its node still has it. Any other is replaced, so that it passes the guard.
   private func review(_ service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     var budget = TransactionBudget()
-    for task in transaction.view.tasksAndRuns(ofService: service.id) where task.awaitsVerification {
-      guard task.nodeID.flatMap({ survey.nodes[$0]?.tasks?.contains(task.id) }) == false, budget.take(task) else {
-        continue
-      }
-      try VolumeRecords.stop([task], now: now, in: &transaction)
-    }
+    let marked = transaction.view.tasksAndRuns(ofService: service.id).filter(\.awaitsVerification)
+    let gone = marked.filter { survey.nodes[$0.nodeID ?? ""]?.tasks?.contains($0.id) == false }
+    try VolumeRecords.stop(gone.filter { budget.take($0) }, now: now, in: &transaction)
     guard service.spec.mode != .global, !service.deleting else { return [] }
+    try PathPlacement.dropFormerUses(of: service, in: &transaction)
     return try PathReaders(plan: DataPlan(survey: survey, now: now)).follow(service, in: &transaction)
   }
 
@@ -138,6 +136,4 @@ extension StoreView {
     guard let recovery, cluster?.restoration != nil else { return [] }
     return dataNodes.filter { !recovery.answered.contains($0.id) }
   }
-
-  func isAwaited(_ node: NodeID?) -> Bool { node.map(awaitedNodes.contains) ?? false }
 }

@@ -102,7 +102,7 @@ package struct VolumeImporter: Sendable {
       }
       guard let locked else {
         try VolumeRecords.create(volume, in: &transaction)
-        return try VolumeRecords.keep(volume, now: now, in: &transaction)
+        return try Rebinding.keep(volume, in: &transaction)
       }
       try VolumeLocks.switchToCopy(of: locked, on: node, now: now, in: &transaction)
     }

@@ -87,6 +87,7 @@ extension ClusterNode {
 
 extension StoreView {
   package func emptiestNode(where fits: (ClusterNode) -> Bool) -> NodeID? {
-    nodes.filter(fits).map { (tasks(onNode: $0.id).count { !$0.status.state.isTerminal }, $0.id) }.min { $0 < $1 }?.1
+    let candidates = nodes.filter { fits($0) && !isAwaited($0.id) }
+    return candidates.map { (tasks(onNode: $0.id).count { !$0.status.state.isTerminal }, $0.id) }.min { $0 < $1 }?.1
   }
 }

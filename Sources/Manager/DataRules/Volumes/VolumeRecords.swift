@@ -84,13 +84,6 @@ package enum VolumeRecords {
     return findings
   }
 
-  /// After a restore: lets the volume's tasks start on what the store has, without waiting for the remaining nodes.
-  package static func keep(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {
-    guard transaction.view.isOpen(volume) else { return }
-    let record = DataBindings(transaction.view).record(volume.id) ?? volume
-    try Rebinding(because: .choice, now: now).rebind(record.allKeys, to: record, in: &transaction)
-  }
-
   /// Makes a directory that no record names the data of the volume with this name.
   package static func adopt(
     _ copy: VolumeCopy, on node: NodeID, as name: String, now: Timestamp, in transaction: inout StoreTransaction

@@ -69,17 +69,7 @@ extension StoreView {
     PathRecords(volumes).record(of: path, on: node) ?? ClusterVolume(id: .random(), path: path, on: node)
   }
 
-  package func isLost(_ id: NodeID) -> Bool {
-    node(id).map { $0.state != .ready || $0.availability != .active } ?? true
-  }
-
-  /// The workers that can be asked for their data.
-  package var dataNodes: [ClusterNode] { nodes.filter { $0.isWorker && $0.description.featureLevel >= .volumes } }
-
-  /// The workers that may have data which is newer than the restored backup.
-  package var awaitedNodes: [NodeID] { cluster?.dataRecovery?.awaited.sorted() ?? [] }
-
-  /// Whether one of those may still change which directory the record's keys have.
+  /// Whether an awaited node may still change which directory the record's keys have.
   package func isOpen(_ record: ClusterVolume) -> Bool {
     guard let recovery = cluster?.dataRecovery, !recovery.awaited.isEmpty else { return false }
     return (DataBindings(self).record(record.id) ?? record).allKeys.contains(where: recovery.isOpen)
@@ -88,10 +78,11 @@ extension StoreView {
   /// - Throws: `failedPrecondition` while the record may be outdated.
   func requireSettled(_ record: ClusterVolume) throws(WarrenError) {
     guard isOpen(record) else { return }
+    let way = volume(record.id) == nil ? "use --replace" : "run: warren volume adopt \(record.argument)"
     throw WarrenError(
       .failedPrecondition,
       "the cluster was restored, and node \(awaitedNodes.map(\.rawValue).abridgedList) may have newer data of "
-        + "\(record.name); nothing was changed; connect or remove it, or run: warren volume adopt \(record.argument)")
+        + "\(record.name); nothing was changed; connect or remove it, or \(way)")
   }
 
   /// The name of a volume that all slots use. It holds them together, also before it has a node.

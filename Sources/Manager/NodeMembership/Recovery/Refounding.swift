@@ -1,6 +1,6 @@
 package import ClusterModel
 package import ClusterStore
-import DataRules
+import ManagerCore
 import Orchestration
 import Raft
 

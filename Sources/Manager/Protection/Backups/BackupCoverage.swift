@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import DataRules
 import Orchestration
 
 /// Which volumes and paths are backed up, how, and which of them together. A pure function of the store.
@@ -32,7 +33,18 @@ struct BackupCoverage {
     let volumes = view.volumes.filter { $0.hasData && $0.disposal == nil && (node == nil || $0.nodeID == node) }
     let uses = Self.uses(by: Set(volumes.compactMap(\.nodeID)).flatMap(view.tasks(onNode:)), in: view)
     entries = volumes.sorted(on: \.backupName).map { Self.entry(of: $0, uses[$0.id] ?? []) }
+    for index in entries.indices where Self.mayBeOutdated(entries[index].item.volume, in: view) {
+      entries[index].exclusion =
+        entries[index].exclusion ?? "a node that has not answered since the restore may have newer data"
+    }
     assignGroups(in: view)
+  }
+
+  /// A snapshot of outdated data would be the newest one. Data that a task has kept using is saved as usual.
+  private static func mayBeOutdated(_ volume: ClusterVolume, in view: StoreView) -> Bool {
+    guard view.isOpen(volume) else { return false }
+    let tree = [volume] + view.volumes.filter { $0.isInside(volume) }
+    return !view.tasks(using: tree).contains { $0.isMeantToRun && !$0.awaitsVerification }
   }
 
   func covered(by destination: BackupDestination) -> [Entry] {

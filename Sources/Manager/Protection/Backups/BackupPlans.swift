@@ -79,6 +79,7 @@ extension StoreChange {
   package var affectsBackups: Bool {
     switch self {
     case .backupDestination, .volume: true
+    case .cluster(let old, let new): old?.dataRecovery != new?.dataRecovery
     case .service(let old, let new): old?.spec.backups ?? [:] != new?.spec.backups ?? [:]
     default: false
     }

@@ -10,9 +10,11 @@ extension ServicePlanner {
     var kept = Set(owned.keys)
 
     // A deploy places the data of the slots 1 to `replicas`. So when a service gets its first data, a higher slot that
-    // an earlier scale-down has kept gives way to the lower one.
+    // an earlier scale-down has kept gives way to the lower one, once the rollout has stopped its task.
     for (slot, members) in owned where slot > replicas && service.spec.task.mountsData {
-      guard !members.contains(where: { $0.spec.mountsData || !$0.unpinnedData.isEmpty }) else { continue }
+      guard !members.contains(where: { $0.isMeantToRun || $0.spec.mountsData || !$0.unpinnedData.isEmpty }) else {
+        continue
+      }
       kept.remove(slot)
       for task in members { retire(task, as: .remove) }
     }

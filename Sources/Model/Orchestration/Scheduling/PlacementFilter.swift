@@ -18,6 +18,13 @@ struct AvailabilityFilter: PlacementFilter {
   }
 }
 
+/// Excludes the nodes whose data a restored store does not know yet. The backup may have them as ready.
+struct AwaitedFilter: PlacementFilter {
+  let nodes: Set<NodeID>
+
+  func check(_ load: NodeLoad) -> Unfit? { nodes.contains(load.node.id) ? .awaited : nil }
+}
+
 struct ConstraintFilter: PlacementFilter {
   private let constraints: [(text: String, parsed: Constraint?)]
 

@@ -121,6 +121,7 @@ package enum Scheduler {
   private static func choose(for task: ClusterTask, _ demand: DataGuard.Demand, _ load: ClusterLoad) -> Choice {
     if let obstacle = demand.obstacle { return .wait(obstacle) }
     var filters = filters(for: task, load)
+    if !demand.awaited.isEmpty { filters.append(AwaitedFilter(nodes: demand.awaited)) }
     if !task.spec.networkOf.isEmpty {
       filters.append(NetworkOwnerFilter(service: task.spec.networkOf, nodes: load.networkOwners(for: task)))
     }

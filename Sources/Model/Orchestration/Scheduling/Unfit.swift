@@ -6,6 +6,7 @@ enum Unfit: Hashable {
   case down
   case runtime(String)
   case draining
+  case awaited
   case constraint(String)
   case badConstraint(String)
   case memory(need: Int64, free: Int64)
@@ -39,6 +40,7 @@ enum Unfit: Hashable {
     case .down: "down"
     case .runtime(let problem): problem
     case .draining: "draining"
+    case .awaited: "has not answered since the restore"
     case .outsideNetwork: "outside the cluster network (see 'warren network peers')"
     case .withoutNetworkOwner(let service): "no task of \(service), whose network it shares"
     case .constraint(let text): "constraint \(text)"

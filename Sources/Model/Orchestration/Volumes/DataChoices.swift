@@ -3,7 +3,7 @@ package import ClusterModel
 /// The typed findings with which a task waits for data. Each names a command that ends the wait.
 package enum DataChoices {
   /// The choices for those of the slot's keys that a node which has not answered since a restore may have changed.
-  /// Data that does not hold its slot on a lost node does not make it wait here either.
+  /// An anonymous volume without a standby is not among them: any image may have one, so every task would wait.
   package static func open(for slot: DataSlot, in bindings: DataBindings, _ recovery: DataRecovery?) -> [Finding] {
     guard let recovery, !recovery.awaited.isEmpty, slot.number > 0 else { return [] }
     var records = bindings.anonymousVolumes(ofService: slot.service).filter {
@@ -12,7 +12,7 @@ package enum DataChoices {
     records += slot.task.namedVolumes.flatMap { bindings.records(of: $0, for: slot) }
     records.removeAll { $0.ownKey.map(recovery.isOpen) != true || $0.kind == .mount && $0.hostPath == nil }
     var unplaced: [Finding] = []
-    for path in slot.task.createdPaths {
+    for path in slot.task.writtenPaths {
       guard let entry = bindings.entry(of: path, for: slot) else {
         if slot.keys(of: path).allSatisfy(recovery.isOpen) { unplaced.append(node(of: path, for: slot)) }
         continue
@@ -93,7 +93,8 @@ package enum DataChoices {
 
   private static func keeping(_ record: ClusterVolume) -> Finding {
     if record.id.rawValue.isEmpty {
-      return record.choice(.create, "start empty with: warren volume create \(record.name)")
+      let commands = "warren volume create \(record.name) && warren volume adopt \(record.name)"
+      return record.choice(.create, "start empty with: \(commands)")
     }
     let result = record.hasData ? "use \(record.placeText)" : "start \(record.placeText) empty"
     return record.choice(.adopt, "\(result) with: warren volume adopt \(record.argument)")

@@ -17,6 +17,8 @@ struct DataGuard {
     var followers: [Placement] = []
     /// The nodes on which the task's new data could not get the standby that was requested.
     var avoided: Set<NodeID> = []
+    /// The nodes that have not answered since a restore.
+    var awaited: Set<NodeID> = []
     /// Why the task has to wait, whatever the node.
     var obstacle: String?
     /// How the operator can end a wait.
@@ -69,6 +71,7 @@ struct DataGuard {
     let slot = slot(of: task)
     var demand = demand(of: task, in: slot)
     if demand.obstacle == nil, let recovery {
+      demand.awaited = recovery.awaited
       demand.choices = Array(DataChoices.open(for: slot, in: bindings, recovery).prefix(Self.mostChoices))
       if !demand.choices.isEmpty {
         demand.obstacle = DataChoices.message(of: demand.choices, awaiting: recovery.awaited)

@@ -47,9 +47,6 @@ package struct VolumeBinder {
   /// - Returns: why the task cannot be placed on the node after all, or nil on success.
   mutating func bind(_ task: inout ClusterTask, to node: ClusterNode, now: Timestamp) -> String? {
     if let lock = lockOnPaths(of: task, on: node.id) { return lock }
-    if dataGuard.recovery?.awaited.contains(node.id) == true {
-      return "the cluster was restored, and node \(node.id) has not said yet which data it has"
-    }
     let slot = dataGuard.slot(of: task)
     var bound: [Bound] = []
     for mount in task.spec.namedVolumes {
@@ -70,7 +67,7 @@ package struct VolumeBinder {
     placed.nodeID = node.id
     // The task does not wait for an anonymous volume, as it would not if that were on a lost node.
     placed.dataFindings = (dataGuard.recovery?.awaited.sorted().prefix(8) ?? []).map {
-      let text = "node \($0) has not answered since the restore, and may have newer data"
+      let text = "node \($0) had not answered since the restore when this task was placed"
       return Finding(.dataMissing, ObjectName(.service, task.serviceName), on: $0, text: text)
     }
     if task.slot == 0, let note = bound.lazy.compactMap({ [self] in noteOfFormerName(of: node, $0) }).first {

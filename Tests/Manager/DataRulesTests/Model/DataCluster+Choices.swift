@@ -66,7 +66,7 @@ extension DataCluster {
     let argument = words[words.count - 1]
     let service = words[words.count - 3]
     switch (choice.remedy, record) {
-    case (.adopt, let record?): try update { try VolumeRecords.keep(record, now: now, in: &$0) }
+    case (.adopt, let record?): try update { try Rebinding.keep(record, in: &$0) }
     case (.adopt, nil):
       guard let machine = machines.first(where: \.isConnected) else { throw Self.unreachable }
       let slot = DataSlot(task, of: view.service(task.serviceID)).user.slot
@@ -75,7 +75,7 @@ extension DataCluster {
       let volume = ClusterVolume(id: newID(), name: choice.object.name)
       try update {
         try VolumeRecords.create(volume, in: &$0)
-        try VolumeRecords.keep(volume, now: now, in: &$0)
+        try Rebinding.keep(volume, in: &$0)
       }
     case (.move, let record?):
       guard let target = reach(NodeID(argument)) else { throw Self.unreachable }

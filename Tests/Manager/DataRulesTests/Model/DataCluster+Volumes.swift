@@ -137,7 +137,7 @@ extension DataCluster {
       volume.hasData = true
       try update {
         try VolumeRecords.create(volume, in: &$0)
-        try VolumeRecords.keep(volume, now: now, in: &$0)
+        try Rebinding.keep(volume, in: &$0)
       }
     } else if let locked = try lock([volume]).first, let new = locked.transfer?.dataID {
       try update { try VolumeLocks.switchToCopy(of: locked, on: target.id, now: now, in: &$0) }

@@ -1,6 +1,8 @@
 import ClusterModel
 import Orchestration
 import Testing
+import WarrenAPI
+import WarrenProto
 
 @testable import ClusterStore
 @testable import DataRules
@@ -61,6 +63,22 @@ import Testing
     for machine in cluster.machines { cluster.judge.write("/srv/www", on: machine) }
     try cluster.up(DataFile(DataService("db", .path("/srv/www"), replicas: 2), stack: nil))
     #expect(cluster.nodes(of: "db") == ["n2", "n1"])
+  }
+
+  @Test func aHigherReplicaRunsUntilTheRolloutReplacesItWithTheFirst() throws {
+    try cluster.up(DataFile(DataService("db", replicas: 2), stack: nil))
+    let first = try cluster.task(of: "db").id
+    for machine in cluster.machines { machine.crash(first) }
+    try cluster.settle()
+    try cluster.scale("db", to: 1)
+    try cluster.settle()
+    var stuck = DataFile(stack: nil, machine: 9).spec(of: DataService("db", .volume("data")), from: .laptop)
+    stuck.update.order = .startFirst
+    try cluster.update("db", .with { $0.spec = stuck.wire })
+    for _ in 0..<10 { try cluster.tick() }
+    #expect(cluster.nodes(of: "db").count == 1)
+    try cluster.up(DataFile(DataService("db", .volume("data")), stack: nil))
+    #expect(try cluster.task(of: "db").slot == 1)
   }
 
   @Test(arguments: [DataService("db", .anonymous), DataService("db", .existingPath), DataService("db", image: "db:1")])

@@ -5,6 +5,7 @@ import Testing
 @testable import DataRules
 @testable import ManagerTestKit
 @testable import NodeMembership
+@testable import Protection
 
 /// The store is restored while n2, to which the data has gone since the backup, does not answer.
 @Suite struct SilentNodeTests {
@@ -44,6 +45,7 @@ import Testing
 
   @Test func theOperatorsChoiceOutlastsTheAnswer() throws {
     try cluster.followChoices()
+    try cluster.settle()
     try cluster.reconnect(2)
     try cluster.settle()
     #expect(cluster.data(of: "shop_db") == older)
@@ -60,6 +62,36 @@ import Testing
     try cluster.scale("shop_db", to: 1)
     try cluster.settle()
     #expect(cluster.data(of: "shop_db") == older)
+  }
+
+  @Test func aChoiceThatNoTaskHasUsedGivesWayToNewerData() throws {
+    let record = try cluster.volume("./data")
+    try cluster.update { try Rebinding.keep(record, in: &$0) }
+    try cluster.reconnect(2)
+    try cluster.settle()
+    #expect(cluster.data(of: "shop_db") == newer)
+  }
+
+  @Test func onlyDataInUseIsBackedUp() {
+    let saved = BackupCoverage(cluster.view).entries.filter { $0.exclusion == nil }
+    #expect(saved.map(\.item.volume.name) == ["blog_data"])
+  }
+
+  @Test func anImportIsNoChoice() throws {
+    #expect(try cluster.refusal { try cluster.importVolume("files", on: 1) }.contains("n2 may have newer data"))
+  }
+
+  @Test func aPathThatIsExpectedOnEveryNodeWaitsToo() throws {
+    try cluster.up(DataFile(DataService("one", .existingPath), stack: nil))
+    #expect(try cluster.task(of: "one").dataFindings.map(\.remedy) == [.adopt])
+  }
+
+  @Test func aNewTaskAvoidsTheNodeWhileThatCountsAsReady() throws {
+    var node = try #require(cluster.view.node("n2"))
+    node.state = .ready
+    try cluster.update { try $0.put(node) }
+    try cluster.up(DataFile(DataService("web", replicas: 2), stack: nil))
+    #expect(cluster.nodes(of: "web") == ["n1", "n1"])
   }
 
   @Test func dataThatMayBeOutdatedIsNotMoved() throws {
