@@ -1012,11 +1012,11 @@ package nonisolated struct Warren_V1_PathKeys: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var entries: [Warren_V1_PathKeys.Entry] = []
+  package var entries: [Warren_V1_PathKeys.KeyCounter] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
-  package nonisolated struct Entry: Sendable {
+  package nonisolated struct KeyCounter: Sendable {
     // SwiftProtobuf.Message conformance is added in an extension below. See the
     // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
     // methods supported on all messages.
@@ -3028,8 +3028,8 @@ nonisolated extension Warren_V1_PathKeys: SwiftProtobuf.Message, SwiftProtobuf._
   }
 }
 
-nonisolated extension Warren_V1_PathKeys.Entry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = Warren_V1_PathKeys.protoMessageName + ".Entry"
+nonisolated extension Warren_V1_PathKeys.KeyCounter: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Warren_V1_PathKeys.protoMessageName + ".KeyCounter"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}counter\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -3059,7 +3059,7 @@ nonisolated extension Warren_V1_PathKeys.Entry: SwiftProtobuf.Message, SwiftProt
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Warren_V1_PathKeys.Entry, rhs: Warren_V1_PathKeys.Entry) -> Bool {
+  package static func ==(lhs: Warren_V1_PathKeys.KeyCounter, rhs: Warren_V1_PathKeys.KeyCounter) -> Bool {
     if lhs._key != rhs._key {return false}
     if lhs._counter != rhs._counter {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

@@ -76,6 +76,7 @@ enum FieldAccess {
     CreateVolumeRequest: name labels driver request_id -options -node_id origin -owner
     CreateVolumeResponse: volume
     DNSChallenge: provider secret resolvers skip_propagation_check
+    DataKey: kind scope slot name
     DataLocation: node_id data_id volume trashed
     DeliveryFailure: count since last_at retry_at reason
     DeployIntent: services scope pull_missing start_exited builds files
@@ -98,7 +99,7 @@ enum FieldAccess {
     FileTree: files
     FindLayerRequest: node_id digest
     FindLayerResponse: found
-    Finding: kind severity object node_id position text path
+    Finding: kind severity object node_id position text path remedy
     FloatingAddress: ip subnet
     GRPCProbe: port service
     GetClusterInfoResponse: cluster_id leader_id leader_address servers commit_index version authority
@@ -133,6 +134,7 @@ enum FieldAccess {
     IngressHost: name service port from_labels certificate_expires_at problem
     IngressSettings: email acme_server acme_ca image constraints address trusted_proxies
     JobSchedule: expression time_zone timeout
+    KeyNote: key counter user subpath
     LifecycleHook: ~command user working_directory =env privileged
     ListAlertsRequest: page
     ListAlertsResponse: alerts next_page_token
@@ -255,8 +257,8 @@ enum FieldAccess {
       network_received_bytes network_sent_bytes disk_read_bytes disk_written_bytes processes name cpu_percent tasks
     Volume: id meta name ~labels driver ~options node_id data_id has_data owner transfer hold bindings last_users
       used_at backup inherited_backup path origin disposal -sealed_options standby declared_standby superseded
-      epoch_start services size_bytes unknown missing deleted_at empty last_backup_at standby_status
-    VolumeBinding: target volume_id name data_id ~options new pins anonymous path bound_at creates_subpath sealed
+      epoch_start services size_bytes unknown missing deleted_at empty last_backup_at standby_status -keys -notes
+    VolumeBinding: target volume_id name data_id ~options new pins anonymous path bound_at creates_subpath sealed note
     VolumeOrigin: project path
     VolumeOwner: service_id service_name slot target superseded renewed
     VolumeTransfer: action data_id term

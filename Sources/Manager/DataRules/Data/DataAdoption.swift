@@ -73,15 +73,14 @@ package enum DataAdoption {
     try transaction.put(volume)
   }
 
-  /// 0.2.0 did not record which relative path a directory stands for. The end of its path tells.
+  /// 0.2.0 did not record which relative path a directory stands for. Its name tells, or the end of its path.
   static func recognise(_ origin: ClusterVolume.Origin, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     let unnamed = view.volumes.filter {
       $0.origin == .init(project: origin.project, path: "") && $0.path.hasSuffix(origin.path.dropFirst())
     }
-    guard origin.path.hasPrefix("./"), view.volume(named: origin.name) == nil, unnamed.count == 1,
-      var record = unnamed.first
-    else { return }
+    let only = origin.path.hasPrefix("./") && unnamed.count == 1 ? unnamed.first : nil
+    guard var record = view.volume(named: origin.name) ?? only else { return }
     record.origin = origin
     record.name = origin.name
     try transaction.put(record)

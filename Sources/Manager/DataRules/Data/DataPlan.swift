@@ -74,8 +74,10 @@ package struct DataPlan: Sendable {
     for ids: [ServiceID], since earlier: StoreView, in transaction: StoreTransaction
   ) throws(WarrenError) {
     for service in ids.compactMap(transaction.view.service) {
-      let isChanged = service.spec != transaction.base.service(service.id)?.spec
-      guard isChanged || VolumeUsage.isWhole(service.id, in: earlier) else { continue }
+      // To remove a mount is a way out of a conflict, also if that takes several updates.
+      var old = transaction.base.service(service.id)?.spec
+      old?.task.container.mounts.removeAll { !service.spec.task.container.mounts.contains($0) }
+      guard service.spec != old || VolumeUsage.isWhole(service.id, in: earlier) else { continue }
       try VolumeUsage.checkVolumes(of: service, in: transaction.view)
       try requireReturningPaths(besideVolumesOf: service, in: transaction)
     }

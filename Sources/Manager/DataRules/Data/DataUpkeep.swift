@@ -57,8 +57,12 @@ package struct DataUpkeep: Sendable {
       let survey = await context.nodes.survey(paths: paths, in: store.view, clock: context.clock)
       let pass = RecoveryPass(survey: survey, now: store.now(), in: store.view)
       for step in pass.steps(in: store.view) {
-        for finding in try await context.update({ try pass.perform(step, in: &$0) }) {
-          loops.logger.notice("data.found", metadata: ["finding": "\(finding.text)"])
+        do {
+          let findings = try await context.update { try pass.perform(step, in: &$0) }
+          for finding in findings { loops.logger.notice("data.found", metadata: ["finding": "\(finding.text)"]) }
+        } catch let error as WarrenError where error.code == .alreadyExists {
+          // A retry would fail again, and hold every task with data. The directory is listed as unknown.
+          loops.logger.warning("data.not-recorded", metadata: ["reason": "\(error)"])
         }
       }
     }

@@ -62,7 +62,9 @@ package struct MountResolver {
       guard let path = mount.dataPath ?? volume?.hostPath else { return [] }
       let isPlaced = slots.allSatisfy { slot in
         slot > 0 && (mount.createsSource || volume != nil)
-          && bindings.records(of: mount, for: DataSlot(service, slot)).first?.nodeID.flatMap(view.node) != nil
+          && bindings.records(of: mount, for: DataSlot(service, slot)).contains {
+            $0.nodeID.flatMap(view.node) != nil && !view.isOpen($0)
+          }
       }
       if isPlaced { return [] }
       let nodes = view.nodes.filter { $0.isWorker && spec.allows($0.id, in: view) }

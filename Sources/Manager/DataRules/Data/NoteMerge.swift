@@ -77,7 +77,7 @@ struct NoteMerge {
     let plain = String(found.copy.name.prefix { $0 != "@" })
     let first = view.volume(named: plain)
     guard found.copy.notes.last.map({ $0.user.slot == 0 }) ?? (first?.isOfGlobalService == true),
-      first?.dataID != found.copy.dataID
+      first?.dataID != found.copy.dataID || first?.nodeID.flatMap(view.node) != nil
     else { return found.copy.name }
     let own = "\(plain)@\(found.node)"
     if view.volume(named: own) != nil { return own }
@@ -223,7 +223,11 @@ struct NoteMerge {
     guard let entry, entry.owner?.isCurrent != false else {
       // An anonymous volume has the time of its task, which may have started only after the backup.
       guard candidate.key.kind == .anonymous else { return candidate.counter > recovery.since }
+      let noted = survey.nodes.flatMap { node, data in
+        data.copies.filter { $0.dataID != copy.dataID && $0.owner.map { .anonymous($0, on: node) } == candidate.key }
+      }
       return rivals.allSatisfy { candidate.counter > $0.usedAt ?? .epoch }
+        && noted.allSatisfy { candidate.counter >= $0.usedAt ?? .epoch }
     }
     if candidate.counter > entry.usedAt ?? .epoch { return true }
     guard copy.path.isEmpty, copy.name == entry.name, copy.dataID != entry.dataID, let node = entry.nodeID else {

@@ -29,7 +29,8 @@ extension PathPlacement {
     let view = transaction.view
     let isAllowed = { service.spec.allows($0, in: view) }
     // If the slot's other data is on a node without the directory, the rules below make the conflict show.
-    if let home = MountResolver(view).home(of: service, slot: 1).node, isAllowed(home),
+    let own = MountResolver(view).home(of: service, slot: 1).node
+    if let home = own ?? VolumeUsage.homes(ofUsersOf: volume.name, in: view).first, isAllowed(home),
       survey.state(of: path, on: home) != .missing
     {
       // Without a node, it would follow a move of the other data to a directory with other files.

@@ -127,7 +127,7 @@ struct PathPlacement {
         }
     }
     // The files may have been renamed on each node together with the path.
-    let deployed = transaction.base.service(service.id).map { DataSlot($0, slot.number) }
+    let deployed = transaction.base.service(service.id)?.slots.first { $0.number == slot.number }
     let earlier = deployed?.task.createdPaths.compactMap { path in
       deployed.flatMap { resolver.bindings.entry(of: path, for: $0)?.record.nodeID }
     }.first { view.node($0) != nil && isAllowed($0, for: slot, in: view) }

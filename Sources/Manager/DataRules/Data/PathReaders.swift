@@ -51,7 +51,8 @@ struct PathReaders {
 
   /// Warns if its project writes to the path only on nodes that the reader may not use.
   private func excludedWriter(of path: String, for spec: ServiceSpec, in view: StoreView) -> [Finding] {
-    let nodes = writes(around: path, in: view).filter { $0.project == spec.project }.map(\.node)
+    let own = writes(around: path, in: view).filter { $0.project == spec.project }
+    let nodes = (own.contains { $0.path == path } ? own.filter { $0.path == path } : own).map(\.node)
     guard spec.project != nil, let node = nodes.first, !nodes.contains(where: { spec.allows($0, in: view) }) else {
       return []
     }

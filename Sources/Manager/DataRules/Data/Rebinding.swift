@@ -19,7 +19,7 @@ package struct Rebinding {
     case copy
     /// A failover, a restore, an undelete or an adoption. The data exists on that node only.
     case returningData
-    /// After a restore of the store, a node has noted this higher counter.
+    /// A node has noted this counter, which is higher than any that the store knows.
     case note(Timestamp)
   }
 

@@ -29,9 +29,8 @@ struct RecoveryPass {
   func steps(in view: StoreView) -> [Step] {
     let records = view.volumes.map(\.id).sorted().map(Step.record)
     guard let merge else { return records }
-    return merge.candidates(in: view).map(Step.note) + records
-      + view.services.sorted(on: \.spec.name).map { .service($0.id) }
-      + [.end]
+    let services = view.services.sorted(on: \.spec.name).map { Step.service($0.id) }
+    return merge.candidates(in: view).map(Step.note) + records + services + [.end]
   }
 
   func perform(_ step: Step, in transaction: inout StoreTransaction) throws -> [Finding] {
@@ -127,8 +126,7 @@ extension StoreView {
   /// A cluster that an earlier version has restored asks its nodes once more, and waits for none of them.
   var recovery: DataRecovery? {
     guard let cluster, cluster.dataRecovery == nil else { return cluster?.dataRecovery }
-    return cluster.restoration != nil || cluster.verifiesData
-      ? DataRecovery(since: cluster.restoration?.from ?? .epoch) : nil
+    return (cluster.restoration?.from ?? (cluster.verifiesData ? .epoch : nil)).map(DataRecovery.init)
   }
 
   /// The workers whose notes the store has not seen since it was restored.

@@ -116,7 +116,7 @@ package struct RelativePaths {
     let deployed = view.service(named: use.spec.name)?.spec.task.container.mount(at: use.mount.target)
     // 0.2.0 set no label.
     let isMountedAsFile = deployed?.source == record.name && deployed?.subpath == use.fileName
-    let isFile = record.labels[Self.fileLabel] != nil || isMountedAsFile && record.name == use.origin.name
+    let isFile = record.holdsOneFile || isMountedAsFile && record.name == use.origin.name
     guard use.mount.hasContent, use.mount.isFile != isFile else { return isFile }
     if use.mount.usesLocal || !record.hasData || plan.survey.copy(of: record)?.isEmpty == true { return !isFile }
     let forms = isFile ? "a directory here, but a file" : "a file here, but a directory"
@@ -203,7 +203,6 @@ package struct RelativePaths {
       if let stray {
         record.nodeID = stray.node
         record.dataID = stray.copy.dataID
-        record.usedAt = stray.copy.usedAt
         record.labels[Self.promotedLabel] = stray.copy.labels[Self.promotedLabel]
         record.hasData = true
         findings.append(record.finding(.dataFound, "node \(stray.node) has the data of \(use.text); it is used"))

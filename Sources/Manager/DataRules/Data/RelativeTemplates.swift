@@ -46,7 +46,9 @@ struct RelativeTemplates {
     for stored in view.stackDeploys {
       var deploy = stored
       for (index, spec) in stored.services.enumerated() { convert(&deploy.services[index].task, of: spec, staying) }
-      if deploy != stored { try transaction.put(deploy) }
+      if deploy == stored { continue }
+      if !new.isPath { deploy.volumes = Set(deploy.volumes + [new.name]).sorted() }
+      try transaction.put(deploy)
     }
   }
 

@@ -95,8 +95,8 @@ struct ReturningMachines {
         )
       else { continue }
       record.addUser(ClusterVolume.User(service.spec))
-      try Rebinding(because: .rejoin, now: now).rebind(
-        [.anonymous(owner, on: found.node)], to: record, in: &transaction)
+      let rebinding = Rebinding(because: .note(found.usedAt), now: now)
+      try rebinding.rebind([.anonymous(owner, on: found.node)], to: record, in: &transaction)
       let text = "node \(found.node) has the newest data of \(owner.target) of \(service.spec.name); it is used"
       findings.append(record.finding(.dataFound, text))
     }

@@ -51,7 +51,8 @@ extension Deploy {
       throw Self.refusal(
         target,
         "volume \(lost) has been deleted, and its services would start empty; "
-          + "bring it back with 'warren volume undelete \(lost)', or with 'volume import' or 'volume create'")
+          + "bring it back with 'warren volume undelete \(lost)', or with 'volume import' or 'volume create'; "
+          + "if it was a relative path, deploy its files again")
     }
     for secret in target.secrets { try restore(secret, of: target, in: view, sealer) }
   }

@@ -122,6 +122,8 @@ struct DataGuard {
       if !mount.createsSource, !task.isOneOff {
         demand.preferred = demand.preferred ?? first.nodeID
         guard !mount.readOnly, demand.unpinned?.isPath != true else { continue }
+        // Its anonymous volume may be on a lost node, which is no reason to leave the path too.
+        demand.preferred = first.nodeID
         holding.removeAll { $0.nodeID != first.nodeID && isLeft($0, for: first, by: task) }
         demand.unpinned = holding.first { !isLeft($0, for: first, by: task) } ?? first
       } else if records.allSatisfy({ $0.nodeID == first.nodeID }) {

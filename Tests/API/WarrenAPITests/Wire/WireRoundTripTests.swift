@@ -59,7 +59,7 @@ struct WireRoundTripTests {
     "Operation.progress", "Operation.done_bytes", "Operation.total_bytes", "StackDeploy.failed",
     "Volume.deleted_at", "Volume.empty",
     // These hold only what a node keeps of a volume. The round trip still compares that.
-    "DataLocation.trashed", "Undelete.trashed",
+    "DataLocation.trashed", "Undelete.trashed", "Volume.notes",
     // These name the task or the node that a value is for.
     "LogOperation.task", "ExecStart.task", "ExecStart.service", "Image.node_id", "Peer.node_id", "Usage.node_id",
     "LogEntry.task_id", "LogEntry.service_name", "LogEntry.slot", "LogEntry.node_id",
