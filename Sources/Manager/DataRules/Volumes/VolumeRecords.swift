@@ -59,7 +59,7 @@ package enum VolumeRecords {
     // Those of one-off commands would crowd out the names that matter, and no service would take them.
     if volume.disposal != nil, volume.owner?.isRenewed == false { return }
     // It stood for no data, so a directory that a restored store has forgotten is not given up with it.
-    if volume.kind == .relativeCopy, volume.nodeID == nil { return }
+    if volume.nodeID == nil, volume.kind == .relativeCopy || transaction.view.isOpen(volume) { return }
     try noteDiscard(of: volume, now: now, in: &transaction)
   }
 
@@ -105,7 +105,8 @@ package enum VolumeRecords {
     try volume.validate()
     try requireNoStackDeletion(of: volume, in: view)
     try makeCurrent(volume, data: copy.dataID, on: node, now: now, in: &transaction)
-    if volume.kind == .anonymous { try StandbyGroups.stopFollowers(of: [volume], to: node, now: now, in: &transaction) }
+    let anonymous = transaction.view.volumes.filter { $0.id == volume.id && $0.kind == .anonymous }
+    try StandbyGroups.stopFollowers(of: anonymous, to: node, now: now, in: &transaction)
     return volume.id
   }
 
