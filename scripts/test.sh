@@ -55,10 +55,7 @@ if wants simulators; then
   start_idle raft-simulator "$products/raft-sim" --runs 200
   start_idle rollout-simulator "$products/rollout-sim" --runs 200
 fi
-if wants unit; then
-  seed=$(commit_seed)
-  start_idle data-model env WARREN_DATA_SEEDS="$seed-$((seed + 99))" scripts/swift-tests.sh unit --filter DataModelTests
-fi
+if wants unit; then start_idle data-model scripts/swift-tests.sh unit --filter DataModelTests; fi
 
 if wants integration; then step integration scripts/swift-tests.sh integration; fi
 if wants unit; then

@@ -4,6 +4,7 @@ import DataRules
 package import GRPCCore
 import Ingress
 import ManagerCore
+import Orchestration
 import Stacks
 import SwiftProtobuf
 import WarrenAPI
@@ -148,12 +149,22 @@ extension ManagerAPI {
     }
   }
 
+  /// The node on which its paths hold each slot. Clients read that as a pin, although none is stored.
+  private static func pathNodes(of service: ClusterService, in view: StoreView) -> [UInt32: String] {
+    guard let path = service.spec.task.createdPaths.first, service.spec.mode != .global else { return [:] }
+    let bindings = DataBindings(view.volumes.filter { $0.isPath && path.isWithin($0.path) }, nodes: view.nodes)
+    return service.slots.reduce(into: [:]) { nodes, slot in
+      nodes[UInt32(clamping: slot.number)] = bindings.entry(of: path, for: slot)?.record.nodeID?.rawValue
+    }
+  }
+
   /// The service with what is counted of it.
   static func answer(_ service: ClusterService, in view: StoreView, isListed: Bool = false) -> Warren_V1_Service {
     let (running, desired) = view.tally(of: service)
     var answer = service.wire
     // Ten templates each would make a list of services ten times as large.
     if isListed { answer.revisions = [] }
+    answer.pins.merge(pathNodes(of: service, in: view)) { pin, _ in pin }
     answer.waitingFor = StartGate.blockers(of: service, in: view)
     answer.tally = .with {
       $0.running = UInt32(clamping: running)
