@@ -32,6 +32,9 @@ told() {
 is_recorded() {
   w h1 alert list -o json | holds 'all(any(.notices[]?; .delivered and .condition.subject.name == "web"))'
 }
+# A break of up to 10 s does not restart an alert's delay. A slow first start would count towards it, and the message
+# could be sent before the first exit is reported.
+sleep 13
 on h4 touch /run/flags/crash
 check "one message names the service" eventually 60 told CRITICAL
 check "and the command to see why" received ntfy 'any(.text | contains("Next: warren service logs web"))'
