@@ -7,7 +7,7 @@ import Orchestration
 ///
 /// A note can be merged again, so the nodes may answer one after another. Nothing is deleted.
 struct NoteMerge {
-  /// What one note says about one key.
+  /// A directory that a node has noted for a key.
   struct Candidate {
     let key: DataKey
     let counter: Timestamp

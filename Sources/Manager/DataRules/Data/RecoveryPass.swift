@@ -3,7 +3,7 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// What the leader does with one survey of the nodes after a restore, or after the return of a lost node. Pure.
+/// Applies one survey of the nodes to the store, after a restore or the return of a lost node. Pure.
 struct RecoveryPass {
   /// Each fits one log entry, and can be repeated by the next leader.
   enum Step {

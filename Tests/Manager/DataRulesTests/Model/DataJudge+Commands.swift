@@ -162,7 +162,7 @@ extension DataJudge {
     findings.contains { kinds.contains($0.kind) && place?.isNamed(by: $0) == true }
   }
 
-  /// Of a node that has not answered since a restore, a finding can name only the node.
+  /// A finding cannot name the data on a node that has not answered since a restore, so it names the node.
   func namesSilentNode(of place: Place, _ findings: [Finding]) -> Bool {
     findings.contains {
       $0.kind == .dataMissing && $0.object.kind == .service && place.machine.names.contains($0.node ?? "")
