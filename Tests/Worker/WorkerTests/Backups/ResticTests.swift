@@ -87,6 +87,8 @@ import Testing
     volume.owner = .init(serviceID: "s", serviceName: "db", slot: 2, target: "/d")
     volume.lastUsers = [.init(service: "db", stack: "")]
     volume.labels = ["a=b": ""]
+    // A snapshot has no keys. A restore derives them from the users.
+    volume.keys = nil
     let time = Timestamp(seconds: 1_767_571_200, nanoseconds: 1200)
     var snapshot = BackupSnapshot(name: volume.backupName, kind: .dump, cluster: "c", time: time)
     snapshot.volume = volume
