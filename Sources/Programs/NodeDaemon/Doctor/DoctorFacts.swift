@@ -49,6 +49,8 @@ struct DoctorFacts: Sendable, Equatable {
     var now: Int64
     /// Whether the kernel was told that its time is good; nil when it does not say.
     var isSynchronised: Bool?
+    /// Whether the machine knows the time at boot, from a hardware clock, its hypervisor or a file.
+    var survivesBoot = true
   }
 
   /// An unprivileged container of LXC or Incus.

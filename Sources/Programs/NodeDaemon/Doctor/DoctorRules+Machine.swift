@@ -52,6 +52,11 @@ extension DoctorRules {
         "time", "the clock is wrong: it shows a time before 2026",
         fix: "set it, then keep it right with chrony or systemd-timesyncd")
     }
+    guard facts.clock.survivesBoot else {
+      return .warning(
+        "time", "the machine has no hardware clock, so certificates fail after a boot until the time is set",
+        fix: "apt-get install fake-hwclock (or systemd-timesyncd), which restores the last time; or fit a clock module")
+    }
     switch facts.clock.isSynchronised {
     case true?: return .ok("time", "synchronised")
     case false?:
