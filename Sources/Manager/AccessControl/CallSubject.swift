@@ -51,6 +51,7 @@ package struct CallSubject: Sendable {
     case let request as Warren_V1_PruneImagesRequest: isHarmless = request.dryRun
     case let request as Warren_V1_GetSecretByNameRequest: isHarmless = request.kind != .config
     case let request as Warren_V1_ControlServicesRequest: action = "service \(request.action)"
+    case let request as Warren_V1_StartUpdateRequest: if request.hasDeploy { action = "rehearse" }
     case let request as Warren_V1_ChangeRolloutRequest:
       if case .rollBackTo = request.action { action = "service rollback" }
     case let request as Warren_V1_CreateVolumeRequest: part = "volume \(request.name)"
@@ -84,6 +85,9 @@ package struct CallSubject: Sendable {
     case let request as Warren_V1_SignalTaskRequest: [.task(request.task)]
     case let request as Warren_V1_GetStackRequest: [.stack(request.name)]
     case let request as Warren_V1_RollBackStackRequest: [.stack(request.name)]
+    case let request as Warren_V1_CheckImagesRequest: request.stack.isEmpty ? [] : [.stack(request.stack)]
+    case let request as Warren_V1_StartUpdateRequest:
+      request.hasDeploy ? deploy(request.deploy) : [.stack(request.stack)]
     case let request as Warren_V1_DeleteStacksRequest: request.names.map(Target.stack)
     case let request as Warren_V1_GetOperationRequest: [.operation(request.id)]
     case let request as Warren_V1_CancelOperationRequest: [.operation(request.id)]
@@ -203,7 +207,8 @@ extension CallSubject.Target {
     case .network(let id): return .init(text: "network \(try view.findNetwork(id).name)")
     case .operation(let id):
       let operation = view.operation(OperationID(id))
-      return .init(text: operation?.title ?? text, stack: operation?.kind == .pruneStack ? operation?.subject : nil)
+      let isOfStack = [.pruneStack, .updateStack].contains(operation?.kind)
+      return .init(text: operation?.title ?? text, stack: isOfStack ? operation?.subject : nil)
     case .stack(let name): return .init(text: text, stack: name)
     case .other: return .init(text: text)
     }

@@ -246,6 +246,7 @@ extension ClusterOperation: StoreObject {
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.operations }
   package var requiredFeatureLevel: FeatureLevel {
     switch kind {
+    case .updateStack: .resilience
     case .importVolume, .deleteVolume, .undeleteVolume, .drill: .verification
     case .failOver: .availability
     case .restoreBackup: .safeguards

@@ -10,7 +10,7 @@ package struct StoreTransaction {
   private(set) var touched: [StoreObjectKey] = []
   private var known: Set<StoreObjectKey> = []
   /// The API caller, in the form of `AuditRecord.caller`; empty for the cluster's own work.
-  package internal(set) var caller = ""
+  package var caller = ""
 
   package init(base: StoreView) {
     self.base = base

@@ -116,7 +116,8 @@ package final class LeaderDuties: Service {
     let context = OperationContext(
       store: store, term: leadership.term, nodes: nodes.withLockedValue { $0 }, activity: activity, sealer: sealer)
     let performer = OperationDispatch(
-      context: context, backups: RestoreSources(sealer: sealer), revokeLeases: leases.revoke)
+      context: context, backups: RestoreSources(sealer: sealer), backupContext: backups.withLockedValue { $0 },
+      revokeLeases: leases.revoke)
     let failovers = FailoverLoop(
       context: context, leaseObstacle: leases.obstacle, obstacles: conditionReader.failoverObstacles, loops: loops)
     let standbys = StandbyLoops(
@@ -140,6 +141,7 @@ package final class LeaderDuties: Service {
       group.addTask { await AuthorityRotation.run(in: loops) }
       group.addTask { await credentials.run() }
       group.addTask { await images.run() }
+      group.addTask { await UpdateLoop.run(context, in: loops) }
       if let backups = backups.withLockedValue({ $0 }) {
         group.addTask { await BackupLoops(context: backups, loops: loops).run() }
       }

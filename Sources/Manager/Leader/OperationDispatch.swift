@@ -9,6 +9,7 @@ import Stacks
 struct OperationDispatch: OperationPerformer {
   let context: OperationContext
   let backups: RestoreSources
+  var backupContext: BackupContext?
   let revokeLeases: @Sendable (StandbyGroup) async throws -> Void
 
   func perform(_ operation: ClusterOperation) async throws {
@@ -25,13 +26,17 @@ struct OperationDispatch: OperationPerformer {
       try await BackupRestorer(context: context, id: id, request: request, sources: backups).run()
     case .failOver(let request, _):
       try await FailoverRunner(context: context, id: id, request: request, revoke: revokeLeases).run()
+    case .updateStack:
+      try await UpdateRunner(context: context, id: id, stack: operation.subject).run(backups: backupContext)
     case .drill(let drill, _):
       try await DrillRunner(context: context, id: id).run(drill, of: operation.subject, sources: backups)
     }
   }
 
   func cleanUp(after id: OperationID) async throws {
-    if context.store.view.operation(id)?.kind == .drill { try await DrillRunner(context: context, id: id).removeCopy() }
+    if [.drill, .updateStack].contains(context.store.view.operation(id)?.kind) {
+      try await DrillCopy(context: context, id: id).remove()
+    }
     try await context.settlePaths(of: id)
     try await context.collectGarbage(of: id)
   }
@@ -40,5 +45,6 @@ struct OperationDispatch: OperationPerformer {
     try FailoverRunner.withdrawPromotion(of: &operation, in: &transaction)
     try StackOperations.endDeletion(operation, in: &transaction)
     try Drills.end(operation, in: &transaction)
+    try StackUpdates.end(operation, now: context.store.now(), in: &transaction)
   }
 }

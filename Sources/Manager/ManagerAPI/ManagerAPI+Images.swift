@@ -102,10 +102,7 @@ extension ManagerAPI {
   ) async throws {
     try ServiceSpec.checkImage(request.reference)
     let node = try await imageNode(request.nodeID)
-    let view = store.view
-    let login = try view.registryLogin(for: request.reference).flatMap {
-      try sealer.open($0.currentValue, in: view).login
-    }
+    let login = try sealer.login(for: request.reference, in: store.view)
     try await context.whileConnected {
       for try await progress in try await node.operations.pullImage(request.reference, login: login) {
         if let image = progress.image, store.view.images[Identifier(image.reference)] != nil {

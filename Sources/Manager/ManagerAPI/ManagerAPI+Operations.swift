@@ -85,7 +85,7 @@ extension ManagerAPI {
   }
 
   var operationContext: OperationContext {
-    OperationContext(store: store, term: overview().term, nodes: copier, activity: activity)
+    OperationContext(store: store, term: overview().term, nodes: copier, activity: activity, sealer: sealer)
   }
 
   /// For a call that waits for an operation. A leader that is cut off would never see its end.

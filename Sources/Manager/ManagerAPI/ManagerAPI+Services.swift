@@ -166,6 +166,7 @@ extension ManagerAPI {
     if isListed { answer.revisions = [] }
     answer.pins.merge(pathNodes(of: service, in: view)) { pin, _ in pin }
     answer.waitingFor = StartGate.blockers(of: service, in: view)
+    if let check = view.imageCheck(of: service) { answer.imageCheck = check.wire }
     answer.tally = .with {
       $0.running = UInt32(clamping: running)
       $0.desired = UInt32(clamping: desired)

@@ -4,6 +4,7 @@ import ClusterStore
 import DataRules
 package import GRPCCore
 import ManagerCore
+import Protection
 import Stacks
 import WarrenAPI
 package import WarrenProto
@@ -16,13 +17,18 @@ extension ManagerAPI {
     let deploy = try Deploy(request, newID: ServiceID.random)
     if request.dryRun { return try await preview(deploy) }
     // Clients before 0.4.0 send no intent, and fail on the kinds of findings that they do not know.
-    let outcome = try await commit("ApplyServices", requestID: request.requestID, reportsInFull: request.hasIntent) {
+    let outcome = try await commit(
+      "ApplyServices", requestID: request.requestID, reportsInFull: request.hasIntent, rehearsal: request.rehearsalID
+    ) {
       try deploy.decided(in: $0)
     }
     let view = store.view
     var answer = outcome.report
     answer.services = outcome.services.map { Self.answer(view.service($0.id) ?? $0, in: view, isListed: true) }
     answer.operationID = outcome.operation?.rawValue ?? ""
+    if !request.rehearsalID.isEmpty {
+      answer.updateID = StackUpdates.watcher(ofRehearsal: request.rehearsalID).rawValue
+    }
     answer.previousDeploy = deploy.stack.flatMap(view.stack).flatMap(view.currentDeploy)?.previous ?? 0
     return answer
   }
@@ -66,16 +72,21 @@ extension ManagerAPI {
     try ProjectFiles.files(ofStack: request.name, sealer: sealer, in: try await currentView())
   }
 
-  private func preview(_ requested: Deploy) async throws -> Warren_V1_ApplyServicesResponse {
-    let expected = try requested.decided(in: try await currentView())
-    let yields = try await checkYields(to: expected.specs)
-    let survey = await survey(expected.pathsToSurvey(in: store.view))
+  /// Applies the deploy in a transaction that is never committed, within the caller's limits.
+  func dryRun(_ requested: Deploy) async throws -> (deploy: Deploy, outcome: Deploy.Outcome, StoreTransaction) {
+    let survey = await survey(try requested.decided(in: store.view).pathsToSurvey(in: store.view))
     var transaction = StoreTransaction(base: store.view)
     let deploy = try requested.decided(in: transaction.view)
     let context = Deploy.Context(sealer: sealer, now: store.now(), survey: survey, isDryRun: true)
     let outcome = try deploy.apply(to: &transaction, context)
     try AuthorizedCall.current?.deployer?.review(transaction)
     try AuthorizedCall.current?.deployer?.requireShipped(outcome.paths)
+    return (deploy, outcome, transaction)
+  }
+
+  private func preview(_ requested: Deploy) async throws -> Warren_V1_ApplyServicesResponse {
+    let yields = try await checkYields(to: try requested.decided(in: try await currentView()).specs)
+    let (deploy, outcome, transaction) = try await dryRun(requested)
     var answer = try report(on: deploy, outcome, yields: yields, in: transaction)
     let view = transaction.view
     answer.services = outcome.services.compactMap(view.service).map { Self.answer($0, in: view, isListed: true) }
@@ -119,7 +130,8 @@ extension ManagerAPI {
   /// - Parameter reportsInFull: the report has all that a dry run's would, also for a repeated request, so that the
   ///   client needs no dry run. Otherwise it has only the findings, and only the first time.
   private func commit(
-    _ method: String, requestID: String, reportsInFull: Bool = false, _ makeDeploy: (StoreView) throws -> Deploy
+    _ method: String, requestID: String, reportsInFull: Bool = false, rehearsal: String = "",
+    _ makeDeploy: (StoreView) throws -> Deploy
   ) async throws -> Committed {
     // A refusal comes from the transaction, which first looks whether the request is a repeated one.
     let view = try await currentView()
@@ -138,6 +150,9 @@ extension ManagerAPI {
       let deploy = try makeDeploy(transaction.view)
       let outcome = try deploy.apply(to: &transaction, context)
       try AuthorizedCall.current?.deployer?.requireShipped(outcome.paths)
+      if !rehearsal.isEmpty {
+        try StackUpdates.watchDeploy(ofStack: deploy.stack ?? "", rehearsedBy: rehearsal, in: &transaction)
+      }
       let report: Warren_V1_ApplyServicesResponse =
         reportsInFull
         ? try self.report(on: deploy, outcome, yields: yields, in: transaction)

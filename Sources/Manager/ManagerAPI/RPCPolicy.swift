@@ -94,6 +94,8 @@ struct RPCPolicy: Sendable {
     "GetStack": RPCPolicy(.admins, .viewers, .deployers),
     "GetStackFiles": RPCPolicy(.admins, .acts("stack export")),
     "RollBackStack": RPCPolicy(.admins, .forwardedToLeader, .deployers, .changes("stack rollback")),
+    "CheckImages": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "StartUpdate": RPCPolicy(.admins, .forwardedToLeader, .deployers, .changes("stack update")),
     "DeleteStacks": RPCPolicy(.admins, .changes("stack delete")),
     "StartVolumeMove": RPCPolicy(.admins, .changes("volume move")),
     "StartDrain": RPCPolicy(.admins, .changes("node drain")),

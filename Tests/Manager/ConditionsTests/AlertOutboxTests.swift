@@ -27,6 +27,20 @@ import Testing
     #expect(!"\(site.received)".contains("PRIVATE"))
   }
 
+  @Test mutating func aNewImageIsSentOnceAndHasNoRecovery() throws {
+    try site.change("web") { $0.spec.imageUpdates = ImageUpdatePolicy() }
+    var check = ImageCheck(service: "web", image: "web")
+    check.newerTag = "2"
+    check.announcedAt = site.cluster.now + .seconds(60 - 86_400)
+    var stack = site.cluster.view.stack("shop") ?? ClusterStack(name: "shop")
+    stack.imageChecks = [check]
+    try site.cluster.update { try $0.put(stack) }
+    try site.pass(10)
+    site.changeLeader()
+    try site.pass(300)
+    #expect(site.messages == ["+image-available"] && site.outbox.receiver.notices.isEmpty)
+  }
+
   @Test mutating func aShortFaultIsNotSent() throws {
     for _ in 0..<3 { try fail(for: 50, then: 30) }
     #expect(site.messages.isEmpty && site.outbox.receiver.notices.isEmpty)

@@ -69,6 +69,7 @@ extension ClusterOperation.Work {
         VolumeCopy(wire: stored.trashed), on: NodeID(stored.nodeID), newName: stored.newName, replaces: stored.replace)
       request.replacesEmpty = stored.replacesEmpty
       self = .undeleteVolume(request, try stage())
+    case .updateStack: self = try .updateStack(StackUpdate(wire: wire.update), stage())
     case .drill:
       var drill = Drill(destination: wire.drill.destination)
       if wire.drill.hasRestoreTime { drill.restoreTime = Duration(wire: wire.drill.restoreTime) }
@@ -100,6 +101,7 @@ extension ClusterOperation.Work {
       wire.undelete.newName = request.newName ?? ""
       wire.undelete.replace = request.replaces
       wire.undelete.replacesEmpty = request.replacesEmpty
+    case .updateStack(let update, _): wire.update = update.wire
     case .drill(let drill, _):
       wire.drill.destination = drill.destination
       if let time = drill.restoreTime { wire.drill.restoreTime = time.wire }

@@ -15,6 +15,7 @@ extension ClusterStack {
     prunedImages = wire.prunedImages
     sealedFiles = Array(wire.sealedFiles)
     filesDeploy = wire.filesDeploy
+    imageChecks = wire.imageChecks.map(ImageCheck.init(wire:))
     unknown = UnknownFields(of: wire)
   }
 
@@ -31,6 +32,7 @@ extension ClusterStack {
       $0.prunedImages = prunedImages
       $0.sealedFiles = Data(sealedFiles)
       $0.filesDeploy = filesDeploy
+      $0.imageChecks = imageChecks.map(\.wire)
       $0.restore(unknown)
     }
   }
@@ -46,6 +48,8 @@ extension StackDeploy {
     caller = wire.caller
     changes = try wire.changes.map(ObjectName.init(wire:))
     images = wire.images
+    digests = wire.digests
+    previousDigests = wire.previousDigests
     services = try wire.services.map(ServiceSpec.init(wire:))
     networks = wire.networks.map(ClusterNetwork.init(wire:))
     secrets = try wire.secrets.map(ClusterSecret.init(wire:))
@@ -64,6 +68,8 @@ extension StackDeploy {
       $0.caller = caller
       $0.changes = changes.map(\.wire)
       $0.images = images
+      $0.digests = digests
+      $0.previousDigests = previousDigests
       $0.services = services.map(\.wire)
       $0.networks = networks.map(\.wire)
       $0.secrets = secrets.map(\.wire)

@@ -11,6 +11,7 @@ extension NodeDescription {
     ownPorts = wire.ownPorts.compactMap { try? OwnPort(wire: $0) }
     if wire.hasFloatingAddress { floatingAddress = AddressStatus(wire: wire.floatingAddress) }
     dataDirectory = wire.dataDirectory
+    if wire.hasDevices { devices = NodeDevices(wire: wire.devices) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -28,7 +29,25 @@ extension NodeDescription {
       $0.ownPorts = ownPorts.map(\.wire)
       if let floatingAddress { $0.floatingAddress = floatingAddress.wire }
       $0.dataDirectory = dataDirectory
+      if let devices { $0.devices = devices.wire }
       $0.restore(unknown)
+    }
+  }
+}
+
+extension NodeDevices {
+  fileprivate init(wire: Warren_V1_NodeDevices) {
+    self.init()
+    paths = wire.paths
+    cdiNames = wire.cdi
+    problems = wire.problems
+  }
+
+  fileprivate var wire: Warren_V1_NodeDevices {
+    .with {
+      $0.paths = paths
+      $0.cdi = cdiNames
+      $0.problems = problems
     }
   }
 }

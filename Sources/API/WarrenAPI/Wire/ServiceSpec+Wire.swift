@@ -27,6 +27,7 @@ extension ServiceSpec {
     if wire.hasSchedule { schedule = JobSchedule(wire: wire.schedule) }
     for (target, policy) in wire.backups { backups[target] = try BackupPolicy(wire: policy) }
     for (target, policy) in wire.standbys { standbys[target] = try StandbyPolicy(wire: policy) }
+    if wire.hasImageUpdates { imageUpdates = ImageUpdatePolicy(wire: wire.imageUpdates) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -50,6 +51,7 @@ extension ServiceSpec {
       if let schedule { $0.schedule = schedule.wire }
       $0.backups = backups.mapValues(\.wire)
       $0.standbys = standbys.mapValues(\.wire)
+      if let imageUpdates { $0.imageUpdates = imageUpdates.wire }
       $0.restore(unknown)
     }
   }

@@ -479,11 +479,40 @@ package nonisolated struct Warren_V1_NodeDescription: @unchecked Sendable {
   /// Clears the value of `floatingAddress`. Subsequent reads from it will return its default value.
   package mutating func clearFloatingAddress() {_uniqueStorage()._floatingAddress = nil}
 
+  /// absent below feature level 12
+  package var devices: Warren_V1_NodeDevices {
+    get {_storage._devices ?? Warren_V1_NodeDevices()}
+    set {_uniqueStorage()._devices = newValue}
+  }
+  /// Returns true if `devices` has been explicitly set.
+  package var hasDevices: Bool {_storage._devices != nil}
+  /// Clears the value of `devices`. Subsequent reads from it will return its default value.
+  package mutating func clearDevices() {_uniqueStorage()._devices = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_NodeDevices: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// below /dev; one that ends in * stands for all that begin so
+  package var paths: [String] = []
+
+  /// such as nvidia.com/gpu=0
+  package var cdi: [String] = []
+
+  /// of the CDI files that cannot be used
+  package var problems: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// A port of Warren that the node yields to a task that publishes it.
@@ -1184,7 +1213,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeDescription"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hostname\0\u{1}os\0\u{1}architecture\0\u{1}resources\0\u{3}runtime_version\0\u{3}warren_version\0\u{1}kernel\0\u{3}feature_level\0\u{1}underlay\0\u{3}own_ports\0\u{3}data_directory\0\u{4}U\u{2}floating_address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hostname\0\u{1}os\0\u{1}architecture\0\u{1}resources\0\u{3}runtime_version\0\u{3}warren_version\0\u{1}kernel\0\u{3}feature_level\0\u{1}underlay\0\u{3}own_ports\0\u{3}data_directory\0\u{1}devices\0\u{4}T\u{2}floating_address\0")
 
   fileprivate class _StorageClass {
     var _hostname: String = String()
@@ -1199,6 +1228,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
     var _ownPorts: [Warren_V1_OwnPort] = []
     var _dataDirectory: String = String()
     var _floatingAddress: Warren_V1_AddressStatus? = nil
+    var _devices: Warren_V1_NodeDevices? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1221,6 +1251,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
       _ownPorts = source._ownPorts
       _dataDirectory = source._dataDirectory
       _floatingAddress = source._floatingAddress
+      _devices = source._devices
     }
   }
 
@@ -1250,6 +1281,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
         case 9: try { try decoder.decodeSingularMessageField(value: &_storage._underlay) }()
         case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._ownPorts) }()
         case 11: try { try decoder.decodeSingularStringField(value: &_storage._dataDirectory) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._devices) }()
         case 160: try { try decoder.decodeSingularMessageField(value: &_storage._floatingAddress) }()
         default: break
         }
@@ -1296,6 +1328,9 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
       if !_storage._dataDirectory.isEmpty {
         try visitor.visitSingularStringField(value: _storage._dataDirectory, fieldNumber: 11)
       }
+      try { if let v = _storage._devices {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
       try { if let v = _storage._floatingAddress {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
       } }()
@@ -1320,10 +1355,51 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
         if _storage._ownPorts != rhs_storage._ownPorts {return false}
         if _storage._dataDirectory != rhs_storage._dataDirectory {return false}
         if _storage._floatingAddress != rhs_storage._floatingAddress {return false}
+        if _storage._devices != rhs_storage._devices {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_NodeDevices: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NodeDevices"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}paths\0\u{1}cdi\0\u{1}problems\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.paths) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.cdi) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.problems) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.paths.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.paths, fieldNumber: 1)
+    }
+    if !self.cdi.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.cdi, fieldNumber: 2)
+    }
+    if !self.problems.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.problems, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_NodeDevices, rhs: Warren_V1_NodeDevices) -> Bool {
+    if lhs.paths != rhs.paths {return false}
+    if lhs.cdi != rhs.cdi {return false}
+    if lhs.problems != rhs.problems {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

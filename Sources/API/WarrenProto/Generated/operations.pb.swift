@@ -44,6 +44,9 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
   case deleteVolume // = 9
   case undeleteVolume // = 10
   case drill // = 11
+
+  /// needs feature level 12
+  case updateStack // = 12
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -64,6 +67,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     case 9: self = .deleteVolume
     case 10: self = .undeleteVolume
     case 11: self = .drill
+    case 12: self = .updateStack
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -82,6 +86,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     case .deleteVolume: return 9
     case .undeleteVolume: return 10
     case .drill: return 11
+    case .updateStack: return 12
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -100,6 +105,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     .deleteVolume,
     .undeleteVolume,
     .drill,
+    .updateStack,
   ]
 
 }
@@ -408,6 +414,16 @@ package nonisolated struct Warren_V1_Operation: @unchecked Sendable {
   package var hasDrill: Bool {_storage._drill != nil}
   /// Clears the value of `drill`. Subsequent reads from it will return its default value.
   package mutating func clearDrill() {_uniqueStorage()._drill = nil}
+
+  /// Of updates.
+  package var update: Warren_V1_StackUpdate {
+    get {_storage._update ?? Warren_V1_StackUpdate()}
+    set {_uniqueStorage()._update = newValue}
+  }
+  /// Returns true if `update` has been explicitly set.
+  package var hasUpdate: Bool {_storage._update != nil}
+  /// Clears the value of `update`. Subsequent reads from it will return its default value.
+  package mutating func clearUpdate() {_uniqueStorage()._update = nil}
 
   /// being written
   package var copies: [Warren_V1_DataLocation] {
@@ -981,7 +997,7 @@ package nonisolated struct Warren_V1_CancelOperationResponse: Sendable {
 fileprivate nonisolated let _protobuf_package = "warren.v1"
 
 nonisolated extension Warren_V1_OperationKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_KIND_UNSPECIFIED\0\u{1}OPERATION_KIND_MOVE_VOLUME\0\u{1}OPERATION_KIND_DRAIN_NODE\0\u{1}OPERATION_KIND_EXPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_STACK\0\u{1}OPERATION_KIND_PRUNE_STACK\0\u{1}OPERATION_KIND_RESTORE_BACKUP\0\u{1}OPERATION_KIND_FAIL_OVER\0\u{1}OPERATION_KIND_IMPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_VOLUME\0\u{1}OPERATION_KIND_UNDELETE_VOLUME\0\u{1}OPERATION_KIND_DRILL\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_KIND_UNSPECIFIED\0\u{1}OPERATION_KIND_MOVE_VOLUME\0\u{1}OPERATION_KIND_DRAIN_NODE\0\u{1}OPERATION_KIND_EXPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_STACK\0\u{1}OPERATION_KIND_PRUNE_STACK\0\u{1}OPERATION_KIND_RESTORE_BACKUP\0\u{1}OPERATION_KIND_FAIL_OVER\0\u{1}OPERATION_KIND_IMPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_VOLUME\0\u{1}OPERATION_KIND_UNDELETE_VOLUME\0\u{1}OPERATION_KIND_DRILL\0\u{1}OPERATION_KIND_UPDATE_STACK\0")
 }
 
 nonisolated extension Warren_V1_OperationState: SwiftProtobuf._ProtoNameProviding {
@@ -998,7 +1014,7 @@ nonisolated extension Warren_V1_RestoreScope: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Operation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0\u{3}skips_trash\0\u{1}restore\0\u{3}staged_paths\0\u{3}switched_paths\0\u{1}undelete\0\u{1}drill\0\u{2}f\u{1}failover\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0\u{3}skips_trash\0\u{1}restore\0\u{3}staged_paths\0\u{3}switched_paths\0\u{1}undelete\0\u{1}drill\0\u{1}update\0\u{2}e\u{1}failover\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1025,6 +1041,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
     var _failover: Warren_V1_Failover? = nil
     var _undelete: Warren_V1_Undelete? = nil
     var _drill: Warren_V1_Drill? = nil
+    var _update: Warren_V1_StackUpdate? = nil
     var _copies: [Warren_V1_DataLocation] = []
     var _garbage: [Warren_V1_DataLocation] = []
     var _progress: String = String()
@@ -1064,6 +1081,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       _failover = source._failover
       _undelete = source._undelete
       _drill = source._drill
+      _update = source._update
       _copies = source._copies
       _garbage = source._garbage
       _progress = source._progress
@@ -1115,6 +1133,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
         case 26: try { try decoder.decodeRepeatedMessageField(value: &_storage._switchedPaths) }()
         case 27: try { try decoder.decodeSingularMessageField(value: &_storage._undelete) }()
         case 28: try { try decoder.decodeSingularMessageField(value: &_storage._drill) }()
+        case 29: try { try decoder.decodeSingularMessageField(value: &_storage._update) }()
         case 130: try { try decoder.decodeSingularMessageField(value: &_storage._failover) }()
         default: break
         }
@@ -1212,6 +1231,9 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._drill {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 28)
       } }()
+      try { if let v = _storage._update {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 29)
+      } }()
       try { if let v = _storage._failover {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
       } }()
@@ -1248,6 +1270,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._failover != rhs_storage._failover {return false}
         if _storage._undelete != rhs_storage._undelete {return false}
         if _storage._drill != rhs_storage._drill {return false}
+        if _storage._update != rhs_storage._update {return false}
         if _storage._copies != rhs_storage._copies {return false}
         if _storage._garbage != rhs_storage._garbage {return false}
         if _storage._progress != rhs_storage._progress {return false}

@@ -256,6 +256,16 @@ package nonisolated struct Warren_V1_Service: @unchecked Sendable {
     set {_uniqueStorage()._portNodeID = newValue}
   }
 
+  /// In answers of the API only: the last check of the image that it runs now.
+  package var imageCheck: Warren_V1_ImageCheck {
+    get {_storage._imageCheck ?? Warren_V1_ImageCheck()}
+    set {_uniqueStorage()._imageCheck = newValue}
+  }
+  /// Returns true if `imageCheck` has been explicitly set.
+  package var hasImageCheck: Bool {_storage._imageCheck != nil}
+  /// Clears the value of `imageCheck`. Subsequent reads from it will return its default value.
+  package mutating func clearImageCheck() {_uniqueStorage()._imageCheck = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1030,7 +1040,7 @@ nonisolated extension Warren_V1_RolloutState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Service"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0\u{3}image_check\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1052,6 +1062,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
     var _pulledDigest: String = String()
     var _scheduleState: Warren_V1_ScheduleState? = nil
     var _portNodeID: String = String()
+    var _imageCheck: Warren_V1_ImageCheck? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1081,6 +1092,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       _pulledDigest = source._pulledDigest
       _scheduleState = source._scheduleState
       _portNodeID = source._portNodeID
+      _imageCheck = source._imageCheck
     }
   }
 
@@ -1118,6 +1130,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         case 17: try { try decoder.decodeSingularStringField(value: &_storage._pulledDigest) }()
         case 18: try { try decoder.decodeSingularMessageField(value: &_storage._scheduleState) }()
         case 19: try { try decoder.decodeSingularStringField(value: &_storage._portNodeID) }()
+        case 20: try { try decoder.decodeSingularMessageField(value: &_storage._imageCheck) }()
         default: break
         }
       }
@@ -1187,6 +1200,9 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._portNodeID.isEmpty {
         try visitor.visitSingularStringField(value: _storage._portNodeID, fieldNumber: 19)
       }
+      try { if let v = _storage._imageCheck {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1215,6 +1231,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._pulledDigest != rhs_storage._pulledDigest {return false}
         if _storage._scheduleState != rhs_storage._scheduleState {return false}
         if _storage._portNodeID != rhs_storage._portNodeID {return false}
+        if _storage._imageCheck != rhs_storage._imageCheck {return false}
         return true
       }
       if !storagesAreEqual {return false}

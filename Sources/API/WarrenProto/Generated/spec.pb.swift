@@ -523,6 +523,16 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
     set {_uniqueStorage()._standbys = newValue}
   }
 
+  /// needs feature level 12
+  package var imageUpdates: Warren_V1_ImageUpdatePolicy {
+    get {_storage._imageUpdates ?? Warren_V1_ImageUpdatePolicy()}
+    set {_uniqueStorage()._imageUpdates = newValue}
+  }
+  /// Returns true if `imageUpdates` has been explicitly set.
+  package var hasImageUpdates: Bool {_storage._imageUpdates != nil}
+  /// Clears the value of `imageUpdates`. Subsequent reads from it will return its default value.
+  package mutating func clearImageUpdates() {_uniqueStorage()._imageUpdates = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Mode: Equatable, Sendable {
@@ -534,6 +544,42 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// Has the leader look for new images of a stack's service every day.
+package nonisolated struct Warren_V1_ImageUpdatePolicy: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// when to update; without it, new images are only reported
+  package var schedule: Warren_V1_JobSchedule {
+    get {_schedule ?? Warren_V1_JobSchedule()}
+    set {_schedule = newValue}
+  }
+  /// Returns true if `schedule` has been explicitly set.
+  package var hasSchedule: Bool {self._schedule != nil}
+  /// Clears the value of `schedule`. Subsequent reads from it will return its default value.
+  package mutating func clearSchedule() {self._schedule = nil}
+
+  /// since the image was first seen
+  package var minAge: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_minAge ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_minAge = newValue}
+  }
+  /// Returns true if `minAge` has been explicitly set.
+  package var hasMinAge: Bool {self._minAge != nil}
+  /// Clears the value of `minAge`. Subsequent reads from it will return its default value.
+  package mutating func clearMinAge() {self._minAge = nil}
+
+  package var noRehearsal: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _schedule: Warren_V1_JobSchedule? = nil
+  fileprivate var _minAge: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 package nonisolated struct Warren_V1_UpdatePolicy: Sendable {
@@ -1102,7 +1148,7 @@ package nonisolated struct Warren_V1_ContainerSpec: @unchecked Sendable {
     set {_uniqueStorage()._capDrop = newValue}
   }
 
-  /// "HOST[:CONTAINER[:rwm]]"
+  /// "HOST[:CONTAINER[:rwm]]", or a CDI name, which needs feature level 12
   package var devices: [String] {
     get {_storage._devices}
     set {_uniqueStorage()._devices = newValue}
@@ -1722,7 +1768,7 @@ nonisolated extension Warren_V1_JobSchedule: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{2}O\u{1}standbys\0\u{2}(https\0\u{1}http\0\u{1}grpc\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{3}image_updates\0\u{2}N\u{1}standbys\0\u{2}(https\0\u{1}http\0\u{1}grpc\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1740,6 +1786,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
     var _grpc: Bool = false
     var _backups: Dictionary<String,Warren_V1_BackupPolicy> = [:]
     var _standbys: Dictionary<String,Warren_V1_StandbyPolicy> = [:]
+    var _imageUpdates: Warren_V1_ImageUpdatePolicy? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1765,6 +1812,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       _grpc = source._grpc
       _backups = source._backups
       _standbys = source._standbys
+      _imageUpdates = source._imageUpdates
     }
   }
 
@@ -1819,6 +1867,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterStart) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._schedule) }()
         case 21: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_BackupPolicy>.self, value: &_storage._backups) }()
+        case 22: try { try decoder.decodeSingularMessageField(value: &_storage._imageUpdates) }()
         case 100: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: &_storage._standbys) }()
         case 140: try { try decoder.decodeRepeatedMessageField(value: &_storage._https) }()
         case 141: try { try decoder.decodeRepeatedMessageField(value: &_storage._http) }()
@@ -1876,6 +1925,9 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._backups.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_BackupPolicy>.self, value: _storage._backups, fieldNumber: 21)
       }
+      try { if let v = _storage._imageUpdates {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
+      } }()
       if !_storage._standbys.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: _storage._standbys, fieldNumber: 100)
       }
@@ -1912,10 +1964,55 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._grpc != rhs_storage._grpc {return false}
         if _storage._backups != rhs_storage._backups {return false}
         if _storage._standbys != rhs_storage._standbys {return false}
+        if _storage._imageUpdates != rhs_storage._imageUpdates {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ImageUpdatePolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ImageUpdatePolicy"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}schedule\0\u{3}min_age\0\u{3}no_rehearsal\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._schedule) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._minAge) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.noRehearsal) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._schedule {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._minAge {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.noRehearsal != false {
+      try visitor.visitSingularBoolField(value: self.noRehearsal, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ImageUpdatePolicy, rhs: Warren_V1_ImageUpdatePolicy) -> Bool {
+    if lhs._schedule != rhs._schedule {return false}
+    if lhs._minAge != rhs._minAge {return false}
+    if lhs.noRehearsal != rhs.noRehearsal {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -126,6 +126,8 @@ package nonisolated struct Warren_V1_Stack: Sendable {
   /// the deploy that they are from
   package var filesDeploy: UInt64 = 0
 
+  package var imageChecks: [Warren_V1_ImageCheck] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -288,6 +290,18 @@ package nonisolated struct Warren_V1_StackDeploy: @unchecked Sendable {
     set {_uniqueStorage()._caller = newValue}
   }
 
+  /// by service name, as far as they were known when it was made
+  package var digests: Dictionary<String,String> {
+    get {_storage._digests}
+    set {_uniqueStorage()._digests = newValue}
+  }
+
+  /// those that the deploy before it ran at that time
+  package var previousDigests: Dictionary<String,String> {
+    get {_storage._previousDigests}
+    set {_uniqueStorage()._previousDigests = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -381,6 +395,13 @@ package nonisolated struct Warren_V1_ApplyServicesRequest: @unchecked Sendable {
   package var hasIntent: Bool {_storage._intent != nil}
   /// Clears the value of `intent`. Subsequent reads from it will return its default value.
   package mutating func clearIntent() {_uniqueStorage()._intent = nil}
+
+  /// The operation that has rehearsed this deploy. The deploy takes its digests, and is rolled back if it fails. Needs
+  /// feature level 12.
+  package var rehearsalID: String {
+    get {_storage._rehearsalID}
+    set {_uniqueStorage()._rehearsalID = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -617,6 +638,9 @@ package nonisolated struct Warren_V1_ApplyServicesResponse: Sendable {
 
   /// Of an intent: one for each service.
   package var effects: [Warren_V1_ServiceEffect] = []
+
+  /// with rehearsal_id: the operation that watches the deploy
+  package var updateID: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -889,28 +913,31 @@ package nonisolated struct Warren_V1_GetStackRequest: Sendable {
   package init() {}
 }
 
-package nonisolated struct Warren_V1_GetStackResponse: Sendable {
+package nonisolated struct Warren_V1_GetStackResponse: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var stack: Warren_V1_Stack {
-    get {_stack ?? Warren_V1_Stack()}
-    set {_stack = newValue}
+    get {_storage._stack ?? Warren_V1_Stack()}
+    set {_uniqueStorage()._stack = newValue}
   }
   /// Returns true if `stack` has been explicitly set.
-  package var hasStack: Bool {self._stack != nil}
+  package var hasStack: Bool {_storage._stack != nil}
   /// Clears the value of `stack`. Subsequent reads from it will return its default value.
-  package mutating func clearStack() {self._stack = nil}
+  package mutating func clearStack() {_uniqueStorage()._stack = nil}
 
   /// newest first
-  package var deploys: [Warren_V1_StackDeploy] = []
+  package var deploys: [Warren_V1_StackDeploy] {
+    get {_storage._deploys}
+    set {_uniqueStorage()._deploys = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _stack: Warren_V1_Stack? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_RollBackStackRequest: Sendable {
@@ -963,6 +990,58 @@ package nonisolated struct Warren_V1_RollBackStackResponse: Sendable {
   fileprivate var _deploy: Warren_V1_StackDeploy? = nil
 }
 
+package nonisolated struct Warren_V1_StartUpdateRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var stack: String = String()
+
+  /// with or without the stack's prefix; empty = all
+  package var services: [String] = []
+
+  package var noRehearsal: Bool = false
+
+  /// in place of those: a deploy that is only rehearsed
+  package var deploy: Warren_V1_ApplyServicesRequest {
+    get {_deploy ?? Warren_V1_ApplyServicesRequest()}
+    set {_deploy = newValue}
+  }
+  /// Returns true if `deploy` has been explicitly set.
+  package var hasDeploy: Bool {self._deploy != nil}
+  /// Clears the value of `deploy`. Subsequent reads from it will return its default value.
+  package mutating func clearDeploy() {self._deploy = nil}
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _deploy: Warren_V1_ApplyServicesRequest? = nil
+}
+
+package nonisolated struct Warren_V1_StartUpdateResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var operation: Warren_V1_Operation {
+    get {_operation ?? Warren_V1_Operation()}
+    set {_operation = newValue}
+  }
+  /// Returns true if `operation` has been explicitly set.
+  package var hasOperation: Bool {self._operation != nil}
+  /// Clears the value of `operation`. Subsequent reads from it will return its default value.
+  package mutating func clearOperation() {self._operation = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _operation: Warren_V1_Operation? = nil
+}
+
 package nonisolated struct Warren_V1_DeleteStacksRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1005,7 +1084,7 @@ nonisolated extension Warren_V1_ServiceEffect: SwiftProtobuf._ProtoNameProviding
 
 nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Stack"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0\u{3}failed_deploys\0\u{1}disowned\0\u{3}sealed_files\0\u{3}files_deploy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0\u{3}failed_deploys\0\u{1}disowned\0\u{3}sealed_files\0\u{3}files_deploy\0\u{3}image_checks\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1024,6 +1103,7 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.disowned) }()
       case 10: try { try decoder.decodeSingularBytesField(value: &self.sealedFiles) }()
       case 11: try { try decoder.decodeSingularUInt64Field(value: &self.filesDeploy) }()
+      case 12: try { try decoder.decodeRepeatedMessageField(value: &self.imageChecks) }()
       default: break
       }
     }
@@ -1067,6 +1147,9 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.filesDeploy != 0 {
       try visitor.visitSingularUInt64Field(value: self.filesDeploy, fieldNumber: 11)
     }
+    if !self.imageChecks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.imageChecks, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1082,6 +1165,7 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.disowned != rhs.disowned {return false}
     if lhs.sealedFiles != rhs.sealedFiles {return false}
     if lhs.filesDeploy != rhs.filesDeploy {return false}
+    if lhs.imageChecks != rhs.imageChecks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1223,7 +1307,7 @@ nonisolated extension Warren_V1_GetStackFilesResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackDeploy"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}number\0\u{1}meta\0\u{1}previous\0\u{1}restores\0\u{1}adopted\0\u{1}changes\0\u{1}images\0\u{1}services\0\u{1}networks\0\u{1}secrets\0\u{1}volumes\0\u{1}failed\0\u{1}caller\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}number\0\u{1}meta\0\u{1}previous\0\u{1}restores\0\u{1}adopted\0\u{1}changes\0\u{1}images\0\u{1}services\0\u{1}networks\0\u{1}secrets\0\u{1}volumes\0\u{1}failed\0\u{1}caller\0\u{1}digests\0\u{3}previous_digests\0")
 
   fileprivate class _StorageClass {
     var _stack: String = String()
@@ -1240,6 +1324,8 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
     var _volumes: [String] = []
     var _failed: Bool = false
     var _caller: String = String()
+    var _digests: Dictionary<String,String> = [:]
+    var _previousDigests: Dictionary<String,String> = [:]
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1264,6 +1350,8 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
       _volumes = source._volumes
       _failed = source._failed
       _caller = source._caller
+      _digests = source._digests
+      _previousDigests = source._previousDigests
     }
   }
 
@@ -1296,6 +1384,8 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
         case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._volumes) }()
         case 13: try { try decoder.decodeSingularBoolField(value: &_storage._failed) }()
         case 14: try { try decoder.decodeSingularStringField(value: &_storage._caller) }()
+        case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._digests) }()
+        case 16: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._previousDigests) }()
         default: break
         }
       }
@@ -1350,6 +1440,12 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._caller.isEmpty {
         try visitor.visitSingularStringField(value: _storage._caller, fieldNumber: 14)
       }
+      if !_storage._digests.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._digests, fieldNumber: 15)
+      }
+      if !_storage._previousDigests.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._previousDigests, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1373,6 +1469,8 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
         if _storage._volumes != rhs_storage._volumes {return false}
         if _storage._failed != rhs_storage._failed {return false}
         if _storage._caller != rhs_storage._caller {return false}
+        if _storage._digests != rhs_storage._digests {return false}
+        if _storage._previousDigests != rhs_storage._previousDigests {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1384,7 +1482,7 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyServicesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{3}request_id\0\u{3}dry_run\0\u{1}networks\0\u{1}volumes\0\u{1}secrets\0\u{1}externals\0\u{3}prune_stack\0\u{1}stack\0\u{3}inactive_services\0\u{3}local_node_id\0\u{3}explicit_volume_names\0\u{1}intent\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{3}request_id\0\u{3}dry_run\0\u{1}networks\0\u{1}volumes\0\u{1}secrets\0\u{1}externals\0\u{3}prune_stack\0\u{1}stack\0\u{3}inactive_services\0\u{3}local_node_id\0\u{3}explicit_volume_names\0\u{1}intent\0\u{3}rehearsal_id\0")
 
   fileprivate class _StorageClass {
     var _changes: [Warren_V1_ServiceChange] = []
@@ -1400,6 +1498,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
     var _localNodeID: String = String()
     var _explicitVolumeNames: [String] = []
     var _intent: Warren_V1_DeployIntent? = nil
+    var _rehearsalID: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1423,6 +1522,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
       _localNodeID = source._localNodeID
       _explicitVolumeNames = source._explicitVolumeNames
       _intent = source._intent
+      _rehearsalID = source._rehearsalID
     }
   }
 
@@ -1454,6 +1554,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
         case 11: try { try decoder.decodeSingularStringField(value: &_storage._localNodeID) }()
         case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._explicitVolumeNames) }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._intent) }()
+        case 14: try { try decoder.decodeSingularStringField(value: &_storage._rehearsalID) }()
         default: break
         }
       }
@@ -1505,6 +1606,9 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
       try { if let v = _storage._intent {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
       } }()
+      if !_storage._rehearsalID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._rehearsalID, fieldNumber: 14)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1527,6 +1631,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
         if _storage._localNodeID != rhs_storage._localNodeID {return false}
         if _storage._explicitVolumeNames != rhs_storage._explicitVolumeNames {return false}
         if _storage._intent != rhs_storage._intent {return false}
+        if _storage._rehearsalID != rhs_storage._rehearsalID {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1869,7 +1974,7 @@ nonisolated extension Warren_V1_ResolvedPath: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyServicesResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}changes\0\u{1}warnings\0\u{1}volumes\0\u{1}findings\0\u{3}operation_id\0\u{3}previous_deploy\0\u{3}resolved_paths\0\u{1}effects\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}changes\0\u{1}warnings\0\u{1}volumes\0\u{1}findings\0\u{3}operation_id\0\u{3}previous_deploy\0\u{3}resolved_paths\0\u{1}effects\0\u{3}update_id\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1886,6 +1991,7 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.previousDeploy) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.resolvedPaths) }()
       case 9: try { try decoder.decodeRepeatedEnumField(value: &self.effects) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.updateID) }()
       default: break
       }
     }
@@ -1919,6 +2025,9 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if !self.effects.isEmpty {
       try visitor.visitPackedEnumField(value: self.effects, fieldNumber: 9)
     }
+    if !self.updateID.isEmpty {
+      try visitor.visitSingularStringField(value: self.updateID, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1932,6 +2041,7 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if lhs.operationID != rhs.operationID {return false}
     if lhs.previousDeploy != rhs.previousDeploy {return false}
     if lhs.effects != rhs.effects {return false}
+    if lhs.updateID != rhs.updateID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2411,36 +2521,74 @@ nonisolated extension Warren_V1_GetStackResponse: SwiftProtobuf.Message, SwiftPr
   package static let protoMessageName: String = _protobuf_package + ".GetStackResponse"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}deploys\0")
 
+  fileprivate class _StorageClass {
+    var _stack: Warren_V1_Stack? = nil
+    var _deploys: [Warren_V1_StackDeploy] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _stack = source._stack
+      _deploys = source._deploys
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._stack) }()
-      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.deploys) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._stack) }()
+        case 2: try { try decoder.decodeRepeatedMessageField(value: &_storage._deploys) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._stack {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.deploys.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.deploys, fieldNumber: 2)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._stack {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._deploys.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._deploys, fieldNumber: 2)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_GetStackResponse, rhs: Warren_V1_GetStackResponse) -> Bool {
-    if lhs._stack != rhs._stack {return false}
-    if lhs.deploys != rhs.deploys {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._stack != rhs_storage._stack {return false}
+        if _storage._deploys != rhs_storage._deploys {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2535,6 +2683,94 @@ nonisolated extension Warren_V1_RollBackStackResponse: SwiftProtobuf.Message, Sw
     if lhs.findings != rhs.findings {return false}
     if lhs.operationID != rhs.operationID {return false}
     if lhs._deploy != rhs._deploy {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartUpdateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartUpdateRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}services\0\u{3}no_rehearsal\0\u{1}deploy\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.noRehearsal) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._deploy) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 1)
+    }
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.services, fieldNumber: 2)
+    }
+    if self.noRehearsal != false {
+      try visitor.visitSingularBoolField(value: self.noRehearsal, fieldNumber: 3)
+    }
+    try { if let v = self._deploy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartUpdateRequest, rhs: Warren_V1_StartUpdateRequest) -> Bool {
+    if lhs.stack != rhs.stack {return false}
+    if lhs.services != rhs.services {return false}
+    if lhs.noRehearsal != rhs.noRehearsal {return false}
+    if lhs._deploy != rhs._deploy {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartUpdateResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartUpdateResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operation\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._operation) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._operation {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartUpdateResponse, rhs: Warren_V1_StartUpdateResponse) -> Bool {
+    if lhs._operation != rhs._operation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

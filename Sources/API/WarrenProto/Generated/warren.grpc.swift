@@ -313,6 +313,32 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "CheckImages" metadata.
+        package enum CheckImages: Sendable {
+            /// Request type for "CheckImages".
+            package typealias Input = Warren_V1_CheckImagesRequest
+            /// Response type for "CheckImages".
+            package typealias Output = Warren_V1_CheckImagesResponse
+            /// Descriptor for "CheckImages".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "CheckImages",
+                type: .unary
+            )
+        }
+        /// Namespace for "StartUpdate" metadata.
+        package enum StartUpdate: Sendable {
+            /// Request type for "StartUpdate".
+            package typealias Input = Warren_V1_StartUpdateRequest
+            /// Response type for "StartUpdate".
+            package typealias Output = Warren_V1_StartUpdateResponse
+            /// Descriptor for "StartUpdate".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "StartUpdate",
+                type: .unary
+            )
+        }
         /// Namespace for "DeleteStacks" metadata.
         package enum DeleteStacks: Sendable {
             /// Request type for "DeleteStacks".
@@ -1442,6 +1468,8 @@ package enum Warren_V1_WarrenAPI: Sendable {
             GetStack.descriptor,
             GetStackFiles.descriptor,
             RollBackStack.descriptor,
+            CheckImages.descriptor,
+            StartUpdate.descriptor,
             DeleteStacks.descriptor,
             StartVolumeMove.descriptor,
             StartFailover.descriptor,
@@ -1918,6 +1946,42 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_RollBackStackRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RollBackStackResponse>
+
+        /// Handle the "CheckImages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_CheckImagesRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_CheckImagesResponse` messages.
+        func checkImages(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_CheckImagesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CheckImagesResponse>
+
+        /// Handle the "StartUpdate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_StartUpdateRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_StartUpdateResponse` messages.
+        func startUpdate(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_StartUpdateRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartUpdateResponse>
 
         /// Handle the "DeleteStacks" method.
         ///
@@ -3641,6 +3705,42 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse>
 
+        /// Handle the "CheckImages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CheckImagesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_CheckImagesResponse` message.
+        func checkImages(
+            request: GRPCCore.ServerRequest<Warren_V1_CheckImagesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_CheckImagesResponse>
+
+        /// Handle the "StartUpdate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartUpdateRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_StartUpdateResponse` message.
+        func startUpdate(
+            request: GRPCCore.ServerRequest<Warren_V1_StartUpdateRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartUpdateResponse>
+
         /// Handle the "DeleteStacks" method.
         ///
         /// > Source IDL Documentation:
@@ -5363,6 +5463,42 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_RollBackStackResponse
 
+        /// Handle the "CheckImages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_CheckImagesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_CheckImagesResponse` to respond with.
+        func checkImages(
+            request: Warren_V1_CheckImagesRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_CheckImagesResponse
+
+        /// Handle the "StartUpdate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_StartUpdateRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_StartUpdateResponse` to respond with.
+        func startUpdate(
+            request: Warren_V1_StartUpdateRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_StartUpdateResponse
+
         /// Handle the "DeleteStacks" method.
         ///
         /// > Source IDL Documentation:
@@ -6974,6 +7110,28 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.CheckImages.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CheckImagesRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CheckImagesResponse>(),
+            handler: { request, context in
+                try await self.checkImages(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.StartUpdate.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartUpdateRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartUpdateResponse>(),
+            handler: { request, context in
+                try await self.startUpdate(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.DeleteStacks.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DeleteStacksRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DeleteStacksResponse>(),
@@ -8139,6 +8297,28 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RollBackStackResponse> {
         let response = try await self.rollBackStack(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func checkImages(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_CheckImagesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CheckImagesResponse> {
+        let response = try await self.checkImages(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func startUpdate(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_StartUpdateRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartUpdateResponse> {
+        let response = try await self.startUpdate(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -9360,6 +9540,32 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse> {
         return GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse>(
             message: try await self.rollBackStack(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func checkImages(
+        request: GRPCCore.ServerRequest<Warren_V1_CheckImagesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_CheckImagesResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_CheckImagesResponse>(
+            message: try await self.checkImages(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func startUpdate(
+        request: GRPCCore.ServerRequest<Warren_V1_StartUpdateRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartUpdateResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_StartUpdateResponse>(
+            message: try await self.startUpdate(
                 request: request.message,
                 context: context
             ),
@@ -11016,6 +11222,52 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RollBackStackResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RollBackStackResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "CheckImages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CheckImagesRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_CheckImagesRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_CheckImagesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func checkImages<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_CheckImagesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CheckImagesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_CheckImagesResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckImagesResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "StartUpdate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartUpdateRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartUpdateRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartUpdateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func startUpdate<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartUpdateRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartUpdateRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartUpdateResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartUpdateResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "DeleteStacks" method.
@@ -13514,6 +13766,74 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.RollBackStack.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "CheckImages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CheckImagesRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_CheckImagesRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_CheckImagesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func checkImages<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_CheckImagesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CheckImagesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_CheckImagesResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckImagesResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.CheckImages.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "StartUpdate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartUpdateRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartUpdateRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartUpdateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func startUpdate<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartUpdateRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartUpdateRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartUpdateResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartUpdateResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.StartUpdate.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -16807,6 +17127,64 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "CheckImages" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_CheckImagesRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func checkImages<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_CheckImagesRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckImagesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.checkImages(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CheckImagesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CheckImagesResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StartUpdate" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_StartUpdateRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startUpdate<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_StartUpdateRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartUpdateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.startUpdate(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartUpdateRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartUpdateResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "DeleteStacks" method.
     ///
     /// > Source IDL Documentation:
@@ -19750,6 +20128,72 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.rollBackStack(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "CheckImages" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func checkImages<Result>(
+        _ message: Warren_V1_CheckImagesRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckImagesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_CheckImagesRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.checkImages(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StartUpdate" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startUpdate<Result>(
+        _ message: Warren_V1_StartUpdateRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartUpdateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_StartUpdateRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.startUpdate(
             request: request,
             options: options,
             onResponse: handleResponse

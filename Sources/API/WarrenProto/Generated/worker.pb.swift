@@ -1402,7 +1402,33 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     set {request = .findLayer(newValue)}
   }
 
-  /// for pull_image, when the cluster has one for the image's registry
+  /// These need feature level 12.
+  package var lookUpTag: Warren_V1_TagQuery {
+    get {
+      if case .lookUpTag(let v)? = request {return v}
+      return Warren_V1_TagQuery()
+    }
+    set {request = .lookUpTag(newValue)}
+  }
+
+  /// NAME:TAG@DIGEST
+  package var moveTag: String {
+    get {
+      if case .moveTag(let v)? = request {return v}
+      return String()
+    }
+    set {request = .moveTag(newValue)}
+  }
+
+  package var cloneData: Warren_V1_DataClones {
+    get {
+      if case .cloneData(let v)? = request {return v}
+      return Warren_V1_DataClones()
+    }
+    set {request = .cloneData(newValue)}
+  }
+
+  /// for pull_image and look_up_tag, when the cluster has one for the image's registry
   package var login: Warren_V1_RegistryLogin {
     get {_login ?? Warren_V1_RegistryLogin()}
     set {_login = newValue}
@@ -1466,6 +1492,11 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     case switchPath(Warren_V1_PathSwitch)
     /// a digest; needs feature level 11
     case findLayer(String)
+    /// These need feature level 12.
+    case lookUpTag(Warren_V1_TagQuery)
+    /// NAME:TAG@DIGEST
+    case moveTag(String)
+    case cloneData(Warren_V1_DataClones)
 
   }
 
@@ -1605,6 +1636,103 @@ package nonisolated struct Warren_V1_SnapshotFetch: Sendable {
 
   fileprivate var _access: Warren_V1_BackupAccess? = nil
   fileprivate var _volume: Warren_V1_Volume? = nil
+}
+
+package nonisolated struct Warren_V1_TagQuery: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var reference: String = String()
+
+  package var runningDigests: [String] = []
+
+  /// if the tag still has it, nothing is compared
+  package var comparedDigest: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_TagAnswer: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// empty if the node has the image from an archive
+  package var digest: String = String()
+
+  /// the running ones that are another image on the node's platform
+  package var outdatedDigests: [String] = []
+
+  package var newerTag: String = String()
+
+  package var newerMajorTag: String = String()
+
+  package var tagProblem: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// Copies data of one moment into new volumes on the same node.
+package nonisolated struct Warren_V1_DataClones: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var clones: [Warren_V1_DataClone] = []
+
+  package var maxFreeze: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_maxFreeze ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_maxFreeze = newValue}
+  }
+  /// Returns true if `maxFreeze` has been explicitly set.
+  package var hasMaxFreeze: Bool {self._maxFreeze != nil}
+  /// Clears the value of `maxFreeze`. Subsequent reads from it will return its default value.
+  package mutating func clearMaxFreeze() {self._maxFreeze = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _maxFreeze: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+package nonisolated struct Warren_V1_DataClone: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var source: Warren_V1_Volume {
+    get {_source ?? Warren_V1_Volume()}
+    set {_source = newValue}
+  }
+  /// Returns true if `source` has been explicitly set.
+  package var hasSource: Bool {self._source != nil}
+  /// Clears the value of `source`. Subsequent reads from it will return its default value.
+  package mutating func clearSource() {self._source = nil}
+
+  package var target: Warren_V1_Volume {
+    get {_target ?? Warren_V1_Volume()}
+    set {_target = newValue}
+  }
+  /// Returns true if `target` has been explicitly set.
+  package var hasTarget: Bool {self._target != nil}
+  /// Clears the value of `target`. Subsequent reads from it will return its default value.
+  package mutating func clearTarget() {self._target = nil}
+
+  /// of the copy in the target; empty if the copy is the target
+  package var fileName: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _source: Warren_V1_Volume? = nil
+  fileprivate var _target: Warren_V1_Volume? = nil
 }
 
 package nonisolated struct Warren_V1_FetchProgress: Sendable {
@@ -2209,6 +2337,14 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .hasLayer_p(newValue)}
   }
 
+  package var tag: Warren_V1_TagAnswer {
+    get {
+      if case .tag(let v)? = output {return v}
+      return Warren_V1_TagAnswer()
+    }
+    set {output = .tag(newValue)}
+  }
+
   /// One of the two is last; without it the operation was cut off.
   package var end: Bool {
     get {
@@ -2264,6 +2400,7 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case processes(Warren_V1_ListProcessesResponse)
     case fetched(Warren_V1_FetchProgress)
     case hasLayer_p(Bool)
+    case tag(Warren_V1_TagAnswer)
     /// One of the two is last; without it the operation was cut off.
     case end(Bool)
     case failure(Warren_V1_SessionError)
@@ -4109,7 +4246,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{4}\u{8}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{4}\u{5}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4491,6 +4628,40 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           self.request = .findLayer(v)
         }
       }()
+      case 73: try {
+        var v: Warren_V1_TagQuery?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .lookUpTag(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .lookUpTag(v)
+        }
+      }()
+      case 74: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .moveTag(v)
+        }
+      }()
+      case 75: try {
+        var v: Warren_V1_DataClones?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .cloneData(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .cloneData(v)
+        }
+      }()
       case 80: try {
         var v: Warren_V1_BackupAccess?
         var hadOneofValue = false
@@ -4720,6 +4891,18 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
     case .findLayer?: try {
       guard case .findLayer(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularStringField(value: v, fieldNumber: 72)
+    }()
+    case .lookUpTag?: try {
+      guard case .lookUpTag(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 73)
+    }()
+    case .moveTag?: try {
+      guard case .moveTag(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 74)
+    }()
+    case .cloneData?: try {
+      guard case .cloneData(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 75)
     }()
     case .probeRepository?: try {
       guard case .probeRepository(let v)? = self.request else { preconditionFailure() }
@@ -4963,6 +5146,179 @@ nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProto
     if lhs.requiresEmptyPath != rhs.requiresEmptyPath {return false}
     if lhs.isScratch != rhs.isScratch {return false}
     if lhs.isPartial != rhs.isPartial {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_TagQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TagQuery"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{3}running_digests\0\u{3}compared_digest\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.reference) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.runningDigests) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.comparedDigest) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.reference.isEmpty {
+      try visitor.visitSingularStringField(value: self.reference, fieldNumber: 1)
+    }
+    if !self.runningDigests.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.runningDigests, fieldNumber: 2)
+    }
+    if !self.comparedDigest.isEmpty {
+      try visitor.visitSingularStringField(value: self.comparedDigest, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_TagQuery, rhs: Warren_V1_TagQuery) -> Bool {
+    if lhs.reference != rhs.reference {return false}
+    if lhs.runningDigests != rhs.runningDigests {return false}
+    if lhs.comparedDigest != rhs.comparedDigest {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_TagAnswer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TagAnswer"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}digest\0\u{3}outdated_digests\0\u{3}newer_tag\0\u{3}newer_major_tag\0\u{3}tag_problem\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.digest) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.outdatedDigests) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.newerTag) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.newerMajorTag) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.tagProblem) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.digest.isEmpty {
+      try visitor.visitSingularStringField(value: self.digest, fieldNumber: 1)
+    }
+    if !self.outdatedDigests.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.outdatedDigests, fieldNumber: 2)
+    }
+    if !self.newerTag.isEmpty {
+      try visitor.visitSingularStringField(value: self.newerTag, fieldNumber: 3)
+    }
+    if !self.newerMajorTag.isEmpty {
+      try visitor.visitSingularStringField(value: self.newerMajorTag, fieldNumber: 4)
+    }
+    if !self.tagProblem.isEmpty {
+      try visitor.visitSingularStringField(value: self.tagProblem, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_TagAnswer, rhs: Warren_V1_TagAnswer) -> Bool {
+    if lhs.digest != rhs.digest {return false}
+    if lhs.outdatedDigests != rhs.outdatedDigests {return false}
+    if lhs.newerTag != rhs.newerTag {return false}
+    if lhs.newerMajorTag != rhs.newerMajorTag {return false}
+    if lhs.tagProblem != rhs.tagProblem {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DataClones: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DataClones"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clones\0\u{3}max_freeze\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.clones) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._maxFreeze) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.clones.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.clones, fieldNumber: 1)
+    }
+    try { if let v = self._maxFreeze {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DataClones, rhs: Warren_V1_DataClones) -> Bool {
+    if lhs.clones != rhs.clones {return false}
+    if lhs._maxFreeze != rhs._maxFreeze {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DataClone: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DataClone"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}target\0\u{3}file_name\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._source) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._target) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.fileName) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._source {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._target {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.fileName.isEmpty {
+      try visitor.visitSingularStringField(value: self.fileName, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DataClone, rhs: Warren_V1_DataClone) -> Bool {
+    if lhs._source != rhs._source {return false}
+    if lhs._target != rhs._target {return false}
+    if lhs.fileName != rhs.fileName {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5581,7 +5937,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{4}\u{8}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}\u{1e}held_tasks\0\u{4}\u{a}address_probe\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{7}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}\u{1e}held_tasks\0\u{4}\u{a}address_probe\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5853,6 +6209,19 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .hasLayer_p(v)
         }
       }()
+      case 73: try {
+        var v: Warren_V1_TagAnswer?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .tag(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .tag(v)
+        }
+      }()
       case 80: try {
         var v: Warren_V1_BackupProgress?
         var hadOneofValue = false
@@ -6046,6 +6415,10 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .hasLayer_p?: try {
       guard case .hasLayer_p(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularBoolField(value: v, fieldNumber: 72)
+    }()
+    case .tag?: try {
+      guard case .tag(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 73)
     }()
     case .backupProgress?: try {
       guard case .backupProgress(let v)? = self.output else { preconditionFailure() }

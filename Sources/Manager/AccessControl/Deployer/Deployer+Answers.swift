@@ -43,8 +43,12 @@ extension Deployer {
       }
       return list as? Answer
     case var list as Warren_V1_ListOperationsResponse:
-      list.operations.removeAll { $0.kind != .pruneStack || !stacks.contains($0.subject) }
+      list.operations.removeAll { ![.pruneStack, .updateStack].contains($0.kind) || !stacks.contains($0.subject) }
+      list.operations = list.operations.map { narrow(operation: $0, ownership) }
       return list as? Answer
+    case var one as Warren_V1_GetOperationResponse:
+      one.operation = narrow(operation: one.operation, ownership)
+      return one as? Answer
     case var list as Warren_V1_ListAuditResponse:
       // Another team's context may have the same name.
       list.records.removeAll { $0.serial != serial && ($0.stacks.isEmpty || !stacks.isSuperset(of: $0.stacks)) }
@@ -86,6 +90,14 @@ extension Deployer {
     guard var error = error as? WarrenError else { return error }
     error.message = ForeignPaths(StackOwnership(stacks: stacks, view: view)).hiding(in: error.message)
     return error
+  }
+
+  private func narrow(operation: Warren_V1_Operation, _ ownership: StackOwnership) -> Warren_V1_Operation {
+    let paths = ForeignPaths(ownership)
+    var operation = operation
+    operation.findings = operation.findings.map(paths.hiding)
+    operation.error = paths.hiding(in: operation.error)
+    return operation
   }
 
   private func narrow(

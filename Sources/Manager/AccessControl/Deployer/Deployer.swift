@@ -16,7 +16,7 @@ package struct Deployer: Sendable {
 
   let name: String
   let serial: String
-  let stacks: Set<String>
+  package let stacks: Set<String>
 
   package init(_ context: IssuedContext) {
     name = context.name
@@ -45,6 +45,15 @@ package struct Deployer: Sendable {
       if run.hasDeclared { run.declared = try admit(run.declared, ownership) }
       run.localNodeID = ""
       return run as? Request ?? request
+    case var update as Warren_V1_StartUpdateRequest where update.hasDeploy:
+      update.deploy = try admit(update.deploy, ownership)
+      return update as? Request ?? request
+    case let update as Warren_V1_StartUpdateRequest:
+      // The leader deploys later, outside this call, so `review` does not see that.
+      for spec in try view.findServices(update.services, ofStack: update.stack).map(\.spec) {
+        try requireConfined(spec.task, of: spec.name, to: "change", in: view)
+      }
+      return request
     case var update as Warren_V1_UpdateServiceRequest:
       if update.hasSpec { try requireKnownPaths(in: [update.spec], ownership) }
       update.localNodeID = ""

@@ -54,7 +54,7 @@ enum ServiceLimits {
   private static var freeRules: [Rule] {
     let service: [Rule] = [
       .free(\.mode), .free(\.update), .free(\.rollback), .free(\.schedule), .free(\.startsAfter),
-      .free(\.startsAfterCompletion), .free(\.startsAfterStart), .free(\.usesGRPC),
+      .free(\.startsAfterCompletion), .free(\.startsAfterStart), .free(\.usesGRPC), .free(\.imageUpdates),
     ]
     let task: [Rule] = [
       .free(\.task.limits), .free(\.task.reservations), .free(\.task.restart), .free(\.task.pidsLimit),

@@ -33,9 +33,9 @@ enum FieldAccess {
     AlertReceiver: id meta name format after stack -sealed_url redacted_url notices failure
     AlertSilence: subject until
     ApplyServicesRequest: changes request_id dry_run networks volumes secrets externals prune_stack stack
-      inactive_services local_node_id explicit_volume_names intent
+      inactive_services local_node_id explicit_volume_names intent rehearsal_id
     ApplyServicesResponse: services changes warnings volumes resolved_paths findings operation_id previous_deploy
-      effects
+      effects update_id
     AuditRecord: id meta caller serial action object stacks ~command result reason
     AwaitedJob: revision job job_revision
     BackupDamage: found_at text
@@ -54,6 +54,8 @@ enum FieldAccess {
     ChangeRolloutResponse: service findings
     CheckDeployRequest: service_ids since wait_for_nodes until_started watch
     CheckDeployResponse: checked_at failures waiting notes progress keep_waiting
+    CheckImagesRequest: stack
+    CheckImagesResponse: checks
     CheckProgress: parts parts_read part_read_at all_read_at
     CommandProbe: ~command
     Condition: id kind severity subject since summary next_step detail nodes services stacks silenced
@@ -127,8 +129,12 @@ enum FieldAccess {
     HealthCheck: exec http tcp grpc interval timeout retries start_period start_interval wait_for_first_success
     HealthTimings: interval timeout retries start_period start_interval
     Image: reference digest size_bytes created_at node_id in_use recorded_at
+    ImageChange: service image old_digest new_digest revision
+    ImageCheck: service image state checked_at running_digest tag_digest new_since newer_tag newer_major_tag note
+      problem tag_problem failing_since announced announced_at scheduled_at tried_digests failure
     ImageFetch: request failure
     ImageRequest: requested_at revision reference digest pull_policy
+    ImageUpdatePolicy: schedule min_age no_rehearsal
     ImportVolumeRequest: name node_id -replace -now strip_components chunk end
     ImportVolumeResponse: volume notes
     IngressHost: name service port from_labels certificate_expires_at problem
@@ -176,12 +182,13 @@ enum FieldAccess {
       member_id drain_deadline authority leaving forced keys_since drained_by_administrator disk_pressure faults
       clock_problem blocks relay_lane network_problem restart_deadline restarts_for_role
     NodeDescription: hostname os architecture resources runtime_version warren_version kernel feature_level underlay
-      own_ports data_directory floating_address
+      own_ports data_directory floating_address devices
+    NodeDevices: paths cdi problems
     NodeFaults: disk_low certificate_expires_at unreachable_peers mesh_down firewall_closed docker_copies
     ObjectName: kind name
     Operation: id meta kind subject state step findings error_code error requested_node_id target_node_id volumes
       attempts drain_grace service_ids pruned deletes_volumes skips_trash restore staged_paths switched_paths failover
-      undelete drill copies garbage progress done_bytes total_bytes
+      undelete drill update copies garbage progress done_bytes total_bytes
     OwnPort: use port second_port yielded
     Page: size token
     Peer: node_id peer_id path endpoint relay_id last_handshake round_trip mtu
@@ -209,25 +216,30 @@ enum FieldAccess {
       highest_version
     SecretReference: name target uid gid mode secret_id version owned_by_user
     Service: id meta spec revision deleting tally revisions rollout waits_to_start waiting_for image_digests virtual_ip
-      pins awaited_jobs control applied_control pulled_digest schedule_state port_node_id
+      pins awaited_jobs control applied_control pulled_digest schedule_state port_node_id image_check
     ServiceChange: spec version position relative_mounts recreate no_start from_compose states_pull_policy
       build_repository built_image
     ServiceControl: stopped generation grace kill
     ServiceLogsRequest: service task follow tail since
     ServiceRevision: number task made_at
     ServiceSpec: name ~labels replicated global task update rollback starts_after starts_after_completion
-      starts_after_start schedule https http grpc backups standbys
+      starts_after_start schedule https http grpc backups standbys image_updates
     ServiceTally: running desired updated
     SignalTaskRequest: task signal
     Stack: name meta members borrowed deploys deleting pruned_images failed_deploys disowned -sealed_files files_deploy
+      image_checks
     StackDeploy: stack number meta previous restores adopted changes images -services -networks -secrets volumes failed
-      caller
+      caller digests previous_digests
+    StackUpdate: source stage services no_rehearsal caller changes backup_destination backup_time previous_deploy fault
+      ~last_lines
     StandbyPolicy: node_id interval failover max_loss max_freeze bandwidth
     StandbyStatus: node_id state age reason policy volumes failover_obstacle auto_ready last_failover verification
       size_bytes
     StandbyVerification: verified_at ~differences difference_count
     StartRunRequest: service request_id declared overrides ports service_ports attach tty remove local_node_id
     StartRunResponse: task findings
+    StartUpdateRequest: stack services no_rehearsal deploy request_id
+    StartUpdateResponse: operation
     StreamEventsRequest: follow kinds since
     SupersededData: volume_name at data_time
     SyncFilesRequest: volume sync chunk
@@ -249,6 +261,7 @@ enum FieldAccess {
     Ulimit: name soft hard
     Undelete: node_id trashed new_name replace replaces_empty
     Underlay: public_key port addresses routes firewall_problem remote_hosts
+    UpdateFailure: at reason deployed
     UpdatePolicy: slots percent delay order monitor failure_action max_failure_ratio strategy keep canary_weights
     UpdateServiceRequest: id version spec replicas request_id force renew_anonymous_volumes -release_pins -now
       local_node_id

@@ -56,7 +56,7 @@ package actor AlertLoop {
   private func observe(after step: Duration, connected: Set<NodeID>) {
     let view = store.view
     let now = store.now()
-    history.observe(reader.conditions(in: view), after: step, now: now)
+    history.observe(reader.conditionsAndNews(in: view), after: step, now: now)
     let onsets = history.entries.mapValues(\.since)
     reader.onsets.withLockedValue { $0 = onsets }
     let workers = view.nodes.filter { $0.state == .ready && $0.isWorker }

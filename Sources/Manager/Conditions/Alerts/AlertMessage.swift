@@ -132,6 +132,7 @@ extension AlertNotice {
       return
         "\(isWithdrawn ? "WITHDRAWN" : "RESOLVED") after \(DurationText.format(endedAt - condition.since)): \(summary)"
     }
+    if condition.isNews { return "NEW: \(summary)\nNext: \(SafeText.singleLine(condition.nextStep))" }
     var lines = [
       "\(condition.severity == .critical ? "CRITICAL" : "WARNING"): \(summary)",
       "Since: \(condition.since.inWholeSeconds)",

@@ -27,6 +27,7 @@ struct AlertOutbox {
       return
     }
     let present = Set(history.current.map(\.id))
+    receiver.notices.removeAll { $0.condition.isNews && !present.contains($0.condition.id) }
     for (index, notice) in receiver.notices.enumerated() where notice.endedAt == nil {
       let condition = notice.condition
       let absence = (absences.removeValue(forKey: condition.id) ?? .zero) + history.step
@@ -43,7 +44,7 @@ struct AlertOutbox {
       }
     }
     for condition in history.current where wants(condition) && unheard.isDisjoint(with: condition.nodes) {
-      let isEvent = condition.kind == FailoverConditions.failedOver
+      let isEvent = condition.kind == FailoverConditions.failedOver || condition.isNews
       guard let entry = history.entries[condition.id], isEvent || entry.lasted >= receiver.after else { continue }
       raise(condition, isCritical: entry.criticalFor >= max(receiver.after, recoveryHold), now: now)
     }
@@ -111,6 +112,7 @@ struct AlertOutbox {
     // A backup server that fails every volume must leave room for the conditions of nodes and services.
     let similar = receiver.notices.count { $0.endedAt == nil && $0.condition.subject == notice.condition.subject }
     if similar >= Self.mostNotices / 4 { return }
+    if notice.condition.isNews, receiver.notices.count(where: \.condition.isNews) >= Self.mostNotices / 2 { return }
     let isFull = receiver.notices.count >= Self.mostNotices
     receiver.notices.removeAll { old in
       guard old.isDelivered, let endedAt = old.endedAt else { return false }
@@ -131,6 +133,7 @@ extension StoreView {
       let hasRecord = condition.nodes.isEmpty && condition.stacks.isEmpty || backupRecords[record.id] != nil
       return hasRecord ? "" : "; that is no longer backed up"
     }
+    if condition.kind == "update-failed" { return "; that image is no longer pending" }
     if subject.isNode { return node(NodeID(subject.name)) == nil ? "; the node was removed" : "" }
     guard subject == .service(subject.name) else { return "" }
     guard let service = service(named: subject.name), !service.deleting else { return "; the service was deleted" }

@@ -23,6 +23,10 @@ package final class ConditionReader: Sendable {
   }
 
   package func conditions(in view: StoreView) -> [Condition] {
+    conditionsAndNews(in: view).filter { !$0.isNews }
+  }
+
+  func conditionsAndNews(in view: StoreView) -> [Condition] {
     Conditions.find(
       ConditionInputs(
         view: view, now: store.now(), raft: overview(), failoverObstacles: failoverObstacles.withLockedValue { $0 },

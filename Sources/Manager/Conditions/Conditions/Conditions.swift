@@ -10,7 +10,7 @@ enum Conditions {
       IngressConditions.find, IngressConditions.outdatedProxy, HTTPSConditions.find, FailoverConditions.find,
       ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
       BackupConditions.find, StandbyConditions.find, failingReceivers, lostData, unfinishedRestore,
-      AddressConditions.find, \.failingLoops,
+      AddressConditions.find, UpdateConditions.find, \.failingLoops,
     ]
   }
 

@@ -9,6 +9,14 @@ extension StoreView {
     return (try? ImageReference(service.spec.task.container.image)).flatMap { images[Identifier($0.description)] }
   }
 
+  /// The last check of the service's image, unless the service has had another image since.
+  package func imageCheck(of service: ClusterService) -> ImageCheck? {
+    service.spec.stack.flatMap(stack)?.imageChecks.first {
+      $0.service == service.spec.name && $0.image == service.spec.task.container.image
+        && $0.runningDigest == service.imageDigest ?? ""
+    }
+  }
+
   /// The nodes that may be asked for a copy of an image.
   ///
   /// Without a record, as for an image that 0.2.0 has loaded, those are the managers: root on a manager is an

@@ -18,7 +18,7 @@ package struct CopyProgress: Sendable, Equatable {
 
 /// What the leader's operations and its API calls share in memory. It changes too often to be written to the log.
 package final class OperationActivity: Sendable {
-  /// The work of an operation that reads from its client's call.
+  /// The work of an operation whose input only its client's call has, such as an archive.
   package typealias Upload = @Sendable (OperationContext) async throws -> Void
 
   /// A client's claim on the stop of a volume's users.

@@ -54,6 +54,15 @@ package struct OperationContext: Sendable {
     return operation.findings
   }
 
+  /// - Throws: `failedPrecondition` if the node has no session, or is below the level.
+  package func operations(on node: NodeID, needing level: FeatureLevel) throws(WarrenError) -> any NodeOperations {
+    guard store.view.featureLevel(of: node) >= level else {
+      throw WarrenError(.failedPrecondition, "node \(node) is too old for \(level.features); upgrade Warren there")
+    }
+    if let operations = try? nodes.operations(on: node, for: "") as? any NodeOperations { return operations }
+    throw WarrenError(.failedPrecondition, "node \(node) is not connected; try again when it is back")
+  }
+
   package func pause() async throws { try await clock.sleep(for: Self.pollInterval) }
 
   /// Whether the node has no session, but is not yet known to be down. After a change of leader that is every node.

@@ -33,6 +33,12 @@ package enum Operations {
         .failedPrecondition,
         "the \(operation.title) cannot be cancelled, because its services are stopping; deploy it again afterwards")
     }
+    if let update = operation.update, update.stage != .preparing {
+      throw WarrenError(
+        .failedPrecondition,
+        "the \(operation.title) cannot be cancelled, because it has deployed; wait for it, "
+          + "or run 'warren stack rollback \(operation.subject) --to \(update.previousDeploy)'")
+    }
     // The replica may be used up, so only the switch leads to a running service.
     if operation.isPromotion, !operation.copies.isEmpty, transaction.view.isReady(operation.targetNode) { return }
     var operation = operation

@@ -96,3 +96,16 @@ extension TaskSpec {
     return task
   }
 }
+
+extension StoreView {
+  /// - Parameter names: with or without the stack's prefix. None stands for all of the stack's services.
+  package func findServices(_ names: [String], ofStack stack: String) throws -> [ClusterService] {
+    let all = services(ofStack: stack).filter { !$0.deleting }
+    if all.isEmpty { throw WarrenError(.notFound, "stack \(stack) has no services; deploy it first") }
+    if names.isEmpty { return all }
+    return try names.map { name in
+      if let service = all.first(where: { ["\(stack)_\(name)", name].contains($0.spec.name) }) { return service }
+      throw WarrenError(.notFound, "stack \(stack) has no service \(name.quoted); see: warren stack services \(stack)")
+    }.distinct(by: \.id)
+  }
+}

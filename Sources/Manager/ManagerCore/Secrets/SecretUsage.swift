@@ -65,3 +65,10 @@ extension ClusterService {
     return [spec.task, previous]
   }
 }
+
+extension SecretSealer {
+  /// The cluster's login for the image's registry.
+  package func login(for image: String, in view: StoreView) throws -> RegistryLogin? {
+    try view.registryLogin(for: image).flatMap { try open($0.currentValue, in: view).login }
+  }
+}

@@ -22,6 +22,7 @@ package struct BackupLoops: Sendable {
       group.addTask { await align() }
       group.addTask { await repeating("poll-backups", collectRecords) }
       group.addTask { await repeating("schedule-drills", scheduleDrills) }
+      group.addTask { await removeAbandonedCopies() }
       var served: Set<BackupDestination.ID> = []
       await store.follow([.backupDestination]) { view in
         let ids = Set(view.backupDestinations.map(\.id))
@@ -113,9 +114,15 @@ package struct BackupLoops: Sendable {
   }
 
   private func scheduleDrills() async throws {
-    try await store.update(in: loops.term) { transaction in
-      try Drills.startDue(now: store.now(), in: &transaction)
-      try Drills.removeAbandonedCopies(in: &transaction)
+    try await store.update(in: loops.term) { try Drills.startDue(now: store.now(), in: &$0) }
+  }
+
+  /// It runs without a destination too, because a rehearsal needs none.
+  private func removeAbandonedCopies() async {
+    await LeaderLoop("remove-drill-copies", in: loops).run(wakingOn: [.operation]) {
+      if Drills.copies(in: store.view).isEmpty { return .done }
+      try await store.update(in: loops.term) { try Drills.removeAbandonedCopies(in: &$0) }
+      return .again(after: Self.interval)
     }
   }
 }

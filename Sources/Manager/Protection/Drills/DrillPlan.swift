@@ -2,9 +2,10 @@ import ClusterModel
 import ClusterStore
 import DataRules
 import ManagerCore
+import Orchestration
 import Stacks
 
-/// The copy of a stack that a drill starts, and the snapshots that it starts on. Pure.
+/// The copy of a stack that a drill or a rehearsal starts, and the data that it starts on. Pure.
 struct DrillPlan: Sendable {
   struct Service: Sendable {
     let original: ClusterService
@@ -15,18 +16,18 @@ struct DrillPlan: Sendable {
     /// The names of the backups that it starts on, or loads with its `verify`.
     var restored: Set<String> = []
 
-    var verifyCommands: [[String]] {
-      original.spec.backups.sorted { $0.key < $1.key }.map(\.value.verify).filter { !$0.isEmpty }.distinct(by: \.self)
-    }
+    var verifyCommands: [[String]] = []
   }
 
   struct Volume: Sendable {
     /// The name of the data that it stands for.
     let source: String
     var record: ClusterVolume
-    /// Nil if it starts empty.
+    /// The contents in a drill. With neither this nor `original`, the volume starts empty.
     let snapshot: BackupSnapshot?
-    /// The name of the snapshot's files in the volume; empty if they are the volume.
+    /// The contents in a rehearsal: a copy of this live data.
+    let original: ClusterVolume?
+    /// The name of the copied files in the volume; empty if they are the volume.
     let fileName: String
   }
 
@@ -42,7 +43,8 @@ struct DrillPlan: Sendable {
   private let name: String
   private let view: StoreView
   private let snapshots: [VolumeID: BackupSnapshot]
-  /// The records that the destination is meant to have.
+  private let isRehearsal: Bool
+  /// The records that the destination is meant to have, or that a rehearsal copies.
   private let covered: [ClusterVolume]
 
   private var labels: [String: String] { [ServiceSpec.stackLabel: name, Drill.label: name] }
@@ -55,6 +57,7 @@ struct DrillPlan: Sendable {
   ) throws {
     self.name = name
     self.view = view
+    isRehearsal = false
     covered = BackupCoverage(view).covered(by: destination).map(\.item.volume)
     let originals = view.services(ofStack: stack).filter { !$0.deleting }
     let resolver = MountResolver(view)
@@ -79,24 +82,34 @@ struct DrillPlan: Sendable {
       let outermost = record.nodeID.flatMap { savedRecord(for: record, path: record.hostPath, on: $0) }
       saved.insert((outermost ?? record).backupName)
     }
-    // A service that shares another's network can be copied only after that one.
-    for service in originals.sorted(by: { $0.spec.task.networkOf.count < $1.spec.task.networkOf.count }) {
-      if let reason = obstacle(to: service) {
-        let object = ObjectName(.service, service.spec.name)
-        skipped.append(Finding(.drillSkipped, object, text: "\(service.spec.name) is skipped, because \(reason)"))
-      } else {
-        try add(service, data: resolver.data(of: service))
-      }
-    }
+    try add(originals, resolver)
     guard volumes.contains(where: { $0.snapshot?.isEmpty == false }) else {
       let reasons = skipped.map(\.text) + ["see: warren backup list"]
       throw WarrenError(
         .failedPrecondition, "no service that can be started has data in the backup; \(reasons.joined(separator: "; "))"
       )
     }
-    link()
   }
 
+  /// Plans a copy on today's data.
+  /// - Parameter view: the store as it would be after the change.
+  /// - Throws: if a service that is meant to run cannot be isolated.
+  init(rehearsing stack: String, as name: String, in view: StoreView) throws {
+    self.name = name
+    self.view = view
+    isRehearsal = true
+    snapshots = [:]
+    let originals = view.services(ofStack: stack).filter { !$0.deleting }
+    let resolver = MountResolver(view)
+    let written = view.services.flatMap(\.spec.task.writtenPaths)
+    // A path that no service writes to, such as a media library, is mounted read-only instead.
+    covered = originals.flatMap(resolver.data).map(\.record).filter { record in
+      record.isPath
+        ? record.hasData && written.contains(where: record.path.isWithin)
+        : record.hasData && record.kind != .mount || record.hostPath != nil
+    }
+    try add(originals, resolver)
+  }
   static func isMeantToRun(_ service: ClusterService) -> Bool {
     !service.deleting && !service.control.isStopped && service.spec.mode.replicas != 0
   }
@@ -110,17 +123,67 @@ struct DrillPlan: Sendable {
   }
 
   /// Stores the copy. Its volumes must be on their nodes.
-  func create(in transaction: inout StoreTransaction) throws -> [ServiceID] {
+  func create(sealer: SecretSealer, in transaction: inout StoreTransaction) throws -> [ServiceID] {
     for network in networks.values { try NetworkRules.create(network, in: &transaction) }
     for volume in volumes { try VolumeRecords.create(volume.record, in: &transaction) }
     let ids = try services.map { service in
-      var copy = try ServiceCreation.createService(id: .random(), spec: service.spec, in: &transaction)
+      var spec = service.spec
+      try spec.task.container.updateSecretReferences { try copyIfUnstored(&$1, sealer, in: &transaction) }
+      var copy = try ServiceCreation.createService(id: .random(), spec: spec, in: &transaction)
       copy.imageDigests[copy.revision] = service.original.imageDigests[service.original.revision]
       try transaction.put(copy)
       return copy.id
     }
     try StackRecords.syncStack(name, in: &transaction)
     return ids
+  }
+
+  /// A rehearsed file may bring a secret or a config that only its deploy will store.
+  private func copyIfUnstored(
+    _ reference: inout SecretReference, _ sealer: SecretSealer, in transaction: inout StoreTransaction
+  ) throws {
+    guard let original = view.secret(reference.secretID), let value = view.secretValue(reference.valueID),
+      transaction.view.secretValue(value.id) != value
+    else { return }
+    reference.name = "\(name)_\(original.id)"
+    if let known = transaction.view.secret(original.kind, named: reference.name) { return reference.pin(to: known) }
+    var secret = ClusterSecret(id: .random(), kind: original.kind, name: reference.name)
+    secret.labels = labels
+    secret.isMemoryOnly = original.isMemoryOnly
+    let sealed = try sealer.seal(try sealer.data(of: value), as: secret, in: transaction.view)
+    try SecretRules.put(secret, value: sealed, in: &transaction)
+    reference.pin(to: secret)
+  }
+
+  private mutating func add(_ originals: [ClusterService], _ resolver: MountResolver) throws {
+    // A service that shares another's network can be copied only after that one.
+    for service in originals.sorted(on: \.spec.task.networkOf.count) {
+      let name = service.spec.name
+      let data = resolver.data(of: service)
+      guard let reason = obstacle(to: service) ?? obstacle(toCopying: data) else {
+        try add(service, data: data)
+        continue
+      }
+      if isRehearsal, Self.isMeantToRun(service), service.spec.schedule == nil {
+        throw WarrenError(.failedPrecondition, "a copy of \(name) cannot be isolated, because \(reason)")
+      }
+      let result = isRehearsal ? "was not rehearsed" : "is skipped"
+      skipped.append(Finding(.drillSkipped, ObjectName(.service, name), text: "\(name) \(result), because \(reason)"))
+    }
+    link()
+  }
+
+  private func obstacle(toCopying data: [MountedData]) -> String? {
+    guard isRehearsal else { return nil }
+    let share = data.map(\.record).first { $0.kind == .mount && $0.hostPath == nil && $0.options.type != "tmpfs" }
+    return share.map { "its volume \($0.name) is a mount of type \($0.options.type)" }
+  }
+
+  /// The node of a service that has no task, such as one that a rehearsed file adds.
+  private func firstNode(of service: ClusterService, data: [MountedData]) -> NodeID? {
+    guard isRehearsal else { return nil }
+    return data.compactMap(\.record.nodeID).first
+      ?? Scheduler.nodes(fitting: service, beside: view.tasks, nodes: view.nodes, now: service.meta.updatedAt).first
   }
 
   private func obstacle(to service: ClusterService) -> String? {
@@ -147,12 +210,23 @@ struct DrillPlan: Sendable {
     let owner = services.first { $0.original.spec.name.lowercased() == spec.task.networkOf.lowercased() }
     let running = view.wantedTasks(of: original).sorted(on: \.slot).compactMap(\.nodeID)
     let homes = data.filter(\.isWritten).compactMap(\.record.nodeID)
-    guard let node = owner?.node ?? running.first(where: view.isReady) ?? homes.first, view.isReady(node) else {
+    // A rehearsed file may give the service data on another node than that of its tasks.
+    let current = running.first { view.isReady($0) && (!isRehearsal || homes.isEmpty || homes.contains($0)) }
+    guard let node = owner?.node ?? current ?? homes.first ?? firstNode(of: original, data: data), view.isReady(node)
+    else {
       throw WarrenError(.failedPrecondition, "the node of \(spec.name) is not up; see: warren service ps \(spec.name)")
     }
     let key = spec.name.trimmingPrefix("\(spec.stack ?? "")_").prefix(48)
     var service = Service(
       original: original, node: node, spec: DrillIsolation.copy(of: original, named: "\(name)_\(key)", on: node))
+    service.verifyCommands = spec.backups.sorted(on: \.key).map(\.value.verify).filter { !$0.isEmpty }.distinct(
+      by: \.self)
+    let isDumped =
+      spec.backups.values.contains { $0.method == .command } || data.contains { $0.record.backupMethod == .command }
+    if isRehearsal, isDumped, !service.verifyCommands.isEmpty {
+      service.verifyCommands = []
+      service.caveats.append("its verify command was not run, since that is for a dump")
+    }
     service.spec.labels = labels
     // The node hides the pipes and sockets in the bind mounts of a container with this label.
     service.spec.task.container.labels = [Drill.label: name]
@@ -186,16 +260,22 @@ struct DrillPlan: Sendable {
     var copy = Mount(kind: .volume, target: mount.target, readOnly: mount.readOnly)
     copy.noCopy = mount.noCopy || mount.kind == .bind
     let source = record?.backupName ?? path ?? "\(service.original.spec.name):\(mount.target)"
-    if let saved, let snapshot = snapshots[saved.id], snapshot.kind != .dump {
+    if let saved, isRehearsal || snapshots[saved.id].map({ $0.kind != .dump }) == true {
       let fileName = saved.hostPath == nil ? "" : "files"
       let inner = saved.hostPath.flatMap { path?.dropFirst($0.count) } ?? ""
-      copy.source = volume(for: saved.backupName, on: service.node, from: snapshot, as: fileName)
+      copy.source = volume(
+        for: saved.backupName, on: service.node, from: snapshots[saved.id], original: isRehearsal ? saved : nil,
+        as: fileName)
       copy.subpath = [fileName + inner, mount.subpath].filter { !$0.isEmpty }.joined(separator: "/")
       service.restored.insert(saved.backupName)
       return service.spec.task.container.mounts.append(copy)
     }
     copy.source = volume(for: source, on: service.node, from: nil)
     service.spec.task.container.mounts.append(copy)
+    if isRehearsal {
+      if path != nil, record == nil { service.caveats.append("its \(mount.target) is empty in the copy") }
+      return
+    }
     guard let saved else {
       let isOptedOut = (record?.backup ?? record?.inheritedBackup)?.method == .off
       if record?.hasData == true, !isOptedOut { service.caveats.append("no backup covers its \(mount.target)") }
@@ -224,7 +304,8 @@ struct DrillPlan: Sendable {
 
   /// - Returns: the name of the scratch volume.
   private mutating func volume(
-    for source: String, on node: NodeID, from snapshot: BackupSnapshot?, as fileName: String = ""
+    for source: String, on node: NodeID, from snapshot: BackupSnapshot?, original: ClusterVolume? = nil,
+    as fileName: String = ""
   ) -> String {
     if let known = volumes.first(where: { $0.source == source && $0.record.nodeID == node }) {
       return known.record.name
@@ -232,9 +313,9 @@ struct DrillPlan: Sendable {
     var record = ClusterVolume(id: .random(), name: "\(name)_\(volumes.count + 1)")
     record.labels = labels
     record.nodeID = node
-    record.hasData = snapshot != nil
+    record.hasData = snapshot != nil || original != nil
     record.backup = BackupPolicy(.off)
-    volumes.append(Volume(source: source, record: record, snapshot: snapshot, fileName: fileName))
+    volumes.append(Volume(source: source, record: record, snapshot: snapshot, original: original, fileName: fileName))
     return record.name
   }
 

@@ -83,7 +83,7 @@ package enum Drills {
   /// A copy outlives its drill if its node was down, or if the cluster was restored from a state that has it.
   static func removeAbandonedCopies(in transaction: inout StoreTransaction) throws {
     let view = transaction.view
-    let running = view.operations.filter { $0.kind == .drill && !$0.isFinished }.map { Drill.stack(of: $0.id) }
+    let running = view.operations.filter(\.mayHaveDrillCopy).map { Drill.stack(of: $0.id) }
     for stack in copies(in: view).subtracting(running) {
       let nodes = view.volumes.filter { Drill.stack(labelled: $0.labels) == stack }.compactMap(\.nodeID)
       guard nodes.allSatisfy(view.isReady) else { continue }
@@ -91,7 +91,7 @@ package enum Drills {
     }
   }
 
-  private static func copies(in view: StoreView) -> Set<String> {
+  static func copies(in view: StoreView) -> Set<String> {
     let labels = view.services.map(\.spec.labels) + view.volumes.map(\.labels) + view.networks.map(\.labels)
     return Set(labels.compactMap(Drill.stack(labelled:)))
   }
@@ -113,5 +113,11 @@ package enum Drills {
     try transaction.put(record)
     let operation = ClusterOperation(id: .random(), .drill(Drill(destination: destination.name)), subject: stack)
     return try Operations.start(operation, in: &transaction)
+  }
+}
+
+extension ClusterOperation {
+  var mayHaveDrillCopy: Bool {
+    !isFinished && (kind == .drill || update.map { $0.rehearses && $0.stage == .preparing } == true)
   }
 }

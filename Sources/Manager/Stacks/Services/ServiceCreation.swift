@@ -33,6 +33,7 @@ extension ServiceSpec {
   package func validate() throws(WarrenError) {
     try validate(checkingImage: Self.checkImage)
     if let schedule { _ = try Timetable(schedule) }
+    if let schedule = imageUpdates?.schedule { _ = try Timetable(schedule) }
   }
 
   package static func checkImage(_ text: String) throws(WarrenError) {

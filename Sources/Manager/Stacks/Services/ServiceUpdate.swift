@@ -26,6 +26,8 @@ package struct ServiceUpdate: Sendable {
   /// Set when the spec is one that the service had before: how it is rolled out again.
   private var restoration: Rollout.Kind?
 
+  /// The digest that the restored spec had, if that is known.
+  var restoredDigest: String?
   /// - Parameter spec: valid already.
   init(to spec: ServiceSpec, version: UInt64, restoration: Rollout.Kind? = nil) {
     change = .spec(spec)
@@ -136,7 +138,7 @@ package struct ServiceUpdate: Sendable {
       spec.task = old.spec.task
       new.spec = spec
       if let restoration {
-        new.restore(template, as: restoration, at: now)
+        new.restore(template, digest: restoredDigest, as: restoration, at: now)
       } else {
         new.update(to: template, force: isForced, at: now)
         // Deploying again is how a user retries, for example after a registry login.

@@ -35,7 +35,10 @@ extension Deploy {
       let version = old?.meta.version ?? 0
       return Service(spec: Self.releasingTakenPorts(of: spec, in: view), version: version, newID: newID())
     }
+    let successor = view.stackDeploys[StackDeploy.id(of: stack.name, number: target.number + 1)]
     for index in services.indices {
+      let name = services[index].spec.name
+      services[index].digest = successor?.previousDigests[name] ?? target.digests[name]
       remarks += services[index].dropLivePaths(changedFrom: target, to: current)
     }
     // A service that was only given the stack's label, or only stored for a run, is no part of any deploy.

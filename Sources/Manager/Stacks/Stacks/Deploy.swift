@@ -9,8 +9,8 @@ import WarrenProto
 /// Pure: a dry run is the same plan in a transaction that is not committed.
 package struct Deploy: Sendable {
   package struct Context: Sendable {
-    let sealer: SecretSealer
-    let now: Timestamp
+    package let sealer: SecretSealer
+    package let now: Timestamp
     let survey: DataSurvey
     let isDryRun: Bool
 
@@ -44,6 +44,8 @@ package struct Deploy: Sendable {
     var relativeMounts: [RelativeMount] = []
     var recreates = false
     var starts = true
+    /// For a rollback: the digest that the service ran, if that is known.
+    var digest: String?
   }
 
   enum Pruning {
@@ -216,7 +218,8 @@ package struct Deploy: Sendable {
     }
     try Self.checkOwner(of: old.spec, declared.spec)
     let restoration = restores == nil ? nil : rolloutKind
-    let update = ServiceUpdate(to: declared.spec, version: declared.version, restoration: restoration)
+    var update = ServiceUpdate(to: declared.spec, version: declared.version, restoration: restoration)
+    update.restoredDigest = declared.digest
     var new = try update.apply(to: old, in: &transaction, now: now)
     // Its template has been given another directory for a relative path in place. The deploy waits for that rollout.
     if new.revision == old.revision, old.spec.task != transaction.base.service(old.id)?.spec.task {

@@ -24,10 +24,12 @@ package enum DeployHistory {
     deploy.caller = transaction.caller
     // This deploy may have given the stored one another directory for a relative path.
     let recorded = last.flatMap { transaction.base.stackDeploys[$0.id] } ?? last
+    let hasLastFailed = last.map { hasFailed($0, of: stack, in: transaction.base) } ?? false
+    if let recorded, !hasLastFailed { deploy.previousDigests = runningDigests(of: recorded, in: transaction.base) }
     deploy.changes = deploy.differences(from: recorded ?? StackDeploy(stack: name, number: 0))
     let isUncompared = deploy.services.isEmpty && services.contains { $0 != transaction.base.service($0.id) }
     if !services.isEmpty, !deploy.changes.isEmpty || isUncompared {
-      if let last, hasFailed(last, of: stack, in: transaction.base) {
+      if let last, hasLastFailed, !stack.failedDeploys.contains(last.number) {
         stack.failedDeploys.append(last.number)
       }
       // A second rollback undoes the first, and never goes further back by itself.
@@ -37,6 +39,28 @@ package enum DeployHistory {
     }
     // Also when it is unchanged, so that a deletion that begins meanwhile makes the deploy start over.
     if !stack.members.isEmpty { try transaction.put(stack) }
+  }
+
+  /// Records what commands such as `service scale` have changed since the last deploy, so that the rollback of an
+  /// update does not undo that too.
+  /// - Returns: the number of the current deploy; 0 if the stack is not deployed.
+  package static func recordCurrentState(ofStack name: String, in transaction: inout StoreTransaction) throws -> UInt64
+  {
+    try StackRecords.prepareDeploy(ofStack: name, in: &transaction)
+    try recordDeploy(ofStack: name, services: [], pruned: [], restores: nil, in: &transaction)
+    return transaction.view.stack(name)?.deploys.last ?? 0
+  }
+
+  /// Keeps `stack rollback` from returning to the current deploy, once another has replaced it.
+  package static func markCurrentAsFailed(ofStack name: String, in transaction: inout StoreTransaction) throws {
+    var stack = try transaction.view.findStack(name)
+    stack.failedDeploys += stack.deploys.suffix(1)
+    try transaction.put(stack)
+  }
+
+  private static func runningDigests(of deploy: StackDeploy, in view: StoreView) -> [String: String] {
+    let services = deploy.images.keys.compactMap(view.service(named:)).filter { deploy.has($0.spec.task, for: $0) }
+    return services.indexed(by: \.spec.name).compactMapValues(\.imageDigest)
   }
 
   /// A service that a rollback creates again runs the image that it ran before, wherever its tag points now.
@@ -82,6 +106,7 @@ package enum DeployHistory {
       spec.task = spec.task.withoutSecretVersions
       deploy.services.append(spec)
     }
+    deploy.digests = services.indexed(by: \.spec.name).compactMapValues(\.imageDigest)
     let used = view.resources(usedBy: deploy.services)
     deploy.volumes = used.filter { $0.kind == .volume }.map(\.name).sorted()
     for member in stack.members where used.contains(member) {
@@ -107,6 +132,12 @@ package enum DeployHistory {
     return deploy.images.keys.compactMap(view.service(named:)).contains { service in
       if service.awaitsJobs, !StartGate.blockers(of: service, in: view).isEmpty { return true }
       guard let rollout = service.rollout else { return false }
+      let digest = deploy.digests[service.spec.name]
+      if rollout.kind == .rollback, let digest, digest != service.imageDigest,
+        digest == service.imageDigests[rollout.from]
+      {
+        return true
+      }
       if deploy.has(service.spec.task, for: service) { return [.paused, .staged].contains(rollout.state) }
       guard rollout.kind == .rollback, let left = service.template(of: rollout.from) else { return false }
       return deploy.has(left, for: service)

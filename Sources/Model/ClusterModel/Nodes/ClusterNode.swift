@@ -82,6 +82,8 @@ package struct NodeDescription: Hashable, Sendable {
   package var floatingAddress: AddressStatus?
   /// Empty if the node runs no tasks, or runs an older version that does not report it.
   package var dataDirectory = ""
+  /// Nil in the same cases.
+  package var devices: NodeDevices?
   package var unknown = UnknownFields()
 
   package init(

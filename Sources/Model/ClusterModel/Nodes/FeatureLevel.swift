@@ -63,6 +63,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
 extension TaskSpec {
   /// The level that a node needs to store or to run this template.
   package var requiredFeatureLevel: FeatureLevel {
+    if container.devices.contains(where: CDIName.isValid) { return .resilience }
     if network != .host, ports.contains(where: \.isIPv6Only) { return .verification }
     if container.options.logDriver == .journald || container.options.readsDockerLogs { return .verification }
     if hasProxySettings { return .availability }
@@ -88,6 +89,7 @@ extension TaskSpec {
 
 extension ServiceSpec {
   package var requiredFeatureLevel: FeatureLevel {
+    if imageUpdates != nil || task.container.devices.contains(where: CDIName.isValid) { return .resilience }
     if standbys.values.contains(where: { $0.bandwidth != nil }) { return .verification }
     if backups.values.contains(where: { !$0.verify.isEmpty }) { return .verification }
     if !http.isEmpty || usesGRPC || https.contains(where: { !$0.host.contains(".") }) { return .verification }

@@ -18,13 +18,14 @@ extension ClusterOperation {
     case deleteVolume
     case undeleteVolume(UndeleteRequest, UndeleteStage = .waiting)
     case drill(Drill, Step = .waiting)
+    case updateStack(StackUpdate, Step = .waiting)
   }
 
   /// The cases of `Work`, by their numbers on the wire.
   package enum Kind: UInt8, Sendable {
     case moveVolume = 1
     case drainNode, exportVolume, deleteStack, pruneStack, restoreBackup, failOver
-    case importVolume, deleteVolume, undeleteVolume, drill
+    case importVolume, deleteVolume, undeleteVolume, drill, updateStack
   }
 
   /// The stages of work that stops tasks and copies data. The other stage types are subsets with the same raw values.
@@ -72,6 +73,7 @@ extension ClusterOperation {
     case .deleteVolume: .deleteVolume
     case .undeleteVolume: .undeleteVolume
     case .drill: .drill
+    case .updateStack: .updateStack
     }
   }
 
@@ -80,7 +82,7 @@ extension ClusterOperation {
     get {
       switch work {
       case .moveVolume(_, let step), .drainNode(_, let step), .exportVolume(let step), .importVolume(let step),
-        .restoreBackup(_, _, let step), .failOver(_, let step), .drill(_, let step):
+        .restoreBackup(_, _, let step), .failOver(_, let step), .drill(_, let step), .updateStack(_, let step):
         step
       case .deleteStack(_, _, let stage), .pruneStack(_, _, let stage): Step(rawValue: stage.rawValue) ?? .waiting
       case .deleteVolume: .cleaningUp
@@ -100,6 +102,7 @@ extension ClusterOperation {
       case .failOver(let request, _): work = .failOver(request, step)
       case .importVolume: work = .importVolume(step)
       case .drill(let drill, _): work = .drill(drill, step)
+      case .updateStack(let update, _): work = .updateStack(update, step)
       case .deleteVolume: break
       case .undeleteVolume(let request, let stage):
         work = .undeleteVolume(request, UndeleteStage(rawValue: step.rawValue) ?? stage)
@@ -111,6 +114,11 @@ extension ClusterOperation {
   package var failover: FailoverRequest? { if case .failOver(let request, _) = work { request } else { nil } }
   package var drill: Drill? { if case .drill(let drill, _) = work { drill } else { nil } }
 
+  /// Setting it changes nothing for other kinds of work.
+  package var update: StackUpdate? {
+    get { if case .updateStack(let update, _) = work { update } else { nil } }
+    set { if let newValue, kind == .updateStack { work = .updateStack(newValue, step) } }
+  }
   /// Whether this is a failover without the primary. Its copies cannot be made again, so they are kept across attempts.
   package var isPromotion: Bool { failover?.isSwitchover == false }
 

@@ -65,6 +65,7 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
     case .deleteVolume: "deletion of volume \(subject)"
     case .undeleteVolume: "undelete of volume \(subject)"
     case .drill: "drill of stack \(subject)"
+    case .updateStack: "update of stack \(subject)"
     }
   }
 
@@ -82,6 +83,7 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
       case .restoreBackup: restore?.scope == .lost ? "the rest stays missing" : "the data is as it was"
       case .importVolume, .undeleteVolume: "the data is as it was"
       case .drill: "its copy is removed"
+      case .updateStack: "the stack is unchanged"
       case .exportVolume, .deleteStack, .pruneStack, .deleteVolume: "nothing more is changed"
       }
     return "the \(title) was cancelled; \(result)"

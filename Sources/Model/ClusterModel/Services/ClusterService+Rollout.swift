@@ -10,6 +10,9 @@ extension ClusterService {
   /// The rollback policy if the latest rollout is a rollback, and the update policy otherwise.
   package var rolloutPolicy: UpdatePolicy { rollout?.kind == .rollback ? spec.rollback : spec.update }
 
+  /// The digest that the current revision is pinned to. Nil before its first pull, and for an image from an archive.
+  package var imageDigest: String? { imageDigests[revision] }
+
   /// The template of a revision, or nil if that revision is no longer kept.
   package func template(of number: UInt64) -> TaskSpec? {
     number == revision ? spec.task : revisions.first { $0.number == number }?.task
@@ -51,14 +54,18 @@ extension ClusterService {
 
   /// Returns to an earlier template, under the number and with the image digest of the last revision that had it. If
   /// that revision is no longer kept, the template gets a new number.
-  package mutating func restore(_ template: TaskSpec, as kind: Rollout.Kind, at time: Timestamp) {
-    if waitsToStart || template == spec.task {
+  /// - Parameter digest: the image to run. Only a revision that has it counts as having the template.
+  package mutating func restore(_ template: TaskSpec, digest: String? = nil, as kind: Rollout.Kind, at time: Timestamp)
+  {
+    let hasDigest = { [imageDigests] (number: UInt64) in digest == nil || imageDigests[number] == digest }
+    if waitsToStart || template == spec.task && (hasDigest(revision) || imageDigest == nil) {
       spec.task = template
       return
     }
-    change(to: revisions.last { $0.task == template }?.number ?? nextRevision, template, kind, at: time)
+    let known = revisions.last { $0.task == template && hasDigest($0.number) }
+    change(to: known?.number ?? nextRevision, template, kind, at: time)
+    if let digest { imageDigests[revision] = digest }
   }
-
   /// Starts a rollback.
   /// - Parameter number: the target revision; nil for the one that the latest rollout came from.
   /// - Throws: `failedPrecondition` if there is no other revision to go to, `notFound` if the target is no longer kept.

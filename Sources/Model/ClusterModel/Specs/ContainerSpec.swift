@@ -18,7 +18,7 @@ package struct ContainerSpec: Hashable, Sendable {
   /// Capabilities without the `CAP_` prefix, or `ALL`.
   package var capAdd: [String] = []
   package var capDrop: [String] = []
-  /// Host devices, each as `HOST[:CONTAINER[:rwm]]`.
+  /// Host devices, each as `HOST[:CONTAINER[:rwm]]` or as a `CDIName`.
   package var devices: [String] = []
   /// Runs a small init as process 1 that reaps zombies and forwards signals.
   package var initProcess = false

@@ -21,6 +21,8 @@ package struct ClusterStack: Hashable, Sendable, Identifiable {
   package var sealedFiles: [UInt8] = []
   /// The number of the deploy that `sealedFiles` belong to.
   package var filesDeploy: UInt64 = 0
+  /// The last check of each service's image, sorted by service.
+  package var imageChecks: [ImageCheck] = []
   package var unknown = UnknownFields()
 
   package static let mostDeploys = 10

@@ -17,6 +17,10 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
   package var changes: [ObjectName] = []
   /// The image of each service, by service name.
   package var images: [String: String] = [:]
+  /// The digest of each service's image. A tag that this deploy introduced was not resolved yet, and is missing.
+  package var digests: [String: String] = [:]
+  /// The digests that the deploy before this one ran when this one replaced it. They complete that one's `digests`.
+  package var previousDigests: [String: String] = [:]
   /// The services' specs, without the versions of secrets: the stack's own are in `secrets`, and external ones are not
   /// rolled back. Empty if the specs take more than `mostSpecBytes`.
   package var services: [ServiceSpec] = []
@@ -42,7 +46,9 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
 
   /// The services, secrets and configs that differ between the two deploys, or that only one of them has. Sorted.
   package func differences(from other: StackDeploy) -> [ObjectName] {
-    let images = Set(images.keys).union(other.images.keys).filter { self.images[$0] != other.images[$0] }
+    let earlier = other.digests.merging(previousDigests) { $1 }
+    let moved = digests.filter { earlier[$0.key, default: $0.value] != $0.value }.keys
+    let images = Set(images.keys).union(other.images.keys).filter { self.images[$0] != other.images[$0] }.union(moved)
     let specs = Set(services).symmetricDifference(other.services).map(\.name)
     let values = Set(secrets.map(\.currentValue)).symmetricDifference(other.secrets.map(\.currentValue))
     let changed = (secrets + other.secrets).filter { values.contains($0.currentValue) }

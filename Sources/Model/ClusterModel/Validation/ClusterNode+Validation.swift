@@ -14,6 +14,9 @@ extension ClusterNode {
     if roles.isEmpty {
       throw .invalid("node \(id) has no role", "it is neither manager nor worker", "start it as one of them")
     }
+    if description.devices?.approximateBytes ?? 0 > NodeDevices.mostBytes {
+      throw .invalid("the devices of node \(id) are not valid", "their list is too long", "report fewer")
+    }
     let size = description.approximateBytes + apiAddress.utf8.count + raftAddress.utf8.count
     if size > Self.longestDescription {
       throw .invalid(

@@ -96,7 +96,7 @@ extension ContainerSpec {
         "capability \(name.quoted) is not valid", "Linux does not have it",
         "use a name of capabilities(7), such as NET_ADMIN, or ALL")
     }
-    for device in devices {
+    for device in devices where !CDIName.isValid(device) {
       let parts = device.fields(separator: ":").map(String.init)
       let what = "device \(device.quoted) is not valid"
       let remedy = "write it as /dev/NAME[:/dev/NAME[:rwm]]"

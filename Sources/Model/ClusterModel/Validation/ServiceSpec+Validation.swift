@@ -24,6 +24,7 @@ extension ServiceSpec {
     try validateSchedule()
     for policy in backups.values { try policy.validate() }
     for policy in standbys.values { try policy.validate() }
+    try imageUpdates?.validate()
     try update.validate(of: "update")
     try rollback.validate(of: "rollback")
     for (kind, policy) in [("update", update), ("rollback", rollback)]

@@ -69,6 +69,14 @@ struct ImageNames: Sendable {
     }
   }
 
+  /// When a tag moves, its previous image stays as `name@digest`: running revisions and rollbacks are pinned to that.
+  func keepPrevious(_ name: String, unless digest: Digest, lease: String) async throws {
+    guard let previous = try await entry(name), previous.target.digest != digest, try await isPulled(previous) else {
+      return
+    }
+    try await set("\(name)@\(previous.target.digest)", to: previous.target, from: .registry, lease: lease)
+  }
+
   /// Waits until what only this name kept is gone.
   /// - Returns: whether it was there.
   func remove(_ name: String) async throws -> Bool {

@@ -23,7 +23,7 @@ struct ImagePuller: Sendable {
         let layers = parts.manifest.layers
         meter.expect(layers.reduce(0) { $0 + $1.size })
         try await fetchLayers(layers, reference, from: client, lease: lease, meter: meter)
-        try await keepPrevious(name, unless: root.descriptor.digest, lease: lease)
+        try await ImageNames(client: installer.client).keepPrevious(name, unless: root.descriptor.digest, lease: lease)
         var prepared = try await installer.install(
           parts, as: name, target: root.descriptor, from: .registry, lease: lease, meter: meter)
         prepared.isPulled = true
@@ -31,15 +31,6 @@ struct ImagePuller: Sendable {
         return prepared
       }
     }
-  }
-
-  /// When a tag moves, its previous image stays as `name@digest`: running revisions and rollbacks are pinned to that.
-  private func keepPrevious(_ name: String, unless digest: Digest, lease: String) async throws {
-    let names = ImageNames(client: installer.client)
-    guard let previous = try await names.entry(name), previous.target.digest != digest,
-      try await names.isPulled(previous)
-    else { return }
-    try await names.set("\(name)@\(previous.target.digest)", to: previous.target, from: .registry, lease: lease)
   }
 
   /// Indexes, manifest and configuration.

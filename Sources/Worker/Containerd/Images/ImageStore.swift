@@ -118,6 +118,36 @@ package actor ImageStore {
     }
   }
 
+  /// See `UpdateOperations.lookUpTag`.
+  package func lookUp(_ query: TagQuery, login: RegistryLogin?) async throws -> TagAnswer {
+    let reference = try Self.parse(query.reference)
+    if let entry = try await names.entry("\(reference)"), try await !names.isPulled(entry) { return TagAnswer() }
+    let installer = try await installer()
+    var registry = configuration(with: login)
+    // A user may be waiting for the answers about many images.
+    registry.retry.attempts = 3
+    registry.retry.longestRetryAfter = .seconds(10)
+    return try await RegistryClient.withClient(for: reference.registry, registry) { @Sendable client in
+      try await TagLookup(reference: reference, client: client, installer: installer).answer(query)
+    }
+  }
+
+  /// See `UpdateOperations.moveTag`. A node that lacks the new image forgets the tag, and so asks the registry next.
+  package func moveTag(to pinned: String) async throws {
+    let reference = try Self.parse(pinned)
+    guard let tag = reference.tag, let digest = reference.digest else { return }
+    let name = "\(reference.name):\(tag)"
+    if let old = try await names.entry(name), try await !names.isPulled(old) || old.target.digest == digest { return }
+    try await leases.with(collect: false) { @Sendable [names] lease in
+      try await names.keepPrevious(name, unless: digest, lease: lease)
+      if let new = try await names.entry("\(reference)") {
+        try await names.set(name, to: new.target, from: .registry, lease: lease)
+      } else {
+        _ = try await names.remove(name)
+      }
+    }
+  }
+
   private func configuration(with login: RegistryLogin?) -> RegistryConfiguration {
     var registry = registry
     registry.login = login.map { .basic(user: $0.username, password: $0.password) }

@@ -64,9 +64,10 @@ package struct RegistryEndpoint: Hashable, Sendable {
 
   var origin: String { RegistryTransport.origin(of: "\(scheme.rawValue)://\(authority)") }
 
-  /// `resource` is `manifests/latest` or `blobs/sha256:…`.
+  /// `resource` is `manifests/latest`, `blobs/sha256:…` or `tags/list?n=100`.
   func url(repository: String, _ resource: String) -> String {
-    "\(scheme.rawValue)://\(authority)\(path)/\(repository)/\(resource)" + (mirrorOf.map { "?ns=\($0)" } ?? "")
+    let namespace = mirrorOf.map { "\(resource.contains("?") ? "&" : "?")ns=\($0)" } ?? ""
+    return "\(scheme.rawValue)://\(authority)\(path)/\(repository)/\(resource)\(namespace)"
   }
 
   private static func isLoopback(_ authority: String) -> Bool {

@@ -24,6 +24,14 @@ package struct RestoredData: Sendable {
     }
   }
 
+  /// Makes a volume's directory out of a point-in-time copy, which is moved there.
+  package func makeVolume(_ clone: DataClone, fromCopyAt path: String) async throws {
+    try await directories.make(clone.target.dataID, name: clone.target.name) { data in
+      try checked(rename(path, Self.isPlainName(clone.fileName) ? "\(data)/\(clone.fileName)" : data))
+      try await onOwnThread { try StoredRecord(clone.target).write(to: "\(data)/../record.json") }
+    }
+  }
+
   /// Stages the files beside their path. After a failure, `undo` removes them.
   /// - Parameter writers: by path, a service that writes to it now.
   package func stagePath(_ fetch: SnapshotFetch, writers: [String: String], download: Download) async throws {

@@ -136,6 +136,22 @@ package struct DataCopier: DataCopying {
 
   package func keepCopies(of dataIDs: Set<String>) { kept.withLockedValue { $0 = dataIDs } }
 
+  /// See `UpdateOperations.cloneData`.
+  func clone(_ clones: [DataClone], maxFreeze: Duration) async throws {
+    try await waitForAdoption()
+    var originals: [String: OriginalData] = [:]
+    for clone in clones { originals[clone.target.dataID] = try await locate(CopiedData(clone.source)) }
+    // The clones stay on the disk and grow, so they leave as much room as a standby's copies do.
+    try await withCopy(of: originals, maxFreeze: maxFreeze, isOfStandby: true) { copy in
+      for clone in clones {
+        guard let path = copy.paths[clone.target.dataID] else { continue }
+        try await RestoredData(directories: directories).makeVolume(clone, fromCopyAt: path)
+      }
+    }
+    // After a failure the periodic cleanup removes them.
+    try? await store.removeIdle(of: Set(originals.keys))
+  }
+
   /// Archives a copy if the volume has writers and a copy can be made, and otherwise the volume itself.
   func export(_ id: String, to write: ArchiveWriter) async throws -> ExportConsistency {
     let original = try await locate(CopiedData(dataID: id, name: "the volume"))

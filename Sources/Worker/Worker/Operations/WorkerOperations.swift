@@ -205,3 +205,19 @@ package struct WorkerOperations: NodeOperations {
     try await runtime.imagesInUse().union(await agent.images)
   }
 }
+
+// MARK: Updates
+
+extension WorkerOperations {
+  package func lookUpTag(_ query: TagQuery, login: RegistryLogin?) async throws -> TagAnswer {
+    try await runtime.client.whileAnswering { try await runtime.images.lookUp(query, login: login) }
+  }
+
+  package func moveTag(to reference: String) async throws {
+    try await runtime.client.whileAnswering { try await runtime.images.moveTag(to: reference) }
+  }
+
+  package func cloneData(_ clones: [DataClone], maxFreeze: Duration) async throws {
+    try await copies.clone(clones, maxFreeze: maxFreeze)
+  }
+}

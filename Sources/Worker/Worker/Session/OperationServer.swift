@@ -112,6 +112,15 @@ struct OperationServer: Sendable {
         pull.reference, login: start.hasLogin ? RegistryLogin(wire: start.login) : nil)
       try await started(writer)
       for try await step in progress { try await writer.write(.with { $0.progress = step.wire(on: node) }) }
+    case .lookUpTag(let query):
+      let login = start.hasLogin ? RegistryLogin(wire: start.login) : nil
+      let answer = try await operations.lookUpTag(TagQuery(wire: query), login: login)
+      try await writer.write(.with { $0.tag = answer.wire })
+    case .moveTag(let reference):
+      try await operations.moveTag(to: reference)
+    case .cloneData(let request):
+      let clones = try request.clones.map(DataClone.init(wire:))
+      try await operations.cloneData(clones, maxFreeze: Duration(wire: request.maxFreeze))
     case .exportImage(let image):
       let archive = try await operations.exportImage(image.reference)
       try await started(writer)

@@ -11,7 +11,7 @@ extension RandomModel {
   ]
   static let operationKinds: [ClusterOperation.Kind] = [
     .moveVolume, .drainNode, .exportVolume, .deleteStack, .pruneStack, .restoreBackup, .failOver,
-    .importVolume, .deleteVolume, .undeleteVolume, .drill,
+    .importVolume, .deleteVolume, .undeleteVolume, .drill, .updateStack,
   ]
   static let operationStates: [ClusterOperation.State] = [.running, .cancelling, .succeeded, .failed, .cancelled]
   static let operationSteps: [ClusterOperation.Step] = [.waiting, .stopping, .copying, .cleaningUp]
@@ -30,6 +30,7 @@ extension RandomModel {
     value.prunedImages = labels()
     value.sealedFiles = bytes()
     value.filesDeploy = uint64()
+    value.imageChecks = list { $0.imageCheck() }
     value.unknown = unknown()
     return value
   }
@@ -43,6 +44,8 @@ extension RandomModel {
     value.caller = text()
     value.changes = list { $0.objectName() }
     value.images = labels()
+    value.digests = labels()
+    value.previousDigests = labels()
     value.services = list { $0.service().spec }
     value.networks = list { $0.network() }
     value.secrets = list { $0.secret() }
@@ -109,6 +112,7 @@ extension RandomModel {
       var request = UndeleteRequest(volumeCopy(), on: NodeID(text()), newName: text(), replaces: bool())
       request.replacesEmpty = bool()
       return .undeleteVolume(request)
+    case .updateStack: return .updateStack(stackUpdate())
     case .drill:
       var drill = Drill(destination: text())
       drill.restoreTime = optional { $0.duration() }

@@ -89,6 +89,7 @@ extension RandomModel {
     description.underlay = optional { $0.underlay() }
     description.floatingAddress = optional { $0.addressStatus() }
     description.dataDirectory = text()
+    description.devices = optional { $0.devices() }
     description.ownPorts = list { model in
       var own = OwnPort(model.pick(OwnPort.Use.allCases), port: model.port(), secondPort: model.port())
       own.isYielded = model.bool()
@@ -241,6 +242,7 @@ extension RandomModel {
     spec.https = list { $0.httpsName() }
     spec.http = list { $0.httpsName() }
     spec.usesGRPC = bool()
+    spec.imageUpdates = optional { $0.imageUpdatePolicy() }
     spec.backups[text()] = optional { $0.backupPolicy() }
     spec.standbys[text()] = optional { $0.standbyPolicy() }
     spec.unknown = unknown()

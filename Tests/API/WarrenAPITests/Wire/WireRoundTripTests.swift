@@ -55,7 +55,7 @@ struct WireRoundTripTests {
     "Node.clock_problem", "Node.network_problem", "Service.tally", "Service.waiting_for", "Secret.services",
     "Network.services", "Network.range", "Volume.services", "Volume.size_bytes", "Volume.unknown", "Volume.missing",
     "Usage.name", "Usage.cpu_percent", "Usage.tasks", "Image.recorded_at",
-    "Volume.last_backup_at", "Volume.standby_status",
+    "Volume.last_backup_at", "Service.image_check", "Volume.standby_status",
     "Operation.progress", "Operation.done_bytes", "Operation.total_bytes", "StackDeploy.failed",
     "Volume.deleted_at", "Volume.empty",
     // These hold only what a node keeps of a volume. The round trip still compares that.

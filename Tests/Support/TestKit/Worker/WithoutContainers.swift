@@ -1,7 +1,7 @@
 package import ClusterModel
 
 /// For a fake node whose tasks have no files and no processes.
-package protocol WithoutContainers: ContainerOperations {}
+package protocol WithoutContainers: ContainerOperations, UpdateOperations {}
 
 extension WithoutContainers {
   private var refusal: WarrenError { WarrenError(.unimplemented, "this fake node has no containers") }
@@ -12,4 +12,7 @@ extension WithoutContainers {
   }
   package func processes(of task: TaskID) throws -> [TaskProcess] { throw refusal }
   package func send(signal: String, to task: TaskID) throws { throw refusal }
+  package func lookUpTag(_ query: TagQuery, login: RegistryLogin?) throws -> TagAnswer { throw refusal }
+  package func moveTag(to reference: String) throws { throw refusal }
+  package func cloneData(_ clones: [DataClone], maxFreeze: Duration) throws { throw refusal }
 }

@@ -1,0 +1,76 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+
+/// Conditions and news about the images of services that have `x-warren.update`.
+enum UpdateConditions {
+  /// A new image is no fault. It is sent to receivers once, without a recovery, and is not part of the status.
+  static let newsKind = "image-available"
+  private static let newsLifetime = Duration.seconds(86_400)
+  /// Registries have outages and rate limits, and a failed check is repeated every hour.
+  private static let outageLimit = Duration.seconds(86_400)
+
+  private struct Watched {
+    let stack: String
+    let check: ImageCheck
+  }
+
+  static func find(_ inputs: ConditionInputs) -> [Condition] {
+    let view = inputs.view
+    let watched = view.services.filter { $0.spec.imageUpdates != nil && !$0.deleting }.sorted(on: \.spec.name)
+      .compactMap { service in view.imageCheck(of: service).map { Watched(stack: service.spec.stack ?? "", check: $0) }
+      }
+    let conditions = watched.flatMap { item in
+      [failure(item), outage(item, now: inputs.now), news(item, now: inputs.now)].compactMap { condition in
+        var condition = condition
+        condition?.services = [item.check.service]
+        return condition
+      }
+    }
+    // Services that were updated together, or have the same image, share one message.
+    return Dictionary(grouping: conditions, by: \.id).values.compactMap { same in
+      var condition = same.first
+      condition?.services = same.flatMap(\.services)
+      return condition
+    }
+  }
+
+  private static func failure(_ item: Watched) -> Condition? {
+    item.check.failure.map { failure in
+      Condition(
+        "update-failed", failure.wasDeployed ? .critical : .warning, .stack(item.stack),
+        incident: "update-failed-\(failure.at.inWholeSeconds)", since: failure.at,
+        summary: "the update of stack \(item.stack) failed: \(failure.reason)",
+        nextStep: "to try again, and see the container's last lines: warren stack update \(item.stack)")
+    }
+  }
+
+  private static func outage(_ item: Watched, now: Timestamp) -> Condition? {
+    guard let since = item.check.failingSince, now - since >= outageLimit else { return nil }
+    var condition = Condition(
+      "image-check-failing", .warning, .stack(item.stack), since: since,
+      summary: "Warren cannot tell whether stack \(item.stack) has new images",
+      nextStep: "warren stack outdated \(item.stack)")
+    condition.detail = item.check.problem
+    condition.sendsDetail = true
+    return condition
+  }
+
+  private static func news(_ item: Watched, now: Timestamp) -> Condition? {
+    let check = item.check
+    guard let since = check.announcedAt, now - since < newsLifetime else { return nil }
+    var parts = check.newSince == nil ? [] : ["a new image"]
+    if !check.newerTag.isEmpty { parts.append("the newer tag \(check.newerTag)") }
+    if !check.newerMajorTag.isEmpty { parts.append("the new major version \(check.newerMajorTag)") }
+    if parts.isEmpty { return nil }
+    return Condition(
+      newsKind, .warning, .stack(item.stack), incident: "\(check.image)-\(since.inWholeSeconds)", since: since,
+      summary: "\(check.image) of stack \(item.stack) has \(parts.joined(separator: " and "))",
+      nextStep: check.newSince == nil
+        ? "change the tag in the file, and deploy with --rehearse" : "warren stack update \(item.stack)")
+  }
+}
+
+extension Condition {
+  var isNews: Bool { kind == UpdateConditions.newsKind }
+}

@@ -1,0 +1,72 @@
+import AccessControl
+import ClusterModel
+import ClusterStore
+import Dispatching
+package import GRPCCore
+import ManagerCore
+import Protection
+import Stacks
+import WarrenAPI
+package import WarrenProto
+
+extension ManagerAPI {
+  package func checkImages(
+    request: Warren_V1_CheckImagesRequest, context: ServerContext
+  ) async throws -> Warren_V1_CheckImagesResponse {
+    let view = try await currentView()
+    try view.require(.resilience)
+    if !request.stack.isEmpty { _ = try view.findStack(request.stack) }
+    let caller = AuthorizedCall.current
+    let services = ImageChecks.services(ofStack: request.stack, in: view).filter {
+      caller?.deployer?.stacks.contains($0.spec.stack ?? "") ?? true
+    }
+    let results = try await whileLeading(context) { await ImageChecker(operationContext).check(services) }
+    let now = store.now()
+    var checks: [ImageCheck] = []
+    for result in results {
+      if caller?.context?.role == .viewer {
+        checks.append(ImageChecks.check(after: result, now: now, in: store.view))
+      } else {
+        checks += try await store.update { try ImageChecks.record([result], now: now, in: &$0) }
+      }
+    }
+    return .with { $0.checks = checks.map(\.wire) }
+  }
+
+  package func startUpdate(
+    request: Warren_V1_StartUpdateRequest, context: ServerContext
+  ) async throws -> Warren_V1_StartUpdateResponse {
+    try await currentView().require(.resilience)
+    let id = OperationID.random()
+    var update = StackUpdate(request.hasDeploy ? .file : .tags)
+    if request.hasDeploy {
+      activity.offer(try await rehearsal(of: request.deploy, as: id), for: id)
+    } else {
+      update.services = request.services
+      update.rehearses = !request.noRehearsal
+    }
+    // The request may be refused, or repeat an earlier one.
+    defer { if store.view.operation(id) == nil { activity.offer(nil, for: id) } }
+    let operations = try await start("StartUpdate", requestID: request.requestID) { transaction in
+      let stack = request.hasDeploy ? request.deploy.stack : request.stack
+      try StackUpdates.start(update, ofStack: stack, as: id, in: &transaction)
+      return [id]
+    }
+    return .with { $0.operation = operations.first ?? .init() }
+  }
+
+  /// The planned deploy stays in the leader's memory, so that a failed rehearsal stores nothing of the file.
+  private func rehearsal(
+    of request: Warren_V1_ApplyServicesRequest, as id: OperationID
+  ) async throws -> OperationActivity.Upload {
+    if request.stack.isEmpty { throw WarrenError(.invalidArgument, "only a stack can be rehearsed; name one") }
+    let (_, outcome, transaction) = try await dryRun(try Deploy(request, newID: ServiceID.random))
+    if let missing = outcome.findings.first(where: { [.missingExternal, .notBuilt].contains($0.kind) }) {
+      throw WarrenError(.notFound, missing.text)
+    }
+    return { [backups, basis = transaction.base, planned = transaction.view] context in
+      try await UpdatePreparation(context: context, id: id, stack: request.stack, backups: backups)
+        .rehearseFile(changing: basis, to: planned)
+    }
+  }
+}

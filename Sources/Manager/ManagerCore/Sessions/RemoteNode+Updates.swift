@@ -1,0 +1,20 @@
+import ClusterModel
+import WarrenAPI
+import WarrenProto
+
+extension RemoteNode {
+  func lookUpTag(_ query: TagQuery, login: RegistryLogin?) async throws -> TagAnswer {
+    let outputs = try await workers.begin(.lookUpTag(query.wire), on: node, login: login)
+    guard case .tag(let answer)? = try await outputs.next() else { throw ConnectedWorkers.lost(node) }
+    return TagAnswer(wire: answer)
+  }
+
+  func moveTag(to reference: String) async throws { try await perform(.moveTag(reference)) { _ in } }
+
+  func cloneData(_ clones: [DataClone], maxFreeze: Duration) async throws {
+    var request = Warren_V1_DataClones()
+    request.clones = clones.map(\.wire)
+    request.maxFreeze = maxFreeze.wire
+    try await perform(.cloneData(request)) { _ in }
+  }
+}

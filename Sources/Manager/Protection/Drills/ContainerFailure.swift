@@ -1,0 +1,41 @@
+import ClusterModel
+import Orchestration
+import Stacks
+
+/// How a service failed in a drill, a rehearsal or an update. The summary is apart from the container's output, which
+/// may hold data and so must not go into an alert.
+struct ContainerFailure: Error {
+  let summary: String
+  let lastLines: [String]
+  /// The whole story in one line, with the output.
+  let details: String
+  /// False if the task never came to a node, so its image is not to blame.
+  private(set) var hasStarted = true
+
+  init(_ summary: String, output: [String] = []) {
+    self.summary = summary
+    lastLines = output
+    details = ([summary] + output).joined(separator: ": ")
+  }
+
+  init(_ problem: DeployVerdict.Problem, of service: String, task: ClusterTask?) {
+    // The verdict's advice is left out, because its task is gone by the time this is read.
+    let reason = problem.message.split(separator: "; ").prefix(2).joined(separator: "; ")
+    let lines = problem.lastLines.isEmpty ? task?.lastLines ?? [] : problem.lastLines
+    details = "\(service) \(reason)" + (lines.isEmpty ? "" : "; its last lines: \(lines.joined(separator: " | "))")
+    if let exit = task?.status.lastExit, exit.isOwnFault {
+      summary = "\(service) exited with \(exit.code)"
+      lastLines = lines
+    } else if let health = task?.status.health, !health.isReady {
+      summary = "\(service) did not become healthy"
+      lastLines = lines + ["health check: \(health.output)"]
+    } else if let task, task.status.state == .pending {
+      summary = "\(service) fits no node (\(task.status.message))"
+      lastLines = []
+      hasStarted = false
+    } else {
+      summary = "\(service) did not come up"
+      lastLines = lines + [reason]
+    }
+  }
+}

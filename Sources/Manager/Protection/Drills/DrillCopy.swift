@@ -1,0 +1,188 @@
+package import ClusterModel
+import ClusterStore
+package import ManagerCore
+import Stacks
+
+/// Starts the isolated copy of a stack, runs its checks, and removes it. Drills and rehearsals share it.
+package struct DrillCopy: Sendable {
+  private static let startTimeout = Duration.seconds(15 * 60)
+  private static let verifyTimeout = Duration.seconds(3600)
+  /// A service without a health check may need this long before it answers the user's check.
+  private static let verifyGrace = Duration.seconds(60)
+  /// For how long the copy has to keep running once it is up. A first good probe says little about the data.
+  private static let settleTime = Duration.seconds(5)
+
+  private let context: OperationContext
+  private let id: OperationID
+
+  package init(context: OperationContext, id: OperationID) {
+    self.context = context
+    self.id = id
+  }
+
+  private var store: ClusterStore { context.store }
+
+  package func remove() async throws {
+    guard let deletion = try await context.update({ try Drills.removeCopy(of: id, in: &$0) }) else { return }
+    report("removing the copy")
+    await context.wait(for: deletion)
+    try Task.checkCancellation()
+  }
+
+  /// Waits for earlier drills and rehearsals, because each takes memory and room. It then removes what an interrupted
+  /// attempt has left.
+  func awaitTurn() async throws {
+    _ = await store.until([.operation]) { view in
+      let first = view.operations.filter(\.mayHaveDrillCopy).min {
+        ($0.meta.createdAt, $0.subject) < ($1.meta.createdAt, $1.subject)
+      }
+      guard let first, first.id != id else { return true }
+      report("waiting for another drill or rehearsal")
+      return false
+    }
+    try await remove()
+    try await context.collectGarbage(of: id)
+  }
+
+  func requireMemory(for plan: DrillPlan) async throws {
+    for node in Set(plan.services.map(\.node)) {
+      try await context.awaitReturn(of: node, for: id)
+      try await requireMemory(for: plan.services.filter { $0.node == node }, on: node)
+    }
+  }
+
+  /// Creates the copy, whose volumes must be on their nodes, and waits until it is up.
+  /// - Parameter unhealthyLimit: for how long a container may be unhealthy; nil for the whole timeout.
+  /// - Throws: `ContainerFailure`.
+  func start(_ plan: DrillPlan, unhealthyLimit: Duration? = nil) async throws {
+    let services = try await context.update { transaction in
+      try transaction.advance(id) { $0.copies = [] }
+      return try plan.create(sealer: context.sealer, in: &transaction)
+    }
+    let since = store.now()
+    let stopwatch = Stopwatch(context.clock)
+    var unhealthy = stopwatch
+    while true {
+      let verdict = DeployVerdict(of: services, in: store.view, since: since, now: store.now(), waitsForNodes: false)
+      if let problem = verdict.failures.first { throw failure(problem, plan) }
+      let sick = plan.services.compactMap(task).first { $0.status.health?.state == .unhealthy }
+      guard let waiting = verdict.waiting.first(where: { $0.name == sick?.displayName }) ?? verdict.waiting.first else {
+        return
+      }
+      if sick == nil { unhealthy = Stopwatch(context.clock) }
+      if stopwatch.elapsed > Self.startTimeout || unhealthy.elapsed > unhealthyLimit ?? Self.startTimeout {
+        throw failure(waiting, plan)
+      }
+      let reason = stopwatch.elapsed > .seconds(15) ? "; \(failure(waiting, plan).details.prefix(200))" : ""
+      report("starting the copy\(reason)")
+      try await context.pause()
+    }
+  }
+
+  /// Runs the verify commands, and makes sure that the copy stays up.
+  /// - Returns: a finding for each service.
+  /// - Throws: `ContainerFailure`.
+  func check(_ plan: DrillPlan) async throws -> [Finding] {
+    let up = plan.services.map(task)
+    let settling = Stopwatch(context.clock)
+    var findings: [Finding] = []
+    for service in plan.services { findings.append(try await verify(service)) }
+    try await context.clock.sleep(for: max(.zero, Self.settleTime - settling.elapsed))
+    for (service, before) in zip(plan.services, up) { try requireUnchanged(service, since: before) }
+    return findings
+  }
+
+  private func report(_ step: String) { context.activity.report(CopyProgress(step), of: id) }
+
+  /// The copy of a service is taken to need as much as the service uses now.
+  private func requireMemory(for services: [DrillPlan.Service], on node: NodeID) async throws {
+    let usage = try await context.operations(on: node, needing: .verification).usage()
+    guard let machine = usage.first(where: { $0.owner == nil }) else { return }
+    let needed = services.reduce(Int64(0)) { sum, service in
+      let used = usage.filter { $0.owner?.service == service.original.spec.name }.map(\.memoryBytes).max() ?? 0
+      return sum + max(used, service.spec.task.reservations.memoryBytes)
+    }
+    let spare = machine.memoryLimitBytes - machine.memoryBytes - min(machine.memoryLimitBytes / 10, 512 << 20)
+    if needed <= spare { return }
+    throw WarrenError(
+      .resourceExhausted,
+      "the copy of the stack needs \(ByteCount.text(needed)) of memory on node \(node), which can spare "
+        + "\(ByteCount.text(max(spare, 0))); try again when the node is less busy")
+  }
+
+  private func failure(_ problem: DeployVerdict.Problem, _ plan: DrillPlan) -> ContainerFailure {
+    let service = plan.services.first { [$0.spec.name, "\($0.spec.name).1"].contains(problem.name) }
+    return ContainerFailure(problem, of: service?.original.spec.name ?? problem.name, task: service.flatMap(task))
+  }
+
+  func hasCheck(_ service: DrillPlan.Service) -> Bool {
+    task(of: service)?.readinessCheck != nil || !service.verifyCommands.isEmpty
+  }
+
+  private func requireUnchanged(_ service: DrillPlan.Service, since before: ClusterTask?) throws {
+    guard let before, before.status.state == .running else { return }
+    let now = task(of: service)
+    let isSame = now?.id == before.id && now?.status.attempt == before.status.attempt
+    if isSame, now?.status.isUp == true || now?.status.state == .complete { return }
+    let reason = now?.status.lastExit.map { "exited with \($0.code)" } ?? "became unhealthy"
+    throw ContainerFailure("\(service.original.spec.name) started, and then \(reason)", output: now?.lastLines ?? [])
+  }
+
+  private func verify(_ service: DrillPlan.Service) async throws -> Finding {
+    let name = service.original.spec.name
+    report("verifying \(name)")
+    let hasHealthCheck = task(of: service)?.readinessCheck != nil
+    for command in service.verifyCommands {
+      let stopwatch = Stopwatch(context.clock)
+      while let failure = try await failure(of: command, in: service) {
+        guard !hasHealthCheck, stopwatch.elapsed < Self.verifyGrace else { throw failure }
+        try await context.clock.sleep(for: .seconds(2))
+      }
+    }
+    let passed = (hasHealthCheck ? ["health check"] : []) + (service.verifyCommands.isEmpty ? [] : ["verify command"])
+    let caveats = service.caveats + (passed.isEmpty ? ["it has no health check and no verify command"] : [])
+    let object = ObjectName(.service, name)
+    if task(of: service)?.status.state == .complete {
+      return Finding(.drillStarted, object, text: "\(name) has completed")
+    }
+    guard caveats.isEmpty else {
+      return Finding(.drillStarted, object, text: "\(name) has started, but \(caveats.joined(separator: ", and "))")
+    }
+    return Finding(.drillHealthy, object, text: "\(name) has passed its \(passed.joined(separator: " and its "))")
+  }
+
+  /// - Returns: nil if the command exits with 0.
+  private func failure(of command: [String], in service: DrillPlan.Service) async throws -> ContainerFailure? {
+    let subject = "the verify command of \(service.original.spec.name)"
+    guard let task = task(of: service), task.status.state == .running else {
+      return ContainerFailure("\(subject) found it not running")
+    }
+    let node = try context.operations(on: service.node, needing: .verification)
+    do {
+      return try await withDeadline(Self.verifyTimeout, clock: context.clock) {
+        let (input, writer) = AsyncStream<ExecInput>.makeStream()
+        writer.yield(.stdinClosed)
+        defer { writer.finish() }
+        var output: [UInt8] = []
+        for try await event in try await node.exec(in: task.id, ExecCommand(arguments: command), input: input) {
+          switch event {
+          case .stdout(let bytes), .stderr(let bytes): output = (output + bytes).suffix(400)
+          case .exit(0): return nil
+          case .exit(let status):
+            let lines = String(decoding: output, as: UTF8.self).split(whereSeparator: \.isNewline)
+            return ContainerFailure("\(subject) exited with \(status)", output: lines.map(String.init))
+          }
+        }
+        return ContainerFailure("\(subject) ended without a status")
+      }
+    } catch is DeadlineExceeded {
+      return ContainerFailure("\(subject) did not end within \(DurationText.format(Self.verifyTimeout))")
+    } catch let error as WarrenError where error.code != .unavailable {
+      return ContainerFailure("\(subject) could not run", output: [error.message])
+    }
+  }
+
+  private func task(of service: DrillPlan.Service) -> ClusterTask? {
+    store.view.service(named: service.spec.name).flatMap { store.view.wantedTasks(of: $0).first }
+  }
+}

@@ -1,0 +1,112 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+
+/// Turns the answers of registries into stored checks. Pure.
+package enum ImageChecks {
+  package enum Outcome: Sendable {
+    case answered(TagAnswer)
+    case untracked(String)
+    case failed(String)
+  }
+
+  /// The outcome for a service as it was when the registry was asked.
+  package struct Result: Sendable {
+    let service: ClusterService
+    let outcome: Outcome
+  }
+
+  static let loadedNote = "built or loaded"
+
+  /// The services of the stack, or of all stacks if the name is empty. Sorted by name.
+  package static func services(ofStack name: String, in view: StoreView) -> [ClusterService] {
+    view.services.filter { service in
+      guard let stack = service.spec.stack, !service.deleting else { return false }
+      return (name.isEmpty || stack == name) && Drill.stack(labelled: service.spec.labels) == nil
+    }.sorted(on: \.spec.name)
+  }
+
+  /// Why no registry is asked about the service's image.
+  static func note(on service: ClusterService, in view: StoreView) -> String? {
+    let container = service.spec.task.container
+    if view.imageRecord(of: service) != nil { return loadedNote }
+    if container.options.pullPolicy == .never { return "its pull policy is never" }
+    if service.imageDigest != nil || container.image.contains("@") { return nil }
+    let runs = view.wantedTasks(of: service).contains { $0.revision == service.revision && $0.status.state == .running }
+    return runs ? loadedNote : "no task has pulled it yet"
+  }
+
+  /// - Returns: the checks as they are stored.
+  @discardableResult
+  package static func record(
+    _ results: [Result], now: Timestamp, in transaction: inout StoreTransaction
+  ) throws -> [ImageCheck] {
+    try results.map { result in
+      let check = check(after: result, now: now, in: transaction.view)
+      try store(check, of: result.service, in: &transaction)
+      return check
+    }
+  }
+
+  static func store(_ check: ImageCheck, of service: ClusterService, in transaction: inout StoreTransaction) throws {
+    let view = transaction.view
+    guard var stack = service.spec.stack.flatMap(view.stack) else { return }
+    let others = stack.imageChecks.filter { $0.service != check.service && view.service(named: $0.service) != nil }
+    stack.imageChecks = (others + [check]).sorted(on: \.service)
+    try transaction.put(stack)
+  }
+
+  /// The service's last check, even if the service has had another image since.
+  static func last(of service: ClusterService, in view: StoreView) -> ImageCheck? {
+    service.spec.stack.flatMap(view.stack)?.imageChecks.first { $0.service == service.spec.name }
+  }
+
+  package static func check(after result: Result, now: Timestamp, in view: StoreView) -> ImageCheck {
+    let service = result.service
+    var check = view.imageCheck(of: service) ?? firstCheck(of: service, in: view)
+    check.checkedAt = now
+    check.problem = ""
+    check.note = check.image.contains("@") ? "pinned to a digest" : ""
+    switch result.outcome {
+    case .answered(let answer): take(answer, into: &check, now: now)
+    case .failed(let reason): check.problem = reason.clipped(toBytes: 400)
+    case .untracked(let note):
+      take(TagAnswer(), into: &check, now: now)
+      check.note = note
+    }
+    check.failingSince = check.problem.isEmpty ? nil : check.failingSince ?? now
+    let policy = service.spec.imageUpdates
+    if policy?.schedule == nil { check.scheduledAt = nil }
+    let news = [check.newSince == nil ? "" : check.tagDigest, check.newerTag, check.newerMajorTag].filter {
+      !$0.isEmpty
+    }
+    if let policy, policy.schedule == nil, !news.allSatisfy(check.announced.contains) {
+      check.announced = news
+      check.announcedAt = now
+    }
+    return check
+  }
+
+  /// A check for the image that the service runs now. It keeps only what Warren has done about earlier ones.
+  private static func firstCheck(of service: ClusterService, in view: StoreView) -> ImageCheck {
+    var check = ImageCheck(service: service.spec.name, image: service.spec.task.container.image)
+    check.runningDigest = service.imageDigest ?? ""
+    guard let last = last(of: service, in: view) else { return check }
+    check.announced = last.announced
+    check.scheduledAt = last.scheduledAt
+    check.triedDigests = last.triedDigests
+    return check
+  }
+
+  private static func take(_ answer: TagAnswer, into check: inout ImageCheck, now: Timestamp) {
+    if answer.digest != check.tagDigest {
+      check.tagDigest = answer.digest.clipped(toBytes: 200)
+      check.newSince = answer.outdatedDigests.contains(check.runningDigest) ? now : nil
+      check.failure = nil
+    }
+    check.tagProblem = answer.tagProblem.clipped(toBytes: 400)
+    guard check.tagProblem.isEmpty else { return }
+    check.newerTag = answer.newerTag.clipped(toBytes: 128)
+    check.newerMajorTag = answer.newerMajorTag.clipped(toBytes: 128)
+  }
+}

@@ -1,0 +1,163 @@
+package import ClusterModel
+package import ClusterStore
+import DataRules
+import ManagerCore
+import Stacks
+
+/// The transactions of an update. See docs/design/operations.md.
+package enum StackUpdates {
+  private static let mostTriedDigests = 8
+
+  /// - Parameter update: its services may lack the stack's prefix.
+  package static func start(
+    _ update: StackUpdate, ofStack stack: String, as id: OperationID, in transaction: inout StoreTransaction
+  ) throws {
+    let view = transaction.view
+    try view.require(.resilience)
+    if let other = view.unfinishedOperation(.updateStack, of: stack) { throw other.busyError }
+    var update = update
+    update.caller = transaction.caller
+    if update.source == .tags {
+      try view.findStack(stack).requireDeployable()
+      update.services = try view.findServices(update.services, ofStack: stack).map(\.spec.name)
+    }
+    try Operations.start(ClusterOperation(id: id, .updateStack(update), subject: stack), in: &transaction)
+  }
+
+  /// Why the service keeps its image for now.
+  static func obstacle(to service: ClusterService) -> String? {
+    // Its first start would be the first run of the new image.
+    if !DrillPlan.isMeantToRun(service) { return "it is stopped" }
+    return service.isRolling ? "a rollout of it is not finished" : nil
+  }
+
+  /// The services that a file's deploy creates or replaces.
+  static func changes(ofStack stack: String, from old: StoreView, to new: StoreView) -> [StackUpdate.Change] {
+    ImageChecks.services(ofStack: stack, in: new).compactMap { service in
+      let before = old.service(service.id)
+      guard before?.revision != service.revision || before?.spec.task != service.spec.task else { return nil }
+      var change = StackUpdate.Change(
+        service: service.spec.name, image: service.spec.task.container.image, from: before?.imageDigest ?? "",
+        to: service.imageDigest ?? "")
+      change.revision = service.revision
+      return change
+    }
+  }
+
+  /// - Throws: unless the stack's services have the templates and images that they had in `basis`.
+  static func requireUnchanged(_ stack: String, since basis: StoreView, in transaction: inout StoreTransaction) throws {
+    let before = ImageChecks.services(ofStack: stack, in: basis)
+    let after = ImageChecks.services(ofStack: stack, in: transaction.view)
+    guard before.elementsEqual(after, by: { $0.id == $1.id && $0.revision == $1.revision && $0.control == $1.control })
+    else { throw changedMeanwhile(stack) }
+    for service in after { try transaction.check(service) }
+  }
+
+  /// Gives the services their new digests.
+  static func deploy(_ operation: ClusterOperation, now: Timestamp, in transaction: inout StoreTransaction) throws {
+    guard var update = operation.update else { return }
+    for change in update.changes {
+      guard let service = transaction.view.service(named: change.service), obstacle(to: service) == nil,
+        service.spec.task.container.image == change.image, service.imageDigest == change.oldDigest
+      else { throw changedMeanwhile(operation.subject) }
+    }
+    transaction.caller = update.caller
+    let digests = update.changes.indexed(by: \.service).mapValues(\.newDigest)
+    try ImageDeploy.apply(digests, toStack: operation.subject, now: now, in: &transaction)
+    for (index, change) in update.changes.enumerated() {
+      update.changes[index].revision = try transaction.view.findService(change.service).revision
+    }
+    update.stage = .deploying
+    try transaction.advance(operation.id) { $0.update = update }
+  }
+
+  /// The id of the operation that watches the deploy of a rehearsed file. A repeated request derives the same one.
+  package static func watcher(ofRehearsal id: String) -> OperationID { OperationID("\(id)-deploy") }
+
+  /// Pins a client's deploy to the digests that were rehearsed, and has it watched. Call it in the deploy's
+  /// transaction, after the deploy.
+  package static func watchDeploy(
+    ofStack stack: String, rehearsedBy id: String, in transaction: inout StoreTransaction
+  ) throws {
+    let rehearsal = try transaction.view.findOperation(id)
+    guard var update = rehearsal.update, update.source == .file, update.stage == .preparing,
+      rehearsal.state == .succeeded, rehearsal.subject == stack,
+      transaction.view.operation(watcher(ofRehearsal: id)) == nil
+    else { throw WarrenError(.invalidArgument, "operation \(id.quoted) is no unused rehearsal of stack \(stack)") }
+    guard transaction.base.stack(stack)?.deploys.last ?? 0 == update.previousDeploy else {
+      throw changedMeanwhile(stack)
+    }
+    let rehearsed = update.changes.indexed(by: \.service)
+    for change in changes(ofStack: stack, from: transaction.base, to: transaction.view) {
+      let digest = rehearsed[change.service]?.newDigest ?? change.oldDigest
+      guard ["", digest].contains(change.newDigest) else { throw changedMeanwhile(stack) }
+      var service = try transaction.view.findService(change.service)
+      service.imageDigests[service.revision] = digest.isEmpty ? nil : digest
+      try transaction.put(service)
+    }
+    update.changes = changes(ofStack: stack, from: transaction.base, to: transaction.view)
+    update.stage = .deploying
+    try start(update, ofStack: stack, as: watcher(ofRehearsal: id), in: &transaction)
+  }
+
+  /// - Parameter context: for the rollback of a file.
+  static func rollBack(
+    _ operation: ClusterOperation, _ context: Deploy.Context, in transaction: inout StoreTransaction
+  ) throws {
+    guard let update = operation.update else { return }
+    let stack = operation.subject
+    transaction.caller = update.caller
+    try DeployHistory.markCurrentAsFailed(ofStack: stack, in: &transaction)
+    switch update.source {
+    case .tags:
+      let digests = update.changes.indexed(by: \.service).mapValues(\.oldDigest)
+      try ImageDeploy.apply(
+        digests, toStack: stack, restores: update.previousDeploy, now: context.now, in: &transaction)
+    case .file:
+      let deploy = try Deploy(
+        rollingBack: stack, from: update.previousDeploy + 1, to: update.previousDeploy, in: transaction.view,
+        sealer: context.sealer, newID: ServiceID.random)
+      let warnings = try deploy.apply(to: &transaction, context).findings.filter { $0.severity == .warning }
+      try transaction.advance(operation.id) { $0.findings += warnings }
+    }
+    try transaction.advance(operation.id) { $0.update?.stage = .rollingBack }
+  }
+
+  /// Says how to get the data back that the failed containers may have changed. Empty if they write none.
+  static func restoreAdvice(after update: StackUpdate, ofStack stack: String, in view: StoreView) -> String {
+    // A service without data of its own, such as a migration, changes that of the stack's database.
+    let data = view.services(ofStack: stack).flatMap(MountResolver(view).data).filter(\.isWritten)
+    if data.isEmpty { return "" }
+    let warning = "; the new containers may have changed the data"
+    guard let time = update.backupTime?.inWholeSeconds else { return "\(warning), and this update made no backup" }
+    return "\(warning); to return to the backup from before them, and lose all later writes, run: "
+      + "warren backup restore --stack \(stack) --destination \(update.backupDestination) --at \(time)"
+  }
+
+  /// Notes the result with the services' checks, in the transaction that finishes the update.
+  package static func end(_ operation: ClusterOperation, now: Timestamp, in transaction: inout StoreTransaction) throws
+  {
+    guard let update = operation.update, update.source == .tags, operation.state != .cancelled else { return }
+    let wasDeployed = update.stage != .preparing
+    for change in update.changes {
+      guard let service = transaction.view.service(named: change.service),
+        var check = ImageChecks.last(of: service, in: transaction.view)
+      else { continue }
+      // A full disk or a failed backup says nothing about the image, so the schedule tries it again.
+      if wasDeployed || !update.fault.isEmpty {
+        let others = check.triedDigests.filter { $0 != change.newDigest }
+        check.triedDigests = (others + [change.newDigest]).suffix(mostTriedDigests)
+      }
+      if check.tagDigest == change.newDigest {
+        check.failure = operation.failure.map { [since = check.failure?.at] in
+          .init(at: since ?? now, reason: $0.message.clipped(toBytes: 650), wasDeployed: wasDeployed)
+        }
+      }
+      try ImageChecks.store(check, of: service, in: &transaction)
+    }
+  }
+
+  private static func changedMeanwhile(_ stack: String) -> WarrenError {
+    WarrenError(.failedPrecondition, "someone else has changed stack \(stack) meanwhile; try again")
+  }
+}

@@ -1,0 +1,22 @@
+import ClusterModel
+import ClusterStore
+package import ManagerCore
+
+/// The leader's loop that carries out `UpdateSchedule`. A cluster without `x-warren.update` sets no timer.
+package enum UpdateLoop {
+  /// Until cancelled.
+  package static func run(_ context: OperationContext, in loops: LoopContext) async {
+    let store = context.store
+    await LeaderLoop("check-images", in: loops).run(wakingOn: [.stack]) {
+      guard store.view.services.contains(where: { $0.spec.imageUpdates != nil }) else { return .done }
+      let now = store.now()
+      let results = await ImageChecker(context).check(UpdateSchedule.due(at: now, in: store.view))
+      try Task.checkCancellation()
+      for (stack, results) in Dictionary(grouping: results, by: { $0.service.spec.stack ?? "" }) {
+        try await context.update { try UpdateSchedule.apply(results, ofStack: stack, now: now, in: &$0) }
+      }
+      // The times of a schedule are whole minutes.
+      return .again(after: .seconds(60 - store.now().seconds % 60))
+    }
+  }
+}

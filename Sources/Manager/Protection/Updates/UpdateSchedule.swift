@@ -1,0 +1,74 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// Decides when the leader checks and updates the services that have `x-warren.update`. Pure.
+enum UpdateSchedule {
+  /// Stands for the caller in the stack's history and the audit log. No context can have this name.
+  static let caller = "warren/schedule"
+  private static let checkInterval = Duration.seconds(86_400)
+  private static let retryInterval = Duration.seconds(3600)
+
+  /// The services whose registries have to be asked now. A stack that is being updated waits.
+  static func due(at now: Timestamp, in view: StoreView) -> [ClusterService] {
+    ImageChecks.services(ofStack: "", in: view).filter { service in
+      guard service.spec.imageUpdates != nil,
+        view.unfinishedOperation(.updateStack, of: service.spec.stack ?? "") == nil
+      else { return false }
+      guard let check = view.imageCheck(of: service) else { return true }
+      // A negative age means that the clock was set back.
+      let isFresh = (.zero..<(check.problem.isEmpty ? checkInterval : retryInterval)).contains(now - check.checkedAt)
+      return !isFresh || isScheduled(service, check, now: now)
+    }
+  }
+
+  /// Stores the results of one stack, and starts its update if that is due.
+  static func apply(
+    _ results: [ImageChecks.Result], ofStack stack: String, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
+    try ImageChecks.record(results, now: now, in: &transaction)
+    guard transaction.view.unfinishedOperation(.updateStack, of: stack) == nil else { return }
+    var update = StackUpdate(.tags)
+    update.caller = caller
+    update.rehearses = false
+    for service in results.map(\.service.id).compactMap(transaction.view.service) {
+      guard var check = transaction.view.imageCheck(of: service), let policy = service.spec.imageUpdates,
+        isScheduled(service, check, now: now)
+      else { continue }
+      let isFirst = check.scheduledAt.map { $0 > now } ?? true
+      check.scheduledAt = now
+      try ImageChecks.store(check, of: service, in: &transaction)
+      guard !isFirst, isReady(check, policy, now: now), StackUpdates.obstacle(to: service) == nil else { continue }
+      update.changes.append(StackUpdate.Change(check))
+      update.rehearses = update.rehearses || policy.rehearses
+    }
+    if update.changes.isEmpty { return }
+    try Operations.start(ClusterOperation(id: .random(), .updateStack(update), subject: stack), in: &transaction)
+    var record = AuditRecord(id: .random(), caller: caller, action: "stack update")
+    record.object = "stack \(stack)"
+    record.stacks = [stack]
+    try transaction.put(record)
+  }
+
+  /// Whether a time of the schedule has passed, or the schedule has yet to be started.
+  private static func isScheduled(_ service: ClusterService, _ check: ImageCheck, now: Timestamp) -> Bool {
+    guard let schedule = service.spec.imageUpdates?.schedule else { return false }
+    guard let last = check.scheduledAt, last <= now else { return true }
+    // A leader without the time zone's data uses UTC, as for backups.
+    let timetable = (try? Timetable(schedule)) ?? (try? Timetable(JobSchedule(schedule.expression)))
+    return timetable?.next(after: last).map { $0 <= now } ?? false
+  }
+
+  private static func isReady(_ check: ImageCheck, _ policy: ImageUpdatePolicy, now: Timestamp) -> Bool {
+    guard check.state == .outdated, let since = check.newSince else { return false }
+    // Without the allowance, a daily schedule would miss an age of one day by the seconds that its checks vary.
+    return now - since >= policy.minAge * 0.99 && !check.triedDigests.contains(check.tagDigest)
+  }
+}
+
+extension StackUpdate.Change {
+  init(_ check: ImageCheck) {
+    self.init(service: check.service, image: check.image, from: check.runningDigest, to: check.tagDigest)
+  }
+}

@@ -1,0 +1,35 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+
+/// A deploy that changes only which digests the services' tags stand for. It needs no file.
+package enum ImageDeploy {
+  /// - Parameters:
+  ///   - digests: by service name.
+  ///   - restores: the deploy that this returns to, if it is a rollback.
+  package static func apply(
+    _ digests: [String: String], toStack name: String, restores: UInt64? = nil, now: Timestamp,
+    in transaction: inout StoreTransaction
+  ) throws {
+    let before = try transaction.view.findStack(name)
+    try before.requireDeployable()
+    var ids: [ServiceID] = []
+    for (service, digest) in digests.sorted(on: \.key) {
+      let old = try transaction.view.findService(service)
+      try old.requireChangeable()
+      var new = old
+      new.restore(old.spec.task, digest: digest, as: restores == nil ? .update : .rollback, at: now)
+      // The next `compose up` would otherwise deploy the image of an earlier `compose pull`.
+      new.pulledDigest = ""
+      try transaction.put(new)
+      if restores == nil { try AwaitedJobs.followUpdate(ofJob: old, to: new, in: &transaction) }
+      ids.append(new.id)
+    }
+    for id in ids { try AwaitedJobs.bindJobs(of: id, isUpdated: restores == nil, in: &transaction) }
+    try DeployHistory.recordDeploy(ofStack: name, services: ids, pruned: [], restores: restores, in: &transaction)
+    guard before.filesDeploy == before.deploys.last else { return }
+    var stack = try transaction.view.findStack(name)
+    stack.filesDeploy = stack.deploys.last ?? 0
+    try transaction.put(stack)
+  }
+}

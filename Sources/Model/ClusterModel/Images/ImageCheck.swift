@@ -1,0 +1,65 @@
+/// The registry's last answer about the image of one service, and what Warren has done about it.
+package struct ImageCheck: Hashable, Sendable {
+  package enum State: UInt8, Sendable {
+    case current = 1
+    /// The tag has another image.
+    case outdated
+    /// The tag is unchanged, and the same major version has a newer one.
+    case newerTag
+    case unknown
+    /// The service follows no tag of a registry.
+    case untracked
+  }
+
+  package struct Failure: Hashable, Sendable {
+    package var at: Timestamp
+    package var reason: String
+    /// The new image has run on the live data.
+    package var wasDeployed: Bool
+
+    package init(at: Timestamp, reason: String, wasDeployed: Bool) {
+      self.at = at
+      self.reason = reason
+      self.wasDeployed = wasDeployed
+    }
+  }
+
+  package var service: String
+  package var image: String
+  package var checkedAt = Timestamp.epoch
+  package var runningDigest = ""
+  package var tagDigest = ""
+  /// When `tagDigest` was first seen. Nil unless it is another image than the running one, on the service's platform.
+  package var newSince: Timestamp?
+  package var newerTag = ""
+  package var newerMajorTag = ""
+  /// Why the service follows no tag.
+  package var note = ""
+  /// Why the tag could not be resolved. The digest and the tags are then those of the last answer.
+  package var problem = ""
+  /// Why the repository's tags could not be listed.
+  package var tagProblem = ""
+  package var failingSince: Timestamp?
+  /// The digest and the tags that `notify` has reported.
+  package var announced: [String] = []
+  package var announcedAt: Timestamp?
+  /// When the service's schedule was last due, or first seen.
+  package var scheduledAt: Timestamp?
+  /// The digests that have failed or were deployed. A schedule skips them, so it also never undoes a rollback.
+  package var triedDigests: [String] = []
+  /// Why the last update to `tagDigest` failed.
+  package var failure: Failure?
+
+  package init(service: String, image: String) {
+    self.service = service
+    self.image = image
+  }
+
+  package var state: State {
+    if !problem.isEmpty { return .unknown }
+    if newSince != nil { return .outdated }
+    if !newerTag.isEmpty { return .newerTag }
+    if !tagProblem.isEmpty { return .unknown }
+    return note.isEmpty ? .current : .untracked
+  }
+}

@@ -1,0 +1,46 @@
+/// The calls that a manager makes to a node for an update. They need `FeatureLevel.resilience`.
+package protocol UpdateOperations: Sendable {
+  /// Asks the registry, through the node's mirrors, and pulls nothing.
+  func lookUpTag(_ query: TagQuery, login: RegistryLogin?) async throws -> TagAnswer
+
+  /// Points the node's own tag at the digest, so that a service that is created again does not get the older image.
+  /// - Parameter reference: `NAME:TAG@DIGEST`.
+  func moveTag(to reference: String) async throws
+
+  /// Copies data of one moment into new volumes, while its services run. The copies are on disk when this returns.
+  func cloneData(_ clones: [DataClone], maxFreeze: Duration) async throws
+}
+
+package struct TagQuery: Hashable, Sendable {
+  package var reference: String
+  package var runningDigests: [String] = []
+  /// A digest that the caller has compared already. A comparison needs a GET, which Docker Hub counts as a pull.
+  package var comparedDigest = ""
+
+  package init(reference: String) { self.reference = reference }
+}
+
+package struct TagAnswer: Hashable, Sendable {
+  /// Empty if the node has the image from an archive.
+  package var digest = ""
+  /// The running digests that are another image on the node's platform. Empty if `digest` is the compared one.
+  package var outdatedDigests: [String] = []
+  package var newerTag = ""
+  package var newerMajorTag = ""
+  package var tagProblem = ""
+
+  package init() {}
+}
+
+package struct DataClone: Hashable, Sendable {
+  package var source: ClusterVolume
+  package var target: VolumeCopy
+  /// The name of the copy inside the target. Empty if the copy is the target's top directory.
+  package var fileName: String
+
+  package init(of source: ClusterVolume, as target: VolumeCopy, fileName: String) {
+    self.source = source
+    self.target = target
+    self.fileName = fileName
+  }
+}

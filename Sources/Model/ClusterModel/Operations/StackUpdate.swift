@@ -1,0 +1,54 @@
+/// A change of a stack that is backed up and rehearsed first, and rolled back if it fails.
+package struct StackUpdate: Hashable, Sendable {
+  package enum Source: UInt8, Sendable {
+    /// The images that the services' tags have now.
+    case tags = 1
+    /// A client's Compose file. One operation rehearses it; the client's deploy then starts a second one, which
+    /// begins at the stage `deploying`.
+    case file
+  }
+
+  package enum Stage: UInt8, Sendable {
+    /// The pull, the backup and the rehearsal. The stack is unchanged.
+    case preparing = 1
+    case deploying
+    case rollingBack
+  }
+
+  package struct Change: Hashable, Sendable {
+    package var service: String
+    package var image: String
+    package var oldDigest: String
+    /// Empty for an image that no registry has.
+    package var newDigest: String
+    /// The revision that the deploy gave the service.
+    package var revision: UInt64 = 0
+
+    package init(service: String, image: String, from oldDigest: String, to newDigest: String) {
+      self.service = service
+      self.image = image
+      self.oldDigest = oldDigest
+      self.newDigest = newDigest
+    }
+  }
+
+  package var source: Source
+  package var stage = Stage.preparing
+  /// The services to update. Empty for all.
+  package var services: [String] = []
+  package var rehearses = true
+  /// The caller that started the update, in the format of `AuditRecord.caller`.
+  package var caller = ""
+  /// Stored before the pull, so that every step and every leader uses the same digests.
+  package var changes: [Change] = []
+  package var backupDestination = ""
+  package var backupTime: Timestamp?
+  /// The deploy that a rollback returns to. 0 if the stack was not deployed.
+  package var previousDeploy: UInt64 = 0
+  /// How a new container failed. Alerts send it, so it quotes no output. Empty if the images are not at fault.
+  package var fault = ""
+  /// The last output of that container, or of its check.
+  package var lastLines: [String] = []
+
+  package init(_ source: Source) { self.source = source }
+}

@@ -1,0 +1,15 @@
+/// Has the leader look for new images of a service every day: `x-warren.update`.
+package struct ImageUpdatePolicy: Hashable, Sendable {
+  /// When to update. Without a schedule, new images are only reported.
+  package var schedule: JobSchedule?
+  /// For how long the tag must have had an image before a schedule takes it. Bad releases are soon withdrawn.
+  package var minAge = Duration.seconds(86_400)
+  package var rehearses = true
+
+  package init(schedule: JobSchedule? = nil) { self.schedule = schedule }
+
+  package func validate() throws(WarrenError) {
+    if let schedule { _ = try CronExpression(schedule.expression) }
+    if minAge < .zero || minAge > .seconds(365 * 86_400) { throw .outOfRange("min_age", use: "0s to 365d") }
+  }
+}
