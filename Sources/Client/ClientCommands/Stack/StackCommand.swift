@@ -7,6 +7,7 @@ struct StackCommand: AsyncParsableCommand {
     discussion: example("warren stack deploy", "warren stack deploy -c compose.yaml shop", "warren stack ps shop"),
     subcommands: [
       StackDeployCommand.self, StackList.self, StackInspect.self, StackServices.self, StackPs.self, StackLogs.self,
-      StackConfig.self, StackExport.self, StackHistory.self, StackRollback.self, StackDelete.self,
+      StackConfig.self, StackExport.self, StackOutdated.self, StackUpdateCommand.self, StackHistory.self,
+      StackRollback.self, StackDelete.self,
     ])
 }

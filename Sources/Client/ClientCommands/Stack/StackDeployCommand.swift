@@ -20,6 +20,7 @@ struct StackDeployCommand: AsyncParsableCommand {
   @Flag(
     help: "Delete the stack's services, networks, secrets and configs that the files no longer have. Volumes are kept.")
   var prune = false
+  @Flag(help: "Back up, try the change on a copy of the data first, and roll back if it fails.") var rehearse = false
   @Flag(help: "Take the project over from Docker on this machine, with its images and volumes.") var fromDocker = false
   @Flag(help: "Continue although Docker has the project on this machine.") var ignoreDocker = false
   // Logins are the cluster's, so Swarm's flag has nothing to do.
@@ -29,6 +30,9 @@ struct StackDeployCommand: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func validate() throws {
+    if rehearse, fromDocker || deploying.dryRun || waiting.detach {
+      throw ValidationError("--rehearse takes none of --from-docker, --dry-run and --detach")
+    }
     if fromDocker, ignoreDocker || deploying.build || waiting.detach || !format.isText {
       throw ValidationError("--from-docker takes none of --ignore-docker, --build, --detach, --output and --quiet")
     }
@@ -37,6 +41,7 @@ struct StackDeployCommand: AsyncParsableCommand {
   func run() async throws {
     let set = try compose.reader.readStack(stack.name, from: try stack.sources(compose.reader))
     var request = deploying.request(for: set, prunes: prune)
+    request.rehearses = rehearse
     request.ignoresDocker = ignoreDocker
     try await DeployRun.run(request, waits: !waiting.detach, fromDocker: fromDocker, options.settings, format)
   }

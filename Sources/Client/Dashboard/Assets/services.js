@@ -21,6 +21,15 @@ const logsLink = (view, name) => h('a.button', { href: path(view, name) }, 'Logs
 const moment = (time) => new Date(time).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' });
 const nextRun = ({ scheduleState }) => scheduleState?.nextRunAt && moment(scheduleState.nextRunAt);
 
+/** The image, with what the last check found. */
+function image({ spec, imageCheck: check = {} }) {
+  const news = [check.newSince && 'new image', check.newerTag, check.newerMajorTag].filter(Boolean).join(', ');
+  const status = check.failure ? ['bad', 'update failed'] : news ? ['warn', `available: ${news}`]
+    : word(check.state) === 'unknown' && ['warn', 'check failed'];
+  if (!status) return spec.task.container.image;
+  return h('span', { title: `Checked ${age(check.checkedAt)}` }, `${spec.task.container.image} `, badge(status));
+}
+
 function networks({ spec }) {
   const mode = word(spec.task.network);
   return ['host', 'none'].includes(mode) ? [mode] : spec.task.networks?.map((network) => network.name) ?? ['default'];
@@ -34,7 +43,7 @@ export function serviceTable(services) {
     link('service', service.spec.name), stackOf(service) ? link('stack', stackOf(service)) : '–',
     badge(serviceStatus(service, tasks.get(service.spec.name) ?? [])),
     nextRun(service) ? `next run ${nextRun(service)}` : `${service.tally.running}/${service.tally.desired}`,
-    service.spec.task.container.image, joined(ports(service)), percent(usageOf(service)?.cpuPercent),
+    image(service), joined(ports(service)), percent(usageOf(service)?.cpuPercent),
     usageOf(service) ? bytes(usageOf(service).memoryBytes) : '–',
   ]);
   return [
@@ -164,7 +173,7 @@ export function service(name) {
       : section('Tasks', detail ? taskTable(detail.tasks.filter((task) => !task.run)) : empty('Loading…')),
     detail && (spec.schedule || runs.length > 0) && section('Runs', runTable(runs)),
     section('Configuration', facts([
-      ['Image', spec.task.container.image], ['Replicas', `${tally.running} of ${tally.desired} running${spec.global ? ', one on each node' : ''}`],
+      ['Image', image(found)], ['Replicas', `${tally.running} of ${tally.desired} running${spec.global ? ', one on each node' : ''}`],
       ['Stack', stackOf(found) ? link('stack', stackOf(found)) : '–'], ['Ports', joined(ports(found))], ['Networks', joined(networks(found))],
       ['Virtual IP', found.virtualIp ?? '–'], ['Volumes', lines([...mounts(found, 'volume'), ...mounts(found, 'bind')].map(mountText))],
       ['Labels', lines(Object.entries(spec.labels ?? {}).map((pair) => pair.join('=')))],

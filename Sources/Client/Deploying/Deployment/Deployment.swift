@@ -33,6 +33,7 @@ package struct Deployment {
   /// Has the effect and the output of `plan` and `commit`, with a dry run only where one is needed.
   package func deploy(_ request: DeployRequest) async throws -> Warren_V1_ApplyServicesResponse {
     let paths = try await readAndNotePaths(of: request.documents)
+    if request.rehearses { return try await rehearseAndCommit(submit(request, paths, isDryRun: true)) }
     // A leader before 0.5.0 reports the changes and warnings only in its answer to a dry run.
     guard paths.mounted.isEmpty, nodes.managersSupport(.resilience) else {
       return try await commit(submit(request, paths, isDryRun: true))
@@ -55,6 +56,10 @@ package struct Deployment {
   /// Sends the request, and prints the warnings about its files once the leader has accepted it.
   private func submit(_ request: DeployRequest, _ paths: LocalPaths, isDryRun: Bool) async throws -> ApplyPlan {
     let wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
+    // An older leader would store what it does not know, and never act on it.
+    if paths.set.services.contains(where: { $0.spec.requiredFeatureLevel >= .resilience }) {
+      try FeatureLevel.resilience.require(ofManagersAmong: nodes)
+    }
     let plan = try ApplyPlan(wire, paths: paths.mounted, preview: await send(wire, isDryRun: isDryRun))
     for spec in paths.set.services.map(\.spec)
     where !wire.intent.hasScope || wire.intent.scope.names.contains(spec.name) {
@@ -120,6 +125,22 @@ package struct Deployment {
   package func commit(_ plan: ApplyPlan) async throws -> Warren_V1_ApplyServicesResponse {
     try await LocalFileSender(client: client, options: options).send(plan)
     return try finish(plan, with: await send(plan.commit, isDryRun: false))
+  }
+
+  /// Returns once the deploy has succeeded. From the commit on, the managers roll it back without this client.
+  private func rehearseAndCommit(_ plan: ApplyPlan) async throws -> Warren_V1_ApplyServicesResponse {
+    let copies = Set(plan.preview.resolvedPaths.filter(\.volume.path.isEmpty).map(\.volume.origin.path)).sorted()
+    Terminal.notes(copies.map { "local changes in \($0) are sent only after the rehearsal, and are not rolled back" })
+    let updates = UpdateWait(client, options)
+    let rehearsal = try await updates.wait(for: updates.start(.with { $0.deploy = plan.request }))
+    try rehearsal.requireSuccess()
+    try await LocalFileSender(client: client, options: options).send(plan)
+    var request = plan.commit
+    request.rehearsalID = rehearsal.id.rawValue
+    let committed = try await send(request, isDryRun: false)
+    let response = try finish(plan, with: committed)
+    try await updates.wait(for: client.operation(committed.updateID, options.callOptions)).requireSuccess()
+    return response
   }
 
   /// Prints the findings.

@@ -12,6 +12,8 @@ package struct DeployRequest {
   /// The relative paths for which this machine's files win, as the user wrote them.
   var useLocal: [String] = []
   package var prunes = false
+  /// The deploy is backed up and rehearsed first, and rolled back if it fails.
+  package var rehearses = false
   package var reportsOrphans = true
   /// Docker's copy of the project on this machine is no reason to stop.
   package var ignoresDocker = false

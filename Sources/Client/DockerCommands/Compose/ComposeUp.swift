@@ -24,6 +24,7 @@ struct ComposeUp: AsyncParsableCommand {
   @Option(help: ArgumentHelp("Run this many replicas (repeatable).", valueName: "service=count"))
   var scale: [String] = []
   @Flag(help: "Show what would change, and change nothing.") var dryRun = false
+  @Flag(help: "Back up, try the change on a copy of the data first, and roll back if it fails.") var rehearse = false
   @Flag(help: "Take the project over from Docker on this machine, with its images and volumes.") var fromDocker = false
   // It never asks.
   @Flag(name: .shortAndLong, help: .hidden) var yes = false
@@ -37,6 +38,9 @@ struct ComposeUp: AsyncParsableCommand {
     _ = try replicas()
     if noRecreate, forceRecreate || alwaysRecreateDeps {
       throw ValidationError("--no-recreate contradicts --force-recreate and --always-recreate-deps; leave one out")
+    }
+    if rehearse, fromDocker || dryRun || noStart {
+      throw ValidationError("--rehearse takes none of --from-docker, --dry-run and --no-start")
     }
     let changesImages = preparing.build || preparing.pull == .always
     if fromDocker, isAttached && !dryRun || noStart || !services.isEmpty || changesImages || preparing.ignoreDocker {
@@ -76,8 +80,9 @@ struct ComposeUp: AsyncParsableCommand {
     let project = files.project
     let scope = try scope(in: project)
     try await project.options.withClient { client in
-      let request = try ProjectDeploy.request(
+      var request = try ProjectDeploy.request(
         for: files, replicas: replicas(), preparing, runsOnce: attaching.exitCodeFrom, isDryRun: dryRun)
+      request.rehearses = rehearse
       if fromDocker,
         try await TakeoverRun.run(project: request, client, project.options, waitOptions: project.waitOptions)
       {

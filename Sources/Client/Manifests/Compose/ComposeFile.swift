@@ -64,6 +64,7 @@ struct ComposeFile {
   func declare() throws {
     let all = try checkedServices()
     reading.set.sourceFiles.profiles = profiles.sorted()
+    try ComposeUpdate.warnOfOtherKeys(in: root, reading)
     let resources = ComposeResources(root, reading)
     var services: [ComposeService] = []
     for entry in all {
@@ -84,6 +85,7 @@ struct ComposeFile {
     for service in services {
       var declared = try service.declared(among: siblings, project: project)
       declared.statedPullPolicy = try entries[service.key]?.field("pull_policy")?.text()
+      declared.spec.imageUpdates = try ComposeUpdate.policy(of: entries[service.key], in: root, reading)
       declared.spec.labels.merge(reading.set.labels) { $1 }
       // A worker knows its tasks, not their services, and labels their metrics with the stack.
       declared.spec.task.container.labels.merge(reading.set.labels) { $1 }

@@ -13,7 +13,7 @@ extension ComposeService {
       throw DocumentError(standby.keyPlace, "a standby belongs to data; set it in x-warren of a volume or a mount")
     }
     let key = { (name: String) in name.replacing("-", with: "_") }
-    let known = Self.extensionFields.map { key($0.name) } + [ComposeBackup.key]
+    let known = Self.extensionFields.map { key($0.name) } + [ComposeBackup.key, ComposeUpdate.key]
     if let other = entries.first(where: { !known.contains(key($0.key)) }) { throw DocumentError.unknown(other, known) }
     for field in Self.extensionFields {
       guard let entry = entries.first(where: { key($0.key) == key(field.name) }) else { continue }

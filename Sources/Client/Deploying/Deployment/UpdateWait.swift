@@ -1,0 +1,44 @@
+package import ClientKit
+package import ClusterModel
+import CommandKit
+package import WarrenAPI
+package import WarrenProto
+
+/// Starts and follows the operation of `stack update` or `--rehearse`. It prints only to standard error.
+package struct UpdateWait {
+  private let client: WarrenClient
+  private let options: ClientSettings
+
+  package init(_ client: WarrenClient, _ options: ClientSettings) {
+    self.client = client
+    self.options = options
+  }
+
+  package func start(_ request: Warren_V1_StartUpdateRequest) async throws -> Warren_V1_Operation {
+    var request = request
+    request.requestID = newRequestID()
+    return try await client.call(needing: .resilience) { [request] in
+      try await $0.startUpdate(request, options: options.callOptions).operation
+    }
+  }
+
+  /// - Returns: the operation when it has finished, whatever its result.
+  package func wait(for started: Warren_V1_Operation) async throws -> ClusterOperation {
+    let operation = try await OperationWait(client: client, timeout: options.timeout).wait(for: started)
+    guard let update = operation.update else { return operation }
+    if let time = update.backupTime, !started.update.hasBackupTime {
+      Terminal.safeNote(
+        "✓ Backed up to \(update.backupDestination) as of \(Timestamp(seconds: time.seconds).wire.rfc3339)")
+    }
+    for finding in operation.findings {
+      switch finding.kind {
+      case .drillHealthy: Terminal.safeNote("✓ In the rehearsal, \(finding.text)")
+      case .drillStarted: Terminal.safeNote("! In the rehearsal, \(finding.text)")
+      default: finding.printNote()
+      }
+    }
+    if !update.lastLines.isEmpty { Terminal.note("Last lines:") }
+    for line in update.lastLines { Terminal.safeNote("  \(line)") }
+    return operation
+  }
+}

@@ -1,0 +1,44 @@
+import ClusterModel
+
+/// `x-warren: {update: ...}` of a service, or at the top of a file for all of its services.
+enum ComposeUpdate {
+  static let key = "update"
+
+  /// The service's own setting replaces that of the file.
+  static func policy(of service: DocumentValue?, in root: DocumentValue, _ reading: ComposeReading) throws
+    -> ImageUpdatePolicy?
+  {
+    // Earlier releases ignore the file's `x-warren`, so it may hold anything else, such as anchors.
+    let settings = try [service, root].compactMap { try $0?.entriesByKey()["x-warren"]?.value }.filter(\.isMapping)
+    guard let value = try settings.compactMap({ try $0.field(key) }).first else { return nil }
+    guard reading.isStack else { throw value.error("only a stack is updated; use 'warren stack deploy'") }
+    if !value.isMapping {
+      if (try? value.flag()) == false { return nil }
+      return try ImageUpdatePolicy(schedule: value.text() == "notify" ? nil : schedule(value))
+    }
+    try value.requireKeys(among: ["schedule", "time_zone", "min_age", "rehearse"])
+    guard let times = try value.field("schedule") else {
+      throw value.error("the schedule is missing; add one, or write 'update: notify'")
+    }
+    var policy = ImageUpdatePolicy(schedule: try schedule(times))
+    policy.schedule?.timeZone = try value.field("time_zone")?.text() ?? ""
+    policy.minAge = try value.field("min_age")?.text(DurationText.parse) ?? policy.minAge
+    policy.rehearses = try value.field("rehearse")?.flag() ?? true
+    do { try policy.validate() } catch { throw value.error(error.message) }
+    return policy
+  }
+
+  /// A mistyped key would silently leave the stack without updates.
+  static func warnOfOtherKeys(in root: DocumentValue, _ reading: ComposeReading) throws {
+    guard let settings = try root.entriesByKey()["x-warren"]?.value, settings.isMapping else { return }
+    for field in try settings.fields() where field.key != key {
+      reading.warn(field.value, "has no effect: at the top of a file, x-warren takes only \(key)")
+    }
+  }
+
+  private static func schedule(_ value: DocumentValue) throws -> JobSchedule {
+    let text = try value.text()
+    do { _ = try CronExpression(text) } catch { throw value.error("\(error.message); or write 'update: notify'") }
+    return JobSchedule(text)
+  }
+}
