@@ -258,7 +258,7 @@ let package = Package(
       [
         "ChildProcess", "CLinux", "ClusterModel", "GRPCSupport", "ImageArchives", "LogFiles", "OCI", "Sockets",
         .asyncAlgorithms, .asyncHTTPClient, .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .logging, .nioCore,
-        .nioPosix, .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .toml,
+        .nioPosix, .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .toml, .yams,
       ],
       small),
     library(

@@ -100,7 +100,9 @@ def planned(output: Json, wanted: Json) -> Json:
             elif re.search(f"port {port['hostPort']}/(tcp|udp) of {name} is taken by Warren", output["stderr"]):
                 port["mesh"] = True
         devices = [device.split(":") for device in container.get("devices", [])]
-        container["devices"] = [":".join(parts + [parts[0], "rwm"][len(parts) - 1 :]) for parts in devices]
+        container["devices"] = [
+            ":".join(parts if "=" in parts[0] else parts + [parts[0], "rwm"][len(parts) - 1 :]) for parts in devices
+        ]
         if name in wanted["services"]:
             local |= collapse_local_paths(container, wanted["services"][name]["task"]["container"])
     created = [change.removesuffix(" is created") for change in output.get("changes", [])]

@@ -158,6 +158,22 @@ def capabilities(service: Json, key: str) -> list[str]:
     return [name.upper().removeprefix("CAP_") for name in service.get(key, [])]
 
 
+def devices(service: Json) -> list[str]:
+    found = [
+        device["source"]
+        if "=" in device["source"]
+        else f"{device['source']}:{device['target']}:{device.get('permissions', 'rwm')}"
+        for device in service.get("devices", [])
+    ]
+    reservations = service.get("deploy", {}).get("resources", {}).get("reservations", {})
+    for request in service.get("gpus", []) + reservations.get("devices", []):
+        driver = request.get("driver", "nvidia")
+        count = request.get("count", -1)
+        ids = request.get("device_ids") or (["all"] if count < 0 else range(count))
+        found += [str(name) if driver == "cdi" else f"{driver}.com/gpu={name}" for name in ids]
+    return found
+
+
 def hostname(service: Json, config: Json) -> str | None:
     if service.get("hostname") or not follows_compose(service):
         return service.get("hostname")
@@ -199,10 +215,7 @@ def container(key: str, service: Json, config: Json) -> Json:
         "readOnly": service.get("read_only"),
         "capAdd": added,
         "capDrop": [name for name in capabilities(service, "cap_drop") if name not in added or "ALL" in added],
-        "devices": [
-            f"{device['source']}:{device['target']}:{device.get('permissions', 'rwm')}"
-            for device in service.get("devices", [])
-        ],
+        "devices": devices(service),
         "init": service.get("init"),
         "stopSignal": signal if re.fullmatch(r"\d*|SIG.*", signal) else f"SIG{signal}",
         "stopGrace": duration(service.get("stop_grace_period", "10s")),

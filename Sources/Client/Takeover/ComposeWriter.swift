@@ -195,14 +195,18 @@ struct ComposeWriter {
     set("security_opt", host["SecurityOpt"].texts + unmasked)
     let fields = ["PathOnHost", "PathInContainer", "CgroupPermissions"]
     let devices = host["Devices"].items.map { device in fields.map { device[$0].text }.filter { !$0.isEmpty } }
-    set("devices", devices.map { $0.joined(separator: ":") })
+    set("devices", devices.map { $0.joined(separator: ":") } + host["DeviceRequests"].items.flatMap(Self.cdiNames))
     set("device_cgroup_rules", host["DeviceCgroupRules"].texts)
-    set("gpus", host["DeviceRequests"].items.isEmpty ? "" : "all")
     set("sysctls", host["Sysctls"].assignments)
     set("pid", host["PidMode"].text)
     set("ipc", host["IpcMode"].text, unless: "private", "shareable")
     set("uts", host["UTSMode"].text)
     set("runtime", host["Runtime"].text, unless: "runc")
+  }
+
+  private static func cdiNames(of request: DockerObject) -> [String] {
+    let count = Int(request["Count"].number)
+    return CDIName.gpus(ids: request["DeviceIDs"].texts, count: count < 0 ? nil : count)
   }
 
   private mutating func addLimits() {

@@ -113,6 +113,7 @@ struct ServiceSettings {
 
   /// `HOST:CONTAINER:ACCESS`, of which a file may leave out the last two.
   private static func fullDevice(_ text: String) -> String {
+    if CDIName.isValid(text) { return text }
     let parts = text.split(separator: ":").map(String.init)
     let paths = parts.filter { $0.hasPrefix("/") }
     let access = parts.last { !$0.hasPrefix("/") } ?? "rwm"

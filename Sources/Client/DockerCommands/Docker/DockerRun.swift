@@ -16,7 +16,8 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
 
   /// The options of `service create` that mean the same in Docker.
   private static let sharedFields: Set = [
-    "mount", "tmpfs", "read-only", "init", "stop-signal", "cap-add", "cap-drop", "device", "ulimit", "privileged",
+    "mount", "tmpfs", "read-only", "init", "stop-signal", "cap-add", "cap-drop", "device", "gpus", "ulimit",
+    "privileged",
     "security-opt", "sysctl", "pid", "ipc", "shm-size", "dns", "dns-search", "dns-option", "platform", "publish",
     "network", "network-alias", "cpus", "memory", "pids-limit", "hostname",
   ]

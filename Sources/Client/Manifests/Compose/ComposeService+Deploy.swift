@@ -67,7 +67,8 @@ extension ComposeService {
         case "cpus": resources.nanoCPUs = try field.value.text(CoreCount.parse)
         case "memory": resources.memoryBytes = try field.value.text(ByteSize.parse)
         case "pids" where kind.key == "limits": spec.task.pidsLimit = try field.value.text(NumberText.pidsLimit)
-        case "devices", "generic_resources": reading.leaveOut(field, Self.gpuHint)
+        case "devices" where kind.key == "reservations": try addReservedDevices(field.value)
+        case "devices", "generic_resources": reading.leaveOut(field, "use gpus, or devices under reservations")
         default:
           let keys = ["cpus", "memory", "devices", "generic_resources"]
           throw DocumentError.unknown(field, kind.key == "limits" ? keys + ["pids"] : keys)

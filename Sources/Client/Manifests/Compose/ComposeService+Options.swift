@@ -7,9 +7,8 @@ extension ComposeService {
     "init": { $0.spec.task.container.initProcess = try $1.flag() },
     "cap_add": { $0.spec.task.container.capAdd = try $1.texts(CapabilityName.parse).keepingLast { $0 } },
     "cap_drop": { $0.spec.task.container.capDrop = try $1.texts(CapabilityName.parse).keepingLast { $0 } },
-    "devices": {
-      $0.spec.task.container.devices = try $1.list().compactMap($0.device).keepingLast(by: DeviceText.containerPath)
-    },
+    "devices": { try $0.addDevices($1) },
+    "gpus": { try $0.addGPUs($1) },
     "device_cgroup_rules": { $0.options.deviceCgroupRules = try $1.texts() },
     "ulimits": { $0.spec.task.container.ulimits = try ulimits($1) },
     "privileged": { $0.options.isPrivileged = try $1.flag() },
@@ -87,7 +86,7 @@ extension ComposeService {
     "mem_swappiness": .noted("the node's setting counts"), "memswap_limit": .noted("the memory limit includes swap"),
     "oom_score_adj": .noted("all containers have the same"),
     "userns_mode": .unsupported("containers use the node's user ids", harmless: ["", "host"]),
-    "runtime": .unsupported("containers run with runc", harmless: ["", "runc"]),
+    "runtime": .unsupported("containers run with runc; for NVIDIA's GPUs use 'gpus: all'", harmless: ["", "runc"]),
     "cgroup": .unsupported("mount /sys/fs/cgroup to read the node's", harmless: ["", "private"]),
     "cgroup_parent": .unsupported("limit the service with cpus and mem_limit"),
     "cpuset": .unsupported("limit the service with cpus"),
@@ -95,7 +94,7 @@ extension ComposeService {
     "cpu_rt_runtime": .unsupported("limit the service with cpus"),
     "blkio_config": .unsupported("put the data on a disk of its own"),
     "storage_opt": .unsupported("use read_only and a tmpfs with a size"),
-    "oom_kill_disable": .unsupported("raise mem_limit"), "gpus": .unsupported(gpuHint),
+    "oom_kill_disable": .unsupported("raise mem_limit"),
     "mac_address": .unsupported("use network_mode: host"),
     "uts": .unsupported("use hostname: \"{{.Node.Hostname}}\""),
     "credential_spec": .unsupported("it is for Windows; use a secret"),
@@ -103,8 +102,6 @@ extension ComposeService {
     "models": .unsupported("run the model's server as a service"),
     "use_api_socket": .unsupported("mount the socket under volumes"),
   ]
-
-  static let gpuHint = "name the GPU's files under devices, and its nodes with a constraint"
 
   var options: ContainerOptions {
     get { spec.task.container.options }
@@ -121,17 +118,6 @@ extension ComposeService {
       try reading.leaveOut(value, "use host in both services, on one node")
     }
     return text == "host"
-  }
-
-  private func device(_ value: DocumentValue) throws -> String? {
-    guard value.isMapping else {
-      if try value.text().hasPrefix("/") || !value.text().contains("=") { return try value.text(DeviceText.parse) }
-      try reading.leaveOut(value, "name the device's files")
-      return nil
-    }
-    let source = try value.field("source")?.text() ?? ""
-    let parts = [source, try value.field("target")?.text() ?? source, try value.field("permissions")?.text()]
-    return try value.replaced(by: .text(parts.compactMap(\.self).joined(separator: ":"))).text(DeviceText.parse)
   }
 
   private mutating func setSecurityOption(_ value: DocumentValue) throws {

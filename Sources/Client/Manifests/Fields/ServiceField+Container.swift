@@ -74,9 +74,18 @@ extension ServiceField {
       "cap-drop", "name", "Take a capability away, or ALL.", \.task.container.capDrop, CapabilityName.parse,
       identity: { $0 }, parseIdentity: CapabilityName.parse, opposite: \ServiceSpec.task.container.capAdd),
     list(
-      "device", "device", "Give a device of the node: /dev/host[:/dev/container[:rwm]].", \.task.container.devices,
+      "device", "device", "Give a device of the node: /dev/host[:/dev/container[:rwm]], or a CDI name.",
+      \.task.container.devices,
       DeviceText.parse, identityName: "path", identity: DeviceText.containerPath,
       parseIdentity: DeviceText.containerPath),
+    value(
+      "gpus", "request", "Give NVIDIA GPUs: all, a number, or device=0,1. 0 takes them away.",
+      parse: DeviceRequest.parse
+    ) {
+      (spec, names: [String]) in
+      let others = spec.task.container.devices.filter { !$0.hasPrefix(CDIName.gpuPrefix) && !names.contains($0) }
+      spec.task.container.devices = others + names
+    },
     list(
       "ulimit", "name=soft[:hard]", "Limit a resource of each process: nofile=1024[:4096].", \.task.container.ulimits,
       UlimitText.parse, identityName: "name", identity: { $0.name }),

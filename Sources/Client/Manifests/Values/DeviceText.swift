@@ -1,9 +1,10 @@
 import ClusterModel
 
-/// `--device /dev/HOST[:/dev/CONTAINER[:rwm]]`.
+/// `--device /dev/HOST[:/dev/CONTAINER[:rwm]]`, or a CDI name.
 enum DeviceText {
   static func parse(_ text: String) throws -> String {
-    let usage = "use /dev/HOST[:/dev/CONTAINER[:rwm]]"
+    if CDIName.isValid(text) { return text }
+    let usage = "use /dev/HOST[:/dev/CONTAINER[:rwm]], or a CDI name such as nvidia.com/gpu=0"
     let parts = text.fields(separator: ":")
     guard (1...3).contains(parts.count), parts.prefix(2).allSatisfy({ $0.hasPrefix("/") }) else {
       throw ValueError("'\(text)' is not a device; \(usage)")
@@ -16,8 +17,8 @@ enum DeviceText {
     return text
   }
 
-  /// Where the container sees the device.
+  /// Where the container sees the device. A CDI name stands for itself.
   static func containerPath(_ text: String) -> String {
-    text.split(separator: ":").prefix(2).last.map(String.init) ?? text
+    CDIName.isValid(text) ? text : text.split(separator: ":").prefix(2).last.map(String.init) ?? text
   }
 }

@@ -63,8 +63,11 @@ package struct StandbyPlacement {
     return nil
   }
 
-  /// What the services would wait for on that node, because other tasks hold it.
+  /// What the services would wait for on that node: a device, or something that other tasks hold.
   package func shortage(on node: ClusterNode) -> String? {
+    if let device = node.missingDevice(among: services.flatMap(\.spec.task.container.devices)) {
+      return "node \(node.id) has no device \(device)"
+    }
     let own = Set(services.map(\.id))
     let others = view.tasks(onNode: node.id).filter {
       !own.contains($0.serviceID) && $0.run == nil && $0.isMeantToRun && !$0.status.state.isTerminal

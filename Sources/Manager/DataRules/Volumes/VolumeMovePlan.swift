@@ -53,6 +53,9 @@ package struct VolumeMovePlan: Sendable {
           (try? Constraint(parsing: $0).matches(node)) != true
         }
         if let broken { return "\(user.displayName) may not run on node \(node.id) (\(broken))" }
+        if let device = node.missingDevice(among: user.service.spec.task.container.devices) {
+          return "\(user.displayName) needs the device \(device), which node \(node.id) lacks"
+        }
       }
       return nil
     }

@@ -7,6 +7,8 @@ package struct RuntimeSpec: Codable, Hashable, Sendable {
   package var root: Root
   package var hostname: String?
   package var mounts: [Mount] = []
+  /// By the name of their stage, such as `createContainer`.
+  package var hooks: [String: [Hook]]?
   package var linux = Linux()
 
   package init(process: Process, root: Root) {
@@ -20,6 +22,14 @@ package struct RuntimeSpec: Codable, Hashable, Sendable {
     package var readonly: Bool
 
     package init(readonly: Bool = false) { self.readonly = readonly }
+  }
+
+  package struct Hook: Codable, Hashable, Sendable {
+    package var path: String
+    package var args: [String]?
+    package var env: [String]?
+    /// In seconds.
+    package var timeout: Int?
   }
 
   package struct Mount: Codable, Hashable, Sendable {

@@ -17,7 +17,7 @@ extension ServicePlanner {
     var moving: [ClusterTask] = []
     for (id, node) in nodes.nodes.sorted(by: { $0.key < $1.key }) {
       let members = byNode[id] ?? []
-      if !rules.allow(node) {
+      if !rules.allow(node) || lacksDevice(node, with: members) {
         let staying = members.filter { service.isRolling && !$0.isStandby && rules(of: $0).allow(node) }
         moving += staying
         for task in members where !staying.contains(task) { retire(task, as: .shutdown) }
@@ -34,5 +34,14 @@ extension ServicePlanner {
     if !isStranded { advanceRollout(of: slots) }
     if !service.isRolling || service.rollout?.state == .promoted { for task in moving { retire(task, as: .shutdown) } }
     for slot in slots { fill(slot) }
+  }
+
+  /// A task that has its node stays there when a device is unplugged, as that of a replicated service does.
+  private func lacksDevice(_ node: ClusterNode, with members: [ClusterTask]) -> Bool {
+    let devices = service.spec.task.container.devices
+    return node.missingDevice(among: devices) != nil
+      && !members.contains { $0.isMeantToRun && $0.isPlaced && $0.spec.container.devices == devices }
+      // If no node has the devices, the tasks are made all the same, so that they say what they wait for.
+      && nodes.nodes.values.contains { rules.allow($0) && $0.missingDevice(among: devices) == nil }
   }
 }

@@ -97,6 +97,12 @@ struct NetworkOwnerFilter: PlacementFilter {
   func check(_ load: NodeLoad) -> Unfit? { nodes.contains(load.node.id) ? nil : .withoutNetworkOwner(service) }
 }
 
+struct DeviceFilter: PlacementFilter {
+  let devices: [String]
+
+  func check(_ load: NodeLoad) -> Unfit? { load.node.missingDevice(among: devices).map(Unfit.device) }
+}
+
 struct MaxPerNodeFilter: PlacementFilter {
   let service: ServiceID
   let limit: Int

@@ -15,6 +15,7 @@ enum Unfit: Hashable {
   case maxPerNode(Int)
   case platform(image: String, String)
   case outdated([NodeID], FeatureLevel)
+  case device(String)
   case outsideNetwork
   case withoutNetworkOwner(String)
 
@@ -48,6 +49,7 @@ enum Unfit: Hashable {
     case .memory(let need, let free): "not enough memory (need \(ByteCount.text(need)), \(ByteCount.text(free)) free)"
     case .cpus(let need, let free): "not enough CPU (need \(CPUCount.text(need)), \(CPUCount.text(free)) free)"
     case .port(let port, let holder): "host port \(port.displayText) is taken by \(holder)"
+    case .device(let name): "no device \(name) (see 'warren node inspect')"
     case .maxPerNode(let limit): "already has \(limit) of the service (max per node)"
     case .platform(let image, let platform): "image \(image) is not for \(platform)"
     case .outdated(let nodes, let level):

@@ -19,6 +19,7 @@ extension DaemonConfiguration {
       warrenVersion: WarrenVersion.current, kernel: Self.text(&system.release))
     description.underlay = stored?.description.underlay
     if runsContainers { description.ownPorts = stored?.description.ownPorts ?? [] }
+    if runsContainers { description.devices = stored?.description.devices }
     if runsContainers { description.dataDirectory = dataDirectory }
     let roles: Set<ClusterNode.Role> = !isManager ? [.worker] : runsContainers ? [.manager, .worker] : [.manager]
     var node = stored ?? ClusterNode(id: nodeID, roles: roles, description: description)

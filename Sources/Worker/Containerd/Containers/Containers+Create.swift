@@ -58,10 +58,7 @@ extension Containers {
     let files = LayeredFiles(mounts)
     var facts = NodeFacts.probe(socketPath: client.socketPath)
     facts.appArmorProfile = await appArmor.ensureLoaded(logger: logger)
-    for device in recipe.spec.devices {
-      let host = try DeviceMapping(device).host
-      facts.devices[host] = NodeFacts.devices(at: host)
-    }
+    try facts.findDevices(recipe.spec.devices)
     let options = recipe.spec.options
     if options.isPrivileged { facts.allDevices = NodeFacts.allDevices() }
     let users = ImageUsers(passwd: files.text("/etc/passwd"), group: files.text("/etc/group"))

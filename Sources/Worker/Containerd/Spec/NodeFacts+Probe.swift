@@ -30,6 +30,16 @@ extension NodeFacts {
       hasRecursiveReadOnly: clinux_has_mount_setattr(), highestGroupID: groups.highestID)
   }
 
+  /// The CDI files are read for each container, because a vendor's tool rewrites them when the driver changes.
+  mutating func findDevices(_ wanted: [String]) throws {
+    let names = wanted.filter(CDIName.isValid)
+    if !names.isEmpty { cdiEdits = try CDIRegistry().edits(for: names) }
+    let paths = try wanted.filter { !names.contains($0) }.map { try DeviceMapping($0).host }
+    for path in paths + cdiEdits.flatMap({ $0.deviceNodes ?? [] }).map(\.source) {
+      devices[path] = Self.devices(at: path)
+    }
+  }
+
   /// The devices at a path on this node: itself, or those in and below a folder. Paths are as on the node.
   static func devices(at path: String) -> [RuntimeSpec.Device] {
     var file = clinux_file()

@@ -24,6 +24,8 @@ struct NodeFacts: Sendable {
   var appArmorProfile: String?
   /// What the paths of `--device` are, by path on the node. A folder's devices are listed one by one.
   var devices: [String: [RuntimeSpec.Device]] = [:]
+  /// The changes that the container's CDI devices ask for. `devices` has their device files.
+  var cdiEdits: [CDISpec.Edits] = []
   /// For a privileged container.
   var allDevices: [RuntimeSpec.Device] = []
 }

@@ -29,12 +29,12 @@ extension SpecBuilder {
           || $0.kind == .bind && Self.isInside(mount.destination, $0.target)
       }
     }
-    let all = ours + (try given.map(userMount))
-    // Stable: ours first where depths are equal.
-    return all.enumerated().sorted {
-      (Self.parts($0.element.destination).count, $0.offset) < (Self.parts($1.element.destination).count, $1.offset)
-    }
-    .map(\.element)
+    return Self.parentsFirst(ours + (try given.map(userMount)))
+  }
+
+  /// Mounts of equal depth keep their order.
+  static func parentsFirst(_ mounts: [RuntimeSpec.Mount]) -> [RuntimeSpec.Mount] {
+    mounts.sorted(on: { parts($0.destination).count })
   }
 
   private func adjusted(_ mount: RuntimeSpec.Mount) -> RuntimeSpec.Mount {

@@ -90,7 +90,7 @@ extension SpecBuilder {
   ///   node.
   func devices() throws(WarrenError) -> [GrantedDevice] {
     var result: [GrantedDevice] = []
-    for text in recipe.spec.devices {
+    for text in recipe.spec.devices where !CDIName.isValid(text) {
       let mapping = try DeviceMapping(text)
       guard let found = facts.devices[mapping.host], !found.isEmpty else {
         throw WarrenError(

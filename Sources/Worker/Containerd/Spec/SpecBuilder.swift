@@ -35,6 +35,7 @@ struct SpecBuilder {
     let devices = try devices()
     spec.linux.devices = devices.isEmpty ? nil : devices.map(\.node)
     spec.linux.resources = resources(devices: devices)
+    for edits in facts.cdiEdits { try apply(edits, to: &spec) }
     return spec
   }
 

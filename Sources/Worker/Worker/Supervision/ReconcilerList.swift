@@ -22,7 +22,7 @@ package struct ReconcilerList: NodeReconciler {
     // limit, so that they do not hold one of its places.
     let waiting: [(any NodeReconciler)?] = [secrets, images, leases, volumes, copies, backups, catalog, ownPorts]
     // Teardown runs in reverse, so the floating address is given up before the network closes the proxy's ports.
-    let last: [(any NodeReconciler)?] = [CreationLimit(parallelCreations), network, address]
+    let last: [(any NodeReconciler)?] = [DeviceReporter(), CreationLimit(parallelCreations), network, address]
     self.init(waiting.compactMap(\.self) + standbys + ingress + last.compactMap(\.self))
   }
 

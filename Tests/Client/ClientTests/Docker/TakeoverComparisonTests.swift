@@ -96,8 +96,14 @@ struct TakeoverComparisonTests {
   }
 
   @Test func `A setting that Warren lacks is not dropped silently`() throws {
-    let server = try FakeDockerServer().adding("gpu", of: nil, host: #""DeviceRequests": [{"Count": -1}]"#).server
+    let server = try FakeDockerServer().adding("gpu", of: nil, host: #""Runtime": "nvidia""#).server
     let source = try ProjectSource(finding: "gpu", in: server, orIn: "/nowhere")
     #expect(source.request.documents.unsupported.count == 1)
+  }
+
+  @Test func `A container keeps its GPUs`() throws {
+    let server = try FakeDockerServer().adding("gpu", of: nil, host: #""DeviceRequests": [{"Count": -1}]"#).server
+    let source = try ProjectSource(finding: "gpu", in: server, orIn: "/nowhere")
+    #expect(source.request.documents.services.map(\.spec.task.container.devices) == [["nvidia.com/gpu=all"]])
   }
 }

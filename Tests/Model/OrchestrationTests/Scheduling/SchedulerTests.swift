@@ -31,6 +31,17 @@ import Testing
     #expect(same.map(\.nodeID) == ["n3", "n2", "n3"])
   }
 
+  @Test(arguments: ["/dev/dri", "/dev/dri/card0:/dev/card:r", "nvidia.com/gpu=0:1"])
+  func aTaskWaitsForTheNodeWithItsDevice(device: String) {
+    var cluster = PlanFixture(nodes: 2)
+    for index in cluster.nodes.indices { cluster.nodes[index].description.devices = NodeDevices() }
+    let tasks = Self.pending(2, in: cluster) { $0.container.devices = [device] }
+    #expect(Self.schedule(tasks, in: cluster).first?.status.message.hasPrefix("2 nodes: no device") == true)
+    cluster.nodes[1].description.devices?.paths = ["/dev/dri/card0"]
+    cluster.nodes[1].description.devices?.cdiNames = ["nvidia.com/gpu=0:1"]
+    #expect(Self.schedule(tasks, in: cluster).map(\.nodeID) == ["n2", "n2"])
+  }
+
   /// Each slot's old task is removed only after its new one is placed, as with start-first.
   @Test func anUpdateKeepsTasksSpreadOverTheNodes() {
     var cluster = PlanFixture(nodes: 2)

@@ -51,7 +51,7 @@ struct DockerCommandLineTests {
     #expect(prune.all && prune.options.confirmation.yes && prune.options.filter == ["until=24h"])
   }
 
-  @Test(arguments: [("docker run --gpus all x", "--gpus"), ("docker swarm init", "swarm"), ("docker -H=x ps", "-H")])
+  @Test(arguments: [("docker run --uts host x", "--uts"), ("docker swarm init", "swarm"), ("docker -H=x ps", "-H")])
   func `What is not supported is refused by name`(line: String, name: String) async {
     let error = await #expect(throws: WarrenError.self) { _ = try await parse(line) }
     #expect(error?.message.contains(name) == true)

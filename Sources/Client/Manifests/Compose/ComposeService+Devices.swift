@@ -1,0 +1,42 @@
+import ClusterModel
+
+/// The keys `devices`, `gpus` and `deploy.resources.reservations.devices`, which all add to the container's devices.
+extension ComposeService {
+  mutating func addDevices(_ value: DocumentValue) throws { add(try value.list().map(Self.device)) }
+
+  mutating func addGPUs(_ value: DocumentValue) throws {
+    guard value.isList else { return add(try value.text { try DeviceRequest(count: $0).names() }) }
+    for item in try value.list() { try addRequest(item, isForGPUs: true) }
+  }
+
+  mutating func addReservedDevices(_ value: DocumentValue) throws {
+    for item in try value.list() {
+      let capabilities = try item.field("capabilities")?.texts() ?? []
+      try addRequest(item, isForGPUs: capabilities.contains(where: ["gpu", "compute", "utility", "video"].contains))
+    }
+  }
+
+  private mutating func addRequest(_ item: DocumentValue, isForGPUs: Bool) throws {
+    try item.requireKeys(among: ["driver", "count", "device_ids", "capabilities", "options"])
+    let request = try DeviceRequest(
+      driver: item.field("driver")?.text() ?? "", count: item.field("count")?.text(),
+      ids: item.field("device_ids")?.texts() ?? [])
+    guard DeviceRequest.drivers.contains(request.driver), isForGPUs || !request.driver.isEmpty else {
+      return try reading.leaveOut(item, "use the driver nvidia or cdi, or name the device's files under devices")
+    }
+    if let options = try item.field("options") { reading.note(options, "has no effect on a CDI device") }
+    do { add(try request.names()) } catch let error as ValueError { throw item.error(error.description) }
+  }
+
+  private mutating func add(_ devices: [String]) {
+    spec.task.container.devices = (spec.task.container.devices + devices).keepingLast(by: DeviceText.containerPath)
+  }
+
+  private static func device(_ value: DocumentValue) throws -> String {
+    guard value.isMapping else { return try value.text(DeviceText.parse) }
+    let source = try value.field("source")?.text() ?? ""
+    if CDIName.isValid(source) { return source }
+    let parts = [source, try value.field("target")?.text() ?? source, try value.field("permissions")?.text()]
+    return try value.replaced(by: .text(parts.compactMap(\.self).joined(separator: ":"))).text(DeviceText.parse)
+  }
+}

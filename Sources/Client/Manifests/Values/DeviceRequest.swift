@@ -1,0 +1,50 @@
+import ClusterModel
+
+/// Docker's request for devices: `--gpus`, or an item of Compose's `gpus` or `reservations.devices`.
+///
+/// https://github.com/compose-spec/compose-spec/blob/main/deploy.md#devices
+struct DeviceRequest {
+  static let drivers = ["", "nvidia", "cdi"]
+
+  var driver = ""
+  /// A number, or `all`.
+  var count: String?
+  var ids: [String] = []
+
+  /// Reads `all`, `2`, `device=0` or `"device=0,1",driver=nvidia`.
+  static func parse(_ text: String) throws -> [String] {
+    var request = DeviceRequest()
+    var key = "count"
+    // The values of a list have no key of their own, so Docker's quotes around it are not needed.
+    for field in text.filter({ $0 != "\"" }).fields(separator: ",").map(String.init) {
+      var value = field
+      if field.contains("="), !CDIName.isValid(field) { (key, value) = field.keyAndValue }
+      switch key {
+      case "count" where request.count == nil: request.count = value
+      case "device": request.ids.append(value)
+      case "driver" where drivers.contains(value): request.driver = value
+      // A CDI device comes with all of its driver's libraries.
+      case "capabilities": break
+      default: throw ValueError("'\(text)' is not a request for GPUs; use all, a number, or device=0,1")
+      }
+    }
+    if request.ids.isEmpty { request.count = request.count ?? "1" }
+    return try request.names()
+  }
+
+  /// The CDI names that the request stands for.
+  func names() throws -> [String] {
+    if count != nil, !ids.isEmpty { throw ValueError("both a count and device ids are given; leave one out") }
+    if driver == "cdi", ids.isEmpty { throw ValueError("the driver cdi needs device ids, such as nvidia.com/gpu=all") }
+    var number: Int?
+    if let count, !["all", "-1"].contains(count.lowercased()) {
+      guard let value = Int(count), (0...CDIName.mostGPUs).contains(value) else {
+        throw ValueError("'\(count)' is not a count of GPUs; use all, or 0 to \(CDIName.mostGPUs)")
+      }
+      number = value
+    }
+    let names = driver == "cdi" ? ids : CDIName.gpus(ids: ids, count: number)
+    guard let bad = names.first(where: { !CDIName.isValid($0) }) else { return names }
+    throw ValueError("'\(bad)' is not a CDI name; 'warren node inspect' lists a node's")
+  }
+}

@@ -1,0 +1,69 @@
+import OCI
+
+/// One file of the Container Device Interface, which a vendor's tool writes. containerd applies such files only for
+/// Kubernetes, so its other clients do that themselves.
+///
+/// https://github.com/cncf-tags/container-device-interface/blob/main/SPEC.md
+struct CDISpec: Decodable, Sendable {
+  struct Device: Decodable {
+    var name: String
+    var containerEdits: Edits?
+  }
+
+  struct Edits: Decodable {
+    var env: [String]?
+    var deviceNodes: [DeviceNode]?
+    var mounts: [Mount]?
+    var hooks: [Hook]?
+    var additionalGids: [UInt32]?
+    var intelRdt: Unsupported?
+    var netDevices: [Unsupported]?
+  }
+
+  struct Unsupported: Decodable {}
+
+  /// The node's own device file supplies what is left out.
+  struct DeviceNode: Decodable {
+    var path: String
+    var hostPath: String?
+    var type: String?
+    var major: Int64?
+    var minor: Int64?
+    var fileMode: UInt32?
+    var permissions: String?
+    var uid: UInt32?
+    var gid: UInt32?
+
+    var source: String { hostPath.flatMap { $0.isEmpty ? nil : $0 } ?? path }
+  }
+
+  struct Mount: Decodable {
+    var hostPath: String
+    var containerPath: String
+    var type: String?
+    var options: [String]?
+  }
+
+  struct Hook: Decodable {
+    enum Stage: String, Decodable {
+      case prestart, createRuntime, createContainer, startContainer, poststart, poststop
+    }
+
+    private enum CodingKeys: CodingKey { case hookName }
+
+    let stage: Stage
+    let command: RuntimeSpec.Hook
+
+    init(from decoder: any Decoder) throws {
+      stage = try decoder.container(keyedBy: CodingKeys.self).decode(Stage.self, forKey: .hookName)
+      command = try RuntimeSpec.Hook(from: decoder)
+    }
+  }
+
+  var cdiVersion: String
+  /// `VENDOR/CLASS`.
+  var kind: String
+  var devices: [Device]
+  /// Applied once if a container has any of the devices.
+  var containerEdits: Edits?
+}
