@@ -1,18 +1,24 @@
 #!/usr/bin/env bash
-# debian-image.sh postgres|redis|nginx|prometheus|app OUT.tar: makes the image NAME:debian from the packages of this machine's Debian mirror, without
-# a registry. Each behaves like the official image as far as the demo and the tests need. Needs root and mmdebstrap.
+# debian-image.sh postgres|postgres17|redis|nginx|prometheus|app OUT.tar: makes the image NAME:debian from the packages
+# of this machine's Debian mirror, without a registry. Each behaves like the official image as far as the demo and the
+# tests need. Needs root and mmdebstrap.
 set -euo pipefail
 kind=$1 out=$2
+suite=bookworm major=15
+if [ "$kind" = postgres17 ]; then kind=postgres suite=trixie major=17; fi
 root=$(mktemp -d)
 trap 'rm -rf --one-file-system "$root"' EXIT
 chmod 755 "$root"
 
 # extract PACKAGES: with their dependencies and a shell, and without running their installation scripts.
 extract() {
-  local mirror
+  local mirror name
   # shellcheck disable=SC2016 # a format of apt
   mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
-  mmdebstrap --quiet --variant=extract --include="dash,coreutils,util-linux,$1" bookworm "$root" "${mirror:-http://deb.debian.org/debian}"
+  mmdebstrap --quiet --variant=extract --include="dash,coreutils,util-linux,$1" "$suite" "$root" \
+    "${mirror:-http://deb.debian.org/debian}"
+  # From Debian 13 on, no package that is extracted here has these links.
+  for name in bin lib lib64; do [ -e "$root/$name" ] || ln -s "usr/$name" "$root/$name"; done
   rm -rf "$root"/usr/share/{doc,man,locale,i18n} "$root"/var/{cache,lib}/apt "$root"/usr/lib/*/{libLLVM*,libz3*,perl*}
   install -d -m 1777 "$root/tmp"
   mkdir -p "$root/usr/local/bin" "$root/run"
@@ -23,7 +29,7 @@ entrypoint() { install -m 755 /dev/stdin "$root/usr/local/bin/entrypoint"; }
 
 case $kind in
   postgres)
-    extract postgresql-15,sqlite3
+    extract "postgresql-$major,sqlite3"
     install -d -o 999 -g 999 -m 1777 "$root/var/lib/postgresql/data" "$root/run/postgresql"
     ln -sfn /run "$root/var/run"
     entrypoint <<'END'
@@ -52,7 +58,7 @@ fi
 exec "$@"
 END
     config='"Entrypoint":["entrypoint"],"Cmd":["postgres"],"StopSignal":"SIGINT","Volumes":{"/var/lib/postgresql/data":{}},
-      "Env":["PATH=/usr/lib/postgresql/15/bin:/usr/local/bin:/usr/bin:/bin","PGDATA=/var/lib/postgresql/data"]'
+      "Env":["PATH=/usr/lib/postgresql/'$major'/bin:/usr/local/bin:/usr/bin:/bin","PGDATA=/var/lib/postgresql/data"]'
     ;;
   redis)
     extract redis-server
@@ -76,7 +82,7 @@ END
     config='"Cmd":["busybox","httpd","-f","-p","8000","-h","/app"],"Env":["PATH=/usr/lib/postgresql/15/bin:/usr/bin:/bin"]'
     ;;
   *)
-    echo "error: there is no image '$kind'; use postgres, redis, nginx, prometheus or app" >&2
+    echo "error: there is no image '$kind'; use postgres, postgres17, redis, nginx, prometheus or app" >&2
     exit 2
     ;;
 esac

@@ -1,0 +1,18 @@
+# shellcheck shell=bash disable=SC2154
+# suite: test-all
+# Real Docker and Warren give a container the same CDI device.
+for library in takeover cdi; do
+  # shellcheck source=/dev/null
+  source "$E2E/$library.sh"
+done
+cdi_file 1 | on_host sh -c "$INSTALL_GPU"
+unpack_docker
+check "Docker" docker_start
+check "with an image" docker_load "$MACHINE/web.tar"
+check "Warren" start_warren
+check "with that image" warren image load "$MACHINE/web.tar"
+# sees COMMAND...: a `docker run`. The device's variable replaces the container's own.
+sees() { equal "$("$@" --rm -u www -e DRIVER=own web:demo sh -c "$PROBE_GPU" </dev/null | xargs)" "$SEEN_GPU 1"; }
+check "Docker's container has the device" sees dock run --device nvidia.com/gpu=0 --device nvidia.com/gpu=all
+check "so has Warren's" sees warren docker run --device nvidia.com/gpu=0 --device nvidia.com/gpu=all
+check "also with --gpus" sees warren docker run --gpus all

@@ -1,0 +1,31 @@
+# shellcheck shell=bash disable=SC2016,SC2034,SC2154
+# The three ways to ask for a GPU get a made-up one, on the only node that has it.
+machine_power_off
+for library in data cdi; do
+  # shellcheck source=/dev/null
+  source "$E2E/$library.sh"
+done
+fleet_up h1 h2
+mount_srv h1
+check "a cluster" starts h1 cluster init --node-id h1
+check "with a worker" joins h2
+check "and an image" load_image h1
+compose h1:media \
+  "$(svc name '' '' 'user: www, devices: [nvidia.com/gpu=0]')" \
+  "$(svc gpus '' 'mode: global' 'user: www, gpus: all')" \
+  "$(svc reserved '' 'resources: {reservations: {devices: [{driver: nvidia, count: 1}]}}' 'user: www')"
+check "a stack that asks for a GPU" api stack deploy -c /srv/media/compose.yaml media --detach
+check "waits, and says why" eventually 30 waits media_name '2 nodes: no device nvidia.com/gpu=0'
+check "so does a service with a path that no node has" create stick --device /dev/no-such-stick --detach
+check "and says so" eventually 30 waits stick 'no device /dev/no-such-stick'
+
+cdi_file 1 | on h2 sh -c "$INSTALL_GPU"
+check "a node reports its new GPU" eventually 30 says nvidia.com/gpu=all api node inspect h2
+for form in name gpus reserved; do
+  check "$form: the task goes to that node" eventually 60 runs_on "media_$form" h2
+  check "$form: and has the GPU" prints_words "media_$form" "$PROBE_GPU" "$SEEN_GPU 1"
+done
+check "the global service needs no other node" replicas_are h1 media_gpus 1/1
+cdi_file 2 | on h2 sh -c "$INSTALL_GPU"
+check "after a change of the driver, a restart" api compose -p media restart name
+check "gets the new one" eventually 30 prints media_name 'echo $DRIVER' 2
