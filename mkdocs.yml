@@ -18,9 +18,11 @@ nav:
       - guides/jobs.md
       - guides/networking.md
       - guides/volumes.md
+      - guides/gpus.md
       - guides/secrets.md
       - guides/health.md
       - guides/updates.md
+      - guides/new-images.md
       - guides/rollbacks.md
       - guides/ci.md
       - guides/apply.md
@@ -67,6 +69,7 @@ nav:
       - reference/containers.md
       - reference/secrets.md
       - reference/images.md
+      - reference/new-images.md
       - reference/data.md
       - reference/standbys.md
       - reference/backups.md
