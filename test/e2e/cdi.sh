@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034
-# A made-up GPU with a device file, a mount, a variable, a group and a hook. The scenario devices-docker shows that
-# real Docker gives a container the same.
+# A made-up GPU with a device file, a mount, a variable, a group and a hook. The scenario devices-docker gives it
+# to real Docker too.
 
 # cdi_file DRIVER_VERSION: prints its description.
 cdi_file() {

@@ -45,9 +45,12 @@ extension ManagerAPI {
     try await portProbing?.local([PortProbe](wire: request)).wire ?? request
   }
 
+  /// Asks the nodes what placing these services depends on: the platforms of their images, and Warren's own ports.
   /// - Returns: what to tell the user about the ports that are yielded to these services.
   /// - Throws: `failedPrecondition` when a second port is not seen to work.
-  func checkYields(to specs: [ServiceSpec]) async throws -> [Finding] {
+  func checkNodes(for specs: [ServiceSpec]) async throws -> [Finding] {
+    // A follower forwards the changes that involve data, and the leader's loop sees to the others.
+    if log.leadership.isLeader { try await PlatformSurvey(operationContext).ask(about: specs) }
     let view = store.view
     let plan = YieldPlan(for: specs, in: view, now: store.now())
     if !plan.probes.isEmpty { try await portSurvey(in: view).require(plan.probes, excusesSilence: false) }

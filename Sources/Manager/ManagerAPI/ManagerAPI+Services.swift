@@ -18,7 +18,7 @@ extension ManagerAPI {
     try spec.validate()
     try spec.refuseOwnContainerLabels()
     let id = ServiceID.random()
-    let yields = try await checkYields(to: [spec])
+    let yields = try await checkNodes(for: [spec])
     let survey = await survey(DataSurvey.pathsToSurvey(for: [spec], in: store.view))
     let (made, findings) = try await store.update { transaction -> (ClusterService, [Finding]) in
       if let record = try transaction.outcome(of: "CreateService", requestID: request.requestID) {
@@ -42,7 +42,7 @@ extension ManagerAPI {
     -> Warren_V1_UpdateServiceResponse
   {
     let change = try ServiceUpdate(request)
-    let yields = try await checkYields(to: request.hasSpec ? [ServiceSpec(wire: request.spec)] : [])
+    let yields = try await checkNodes(for: request.hasSpec ? [ServiceSpec(wire: request.spec)] : [])
     let known = try? store.view.findService(request.id)
     let survey = await survey(known.flatMap { change.pathsToSurvey(for: $0, in: store.view) })
     let (changed, previousReplicas, findings) = try await store.update { transaction in

@@ -85,7 +85,7 @@ extension ManagerAPI {
   }
 
   private func preview(_ requested: Deploy) async throws -> Warren_V1_ApplyServicesResponse {
-    let yields = try await checkYields(to: try requested.decided(in: try await currentView()).specs)
+    let yields = try await checkNodes(for: try requested.decided(in: try await currentView()).specs)
     let (deploy, outcome, transaction) = try await dryRun(requested)
     var answer = try report(on: deploy, outcome, yields: yields, in: transaction)
     let view = transaction.view
@@ -136,7 +136,7 @@ extension ManagerAPI {
     // A refusal comes from the transaction, which first looks whether the request is a repeated one.
     let view = try await currentView()
     let expected = try? makeDeploy(view)
-    let yields = try await checkYields(to: expected?.specs ?? [])
+    let yields = try await checkNodes(for: expected?.specs ?? [])
     let survey = await survey(expected?.pathsToSurvey(in: view))
     return try await store.update { transaction in
       if let record = try transaction.outcome(of: method, requestID: requestID) {

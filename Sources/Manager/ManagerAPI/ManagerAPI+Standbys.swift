@@ -86,7 +86,7 @@ extension ManagerAPI {
     }
     // Until a task has resolved the tag, it is not known which image to pull.
     guard isPinned else { return }
-    let login = try view.registryLogin(for: name).flatMap { try sealer.open($0.currentValue, in: view).login }
+    let login = try sealer.login(for: name, in: view)
     for try await _ in try await target.pullImage(pinned, login: login) {}
   }
 }

@@ -1,11 +1,12 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # The three ways to ask for a GPU get a made-up one, on the only node that has it.
+# An image goes only to nodes of its architecture.
 machine_power_off
 for library in data cdi; do
   # shellcheck source=/dev/null
   source "$E2E/$library.sh"
 done
-fleet_up h1 h2
+fleet_up h1 h2 h3
 mount_srv h1
 check "a cluster" starts h1 cluster init --node-id h1
 check "with a worker" joins h2
@@ -29,3 +30,13 @@ check "the global service needs no other node" replicas_are h1 media_gpus 1/1
 cdi_file 2 | on h2 sh -c "$INSTALL_GPU"
 check "after a change of the driver, a restart" api compose -p media restart name
 check "gets the new one" eventually 30 prints media_name 'echo $DRIVER' 2
+
+# The daemon takes its architecture from uname.
+# shellcheck disable=SC2317 # launches calls it
+program_on() { echo setarch linux32 "$WARREN"; }
+check "a node of another architecture joins" joins h3
+check "a service with a loaded image" create rows --mount rows:/data --constraint node.id!=h1
+check "avoids that node, although it is idle" runs_on rows h2
+check "a global service" create agent --mode global
+check "leaves it out" replicas_are h1 agent 2/2
+check "and no standby goes there" refuses 1 'not for the platform' api volume update rows --standby-node h3

@@ -29,6 +29,7 @@ extension ClusterNode {
     diskPressure = wire.diskPressure
     if wire.hasFaults { faults = NodeFaults(wire: wire.faults) }
     for block in wire.blocks { blocks.append(try IPv4Subnet(block)) }
+    imageSupport = wire.imageSupport
     if wire.relayLane != 0 { relayLane = Int(wire.relayLane) }
     unknown = UnknownFields(of: wire)
   }
@@ -61,6 +62,7 @@ extension ClusterNode {
     node.diskPressure = diskPressure
     if let faults { node.faults = faults.wire }
     node.blocks = blocks.map(\.description)
+    node.imageSupport = imageSupport
     node.relayLane = UInt32(relayLane ?? 0)
     node.restore(unknown)
     return node

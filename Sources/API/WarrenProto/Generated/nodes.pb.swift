@@ -392,6 +392,12 @@ package nonisolated struct Warren_V1_Node: @unchecked Sendable {
     set {_uniqueStorage()._restartsForRole = newValue}
   }
 
+  /// By image name, whether the image exists for the node's platform. Set only if the workers' architectures differ.
+  package var imageSupport: Dictionary<String,Bool> {
+    get {_storage._imageSupport}
+    set {_uniqueStorage()._imageSupport = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -961,7 +967,7 @@ nonisolated extension Warren_V1_AddressState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Node"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{2}\u{b}faults\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{3}image_support\0\u{2}\u{a}faults\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -991,6 +997,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _networkProblem: String = String()
     var _restartDeadline: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _restartsForRole: Bool = false
+    var _imageSupport: Dictionary<String,Bool> = [:]
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1028,6 +1035,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _networkProblem = source._networkProblem
       _restartDeadline = source._restartDeadline
       _restartsForRole = source._restartsForRole
+      _imageSupport = source._imageSupport
     }
   }
 
@@ -1072,6 +1080,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 27: try { try decoder.decodeSingularStringField(value: &_storage._networkProblem) }()
         case 28: try { try decoder.decodeSingularMessageField(value: &_storage._restartDeadline) }()
         case 29: try { try decoder.decodeSingularBoolField(value: &_storage._restartsForRole) }()
+        case 30: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufBool>.self, value: &_storage._imageSupport) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._faults) }()
         default: break
         }
@@ -1163,6 +1172,9 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if _storage._restartsForRole != false {
         try visitor.visitSingularBoolField(value: _storage._restartsForRole, fieldNumber: 29)
       }
+      if !_storage._imageSupport.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufBool>.self, value: _storage._imageSupport, fieldNumber: 30)
+      }
       try { if let v = _storage._faults {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
@@ -1202,6 +1214,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._networkProblem != rhs_storage._networkProblem {return false}
         if _storage._restartDeadline != rhs_storage._restartDeadline {return false}
         if _storage._restartsForRole != rhs_storage._restartsForRole {return false}
+        if _storage._imageSupport != rhs_storage._imageSupport {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -1428,7 +1428,16 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     set {request = .cloneData(newValue)}
   }
 
-  /// for pull_image and look_up_tag, when the cluster has one for the image's registry
+  /// of this image; answered with has_platform
+  package var checkPlatform: String {
+    get {
+      if case .checkPlatform(let v)? = request {return v}
+      return String()
+    }
+    set {request = .checkPlatform(newValue)}
+  }
+
+  /// for calls about an image, when the cluster has one for the image's registry
   package var login: Warren_V1_RegistryLogin {
     get {_login ?? Warren_V1_RegistryLogin()}
     set {_login = newValue}
@@ -1497,6 +1506,8 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     /// NAME:TAG@DIGEST
     case moveTag(String)
     case cloneData(Warren_V1_DataClones)
+    /// of this image; answered with has_platform
+    case checkPlatform(String)
 
   }
 
@@ -2345,6 +2356,14 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .tag(newValue)}
   }
 
+  package var hasPlatform_p: Bool {
+    get {
+      if case .hasPlatform_p(let v)? = output {return v}
+      return false
+    }
+    set {output = .hasPlatform_p(newValue)}
+  }
+
   /// One of the two is last; without it the operation was cut off.
   package var end: Bool {
     get {
@@ -2401,6 +2420,7 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case fetched(Warren_V1_FetchProgress)
     case hasLayer_p(Bool)
     case tag(Warren_V1_TagAnswer)
+    case hasPlatform_p(Bool)
     /// One of the two is last; without it the operation was cut off.
     case end(Bool)
     case failure(Warren_V1_SessionError)
@@ -4246,7 +4266,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{4}\u{5}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4662,6 +4682,14 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           self.request = .cloneData(v)
         }
       }()
+      case 76: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .checkPlatform(v)
+        }
+      }()
       case 80: try {
         var v: Warren_V1_BackupAccess?
         var hadOneofValue = false
@@ -4903,6 +4931,10 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
     case .cloneData?: try {
       guard case .cloneData(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 75)
+    }()
+    case .checkPlatform?: try {
+      guard case .checkPlatform(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 76)
     }()
     case .probeRepository?: try {
       guard case .probeRepository(let v)? = self.request else { preconditionFailure() }
@@ -5937,7 +5969,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{7}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}\u{1e}held_tasks\0\u{4}\u{a}address_probe\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{3}has_platform\0\u{4}\u{4}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}\u{1e}held_tasks\0\u{4}\u{a}address_probe\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6222,6 +6254,14 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .tag(v)
         }
       }()
+      case 76: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.output != nil {try decoder.handleConflictingOneOf()}
+          self.output = .hasPlatform_p(v)
+        }
+      }()
       case 80: try {
         var v: Warren_V1_BackupProgress?
         var hadOneofValue = false
@@ -6419,6 +6459,10 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .tag?: try {
       guard case .tag(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 73)
+    }()
+    case .hasPlatform_p?: try {
+      guard case .hasPlatform_p(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 76)
     }()
     case .backupProgress?: try {
       guard case .backupProgress(let v)? = self.output else { preconditionFailure() }

@@ -46,14 +46,35 @@ package struct ImageBuilder {
         .failedPrecondition,
         "a build needs docker, podman or buildah, and none is installed; install one: apt-get install buildah")
     }
-    let node = try nodes.imageNode()
+    let candidates = try [nodes.imageNode()] + nodes.readyWorkers
     Terminal.note("Building \(subject) with \(tool)")
     return try await LocalProgram.withTemporaryDirectory { directory in
       let image = try await self.build(build, of: subject, with: tool, in: directory, name)
-      _ = try await client.loadImages(
-        try ArchiveFile("\(directory)/image.tar"), on: node.id.rawValue, options.streamOptions)
+      let architecture = try await load(
+        "\(directory)/image.tar", onOneOf: candidates.distinct(by: \.description.architecture))
+      let workers = nodes.filter(\.isWorker)
+      let fitting = workers.filter { $0.description.architecture == architecture }.map(\.id.rawValue).sorted()
+      if fitting.count < workers.count {
+        let names = fitting.joined(separator: ", ")
+        Terminal.notes(["the image of \(subject) is for \(architecture), so it runs only on \(names)"])
+      }
       return image
     }
+  }
+
+  /// The file, the builder's settings and the base image all have a say in the platform, so the nodes decide.
+  /// - Returns: the architecture of the node that has taken the archive.
+  private func load(_ path: String, onOneOf nodes: [ClusterNode]) async throws -> String {
+    var refusals: [String] = []
+    for node in nodes {
+      do {
+        _ = try await client.loadImages(try ArchiveFile(path), on: node.id.rawValue, options.streamOptions)
+        return node.description.architecture
+      } catch let error as WarrenError where error.code == .failedPrecondition && nodes.count > 1 {
+        refusals.append("node \(node.id): \(error.message)")
+      }
+    }
+    throw WarrenError(.failedPrecondition, refusals.joined(separator: "; "))
   }
 
   /// Leaves `image.tar` in the directory.

@@ -180,7 +180,7 @@ enum FieldAccess {
     NetworkAttachment: name aliases address
     Node: id meta roles labels availability description state message api_address raft_address runtime_problem keys
       member_id drain_deadline authority leaving forced keys_since drained_by_administrator disk_pressure faults
-      clock_problem blocks relay_lane network_problem restart_deadline restarts_for_role
+      clock_problem blocks relay_lane network_problem restart_deadline restarts_for_role -image_support
     NodeDescription: hostname os architecture resources runtime_version warren_version kernel feature_level underlay
       own_ports data_directory floating_address devices
     NodeDevices: paths cdi problems

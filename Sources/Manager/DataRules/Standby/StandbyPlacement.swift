@@ -59,6 +59,9 @@ package struct StandbyPlacement {
         $0 != own && (try? Constraint(parsing: $0).matches(node)) != true
       }
       if let broken { return "\(user.service.spec.name) may not run on node \(id) (\(broken))" }
+      if node.lacksPlatform(of: user.service.spec.task.container) {
+        return "the image of \(user.service.spec.name) is not for the platform of node \(id)"
+      }
     }
     return nil
   }

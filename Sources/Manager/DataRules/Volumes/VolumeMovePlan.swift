@@ -53,8 +53,8 @@ package struct VolumeMovePlan: Sendable {
           (try? Constraint(parsing: $0).matches(node)) != true
         }
         if let broken { return "\(user.displayName) may not run on node \(node.id) (\(broken))" }
-        if let device = node.missingDevice(among: user.service.spec.task.container.devices) {
-          return "\(user.displayName) needs the device \(device), which node \(node.id) lacks"
+        if !node.hasHardware(for: user.service.spec.task.container) {
+          return "node \(node.id) lacks a device of \(user.displayName), or its image is for another platform"
         }
       }
       return nil

@@ -82,6 +82,12 @@ struct RemoteNode: NodeOperations {
     }
   }
 
+  func hasPlatform(of reference: String, login: RegistryLogin?) async throws -> Bool {
+    let outputs = try await workers.begin(.checkPlatform(reference), on: node, login: login)
+    guard case .hasPlatform_p(let answer)? = try await outputs.next() else { throw ConnectedWorkers.lost(node) }
+    return answer
+  }
+
   func listPeers() async throws -> [MeshPeerStatus] {
     var peers: [MeshPeerStatus] = []
     try await perform(.listPeers(.init())) { output in

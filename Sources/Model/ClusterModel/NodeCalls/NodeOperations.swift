@@ -24,6 +24,9 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOp
   func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<
     PullProgress, any Error
   >
+  /// Whether the image exists for the node's platform. It pulls nothing, and needs `FeatureLevel.resilience`.
+  func hasPlatform(of reference: String, login: RegistryLogin?) async throws -> Bool
+
   /// Removes the images that no task of this node uses.
   /// - Parameter references: the images to consider; empty for all.
   /// - Returns: the references removed, and the bytes freed in content and in unpacked layers.

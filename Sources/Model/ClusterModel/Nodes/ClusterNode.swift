@@ -51,6 +51,9 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   package var blocks: [IPv4Subnet] = []
   /// The node's lane (see `ClusterRange`), if it relays traffic between nodes that cannot reach each other directly.
   package var relayLane: Int?
+  /// By image name, whether the image exists for the node's platform. The leader fills it in while the workers have
+  /// different architectures. An image without an entry is tried.
+  package var imageSupport: [String: Bool] = [:]
   package var unknown = UnknownFields()
 
   package init(id: NodeID, roles: Set<Role>, description: NodeDescription) {
@@ -61,6 +64,13 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
 
   package var isManager: Bool { roles.contains(.manager) }
   package var isWorker: Bool { roles.contains(.worker) }
+
+  package func lacksPlatform(of container: ContainerSpec) -> Bool { imageSupport[container.image] == false }
+
+  /// Whether the node has the container's devices, and a processor for its image.
+  package func hasHardware(for container: ContainerSpec) -> Bool {
+    !lacksPlatform(of: container) && missingDevice(among: container.devices) == nil
+  }
 }
 
 /// The facts that a worker reports about its machine.

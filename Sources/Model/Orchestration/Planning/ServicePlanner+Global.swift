@@ -17,7 +17,7 @@ extension ServicePlanner {
     var moving: [ClusterTask] = []
     for (id, node) in nodes.nodes.sorted(by: { $0.key < $1.key }) {
       let members = byNode[id] ?? []
-      if !rules.allow(node) || lacksDevice(node, with: members) {
+      if !rules.allow(node) || lacksHardware(node, with: members) {
         let staying = members.filter { service.isRolling && !$0.isStandby && rules(of: $0).allow(node) }
         moving += staying
         for task in members where !staying.contains(task) { retire(task, as: .shutdown) }
@@ -36,12 +36,12 @@ extension ServicePlanner {
     for slot in slots { fill(slot) }
   }
 
-  /// A task that has its node stays there when a device is unplugged, as that of a replicated service does.
-  private func lacksDevice(_ node: ClusterNode, with members: [ClusterTask]) -> Bool {
-    let devices = service.spec.task.container.devices
-    return node.missingDevice(among: devices) != nil
-      && !members.contains { $0.isMeantToRun && $0.isPlaced && $0.spec.container.devices == devices }
-      // If no node has the devices, the tasks are made all the same, so that they say what they wait for.
-      && nodes.nodes.values.contains { rules.allow($0) && $0.missingDevice(among: devices) == nil }
+  private func lacksHardware(_ node: ClusterNode, with members: [ClusterTask]) -> Bool {
+    let container = service.spec.task.container
+    if node.hasHardware(for: container) { return false }
+    // A task that has run stays when its device is unplugged, as that of a replicated service does.
+    if members.contains(where: { $0.isMeantToRun && $0.hasRun && $0.revision == service.revision }) { return false }
+    // If no node has the hardware, the tasks are made all the same, so that they say what they wait for.
+    return nodes.nodes.values.contains { rules.match($0) && $0.hasHardware(for: container) }
   }
 }

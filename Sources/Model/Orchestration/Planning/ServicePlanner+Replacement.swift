@@ -32,15 +32,17 @@ extension ServicePlanner {
     default: break
     }
     // A pending task is left to the scheduler.
-    guard let id = task.nodeID, task.isPlaced else { return .keep }
+    guard task.nodeID != nil, task.isPlaced else { return .keep }
     let rules = rules(of: task)
     guard let node = node(of: task), rules.allow(node) else { return .replace(due: now) }
+    // The task was placed before the leader knew for which platforms its image exists.
+    if node.lacksPlatform(of: task.spec.container), !task.hasRun, !task.isPinned { return .replace(due: now) }
     if task.isPinned || service.appliedControl.isStopped { return .keep }
     // If no other node is eligible, the task waits for its node. Its container may still be running, and a replacement
     // would stop it for nothing.
-    if node.state == .down, task.slot > 0, hasAlternative(to: id, rules) { return .replace(due: now) }
+    if node.state == .down, task.slot > 0, hasAlternative(for: task) { return .replace(due: now) }
     // The node's record is written when its runtime's state changes, so `updatedAt` dates the problem.
-    if isStuck(task), task.slot > 0, hasAlternative(to: id, rules) {
+    if isStuck(task), task.slot > 0, hasAlternative(for: task) {
       return .replace(due: node.meta.updatedAt + Self.engineGrace)
     }
     return .keep
@@ -59,11 +61,15 @@ extension ServicePlanner {
   /// could run nowhere else.
   func canMove(_ task: ClusterTask) -> Bool {
     guard let node = task.nodeID, !nodes.isUp(node) else { return true }
-    return !task.isPinned && hasAlternative(to: node, rules(of: task))
+    return !task.isPinned && hasAlternative(for: task)
   }
 
-  private func hasAlternative(to id: NodeID, _ rules: PlacementRules) -> Bool {
-    nodes.nodes.values.contains { $0.id != id && $0.state == .ready && $0.runtimeProblem.isEmpty && rules.allow($0) }
+  private func hasAlternative(for task: ClusterTask) -> Bool {
+    let rules = rules(of: task)
+    return nodes.nodes.values.contains {
+      $0.id != task.nodeID && $0.state == .ready && $0.runtimeProblem.isEmpty && rules.allow($0)
+        && $0.hasHardware(for: task.spec.container)
+    }
   }
 
   /// The backoff for replacing rejected tasks. Each waits twice as long as the one before, from 1 s to 60 s, so that a

@@ -138,6 +138,7 @@ private struct NodeFacts: Equatable {
   let runtimeProblem: String
   let description: NodeDescription
 
+  let imageSupport: [String: Bool]
   init(_ node: ClusterNode) {
     id = node.id
     roles = node.roles
@@ -147,6 +148,7 @@ private struct NodeFacts: Equatable {
     state = node.state
     runtimeProblem = node.runtimeProblem
     description = node.description
+    imageSupport = node.imageSupport
   }
 }
 

@@ -97,10 +97,16 @@ struct NetworkOwnerFilter: PlacementFilter {
   func check(_ load: NodeLoad) -> Unfit? { nodes.contains(load.node.id) ? nil : .withoutNetworkOwner(service) }
 }
 
-struct DeviceFilter: PlacementFilter {
-  let devices: [String]
+/// Requires the container's devices, and a platform for which its image is not known to be missing.
+struct HardwareFilter: PlacementFilter {
+  let container: ContainerSpec
 
-  func check(_ load: NodeLoad) -> Unfit? { load.node.missingDevice(among: devices).map(Unfit.device) }
+  func check(_ load: NodeLoad) -> Unfit? {
+    if load.node.lacksPlatform(of: container) {
+      return .platform(image: container.image, NodePlatform(load.node).description)
+    }
+    return load.node.missingDevice(among: container.devices).map(Unfit.device)
+  }
 }
 
 struct MaxPerNodeFilter: PlacementFilter {

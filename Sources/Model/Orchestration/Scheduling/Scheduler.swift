@@ -166,7 +166,7 @@ package enum Scheduler {
         return .node(position)
       }
       let forAll: [any PlacementFilter] =
-        filters + demand.followers.map(ConstraintFilter.init) + [DeviceFilter(devices: demand.followerDevices)]
+        filters + demand.followers.map(ConstraintFilter.init) + demand.followerContainers.map(HardwareFilter.init)
       if !demand.avoided.isEmpty {
         let others = all.filter { !demand.avoided.contains(load.nodes[$0].node.id) }
         if case .node(let position) = best(of: others, for: task, forAll, load) { return .node(position) }
@@ -202,7 +202,7 @@ package enum Scheduler {
     let spec = task.spec
     if !spec.placement.constraints.isEmpty { filters.append(ConstraintFilter(spec.placement)) }
     if task.requiredFeatureLevel > .base { filters.append(FeatureLevelFilter(level: task.requiredFeatureLevel)) }
-    if !spec.container.devices.isEmpty { filters.append(DeviceFilter(devices: spec.container.devices)) }
+    filters.append(HardwareFilter(container: spec.container))
     if spec.needsClusterNetwork { filters.append(ClusterNetworkFilter()) }
     if spec.reservations != Resources() { filters.append(ResourceFilter(reservations: spec.reservations)) }
     if !spec.ports.isEmpty { filters.append(HostPortFilter(task)) }

@@ -15,7 +15,7 @@ struct DataGuard {
     var preferred: NodeID?
     /// The placement rules of the services that will have to follow the task to its node.
     var followers: [Placement] = []
-    var followerDevices: [String] = []
+    var followerContainers: [ContainerSpec] = []
     /// The nodes on which the task's new data could not get the standby that was requested.
     var avoided: Set<NodeID> = []
     /// The nodes that have not answered since a restore.
@@ -195,7 +195,7 @@ struct DataGuard {
     }
     demand.preferred = demand.preferred ?? tied.first { $0.kind == .anonymous }?.nodeID
     demand.followers = Array(Set(group.users.map(\.service.spec.task.placement)))
-    demand.followerDevices = group.users.flatMap(\.service.spec.task.container.devices)
+    demand.followerContainers = group.users.map(\.service).distinct(by: \.id).map(\.spec.task.container)
   }
 
   /// Whether the task's own template may share data with `user`. The graph also counts a rollback's template.

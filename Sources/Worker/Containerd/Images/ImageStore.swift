@@ -122,13 +122,32 @@ package actor ImageStore {
   package func lookUp(_ query: TagQuery, login: RegistryLogin?) async throws -> TagAnswer {
     let reference = try Self.parse(query.reference)
     if let entry = try await names.entry("\(reference)"), try await !names.isPulled(entry) { return TagAnswer() }
+    return try await lookUp(reference, login: login) { try await $0.answer(query) }
+  }
+
+  /// See `NodeOperations.hasPlatform`.
+  package func hasPlatform(of reference: String, login: RegistryLogin?) async throws -> Bool {
+    let reference = try Self.parse(reference)
+    do {
+      if try await local(reference) == nil {
+        try await lookUp(reference, login: login) { try await $0.checkPlatform() }
+      }
+      return true
+    } catch let error as WarrenError where error.cause is PlatformMismatch {
+      return false
+    }
+  }
+
+  private func lookUp<Answer: Sendable>(
+    _ reference: ImageReference, login: RegistryLogin?, _ ask: @Sendable (TagLookup) async throws -> Answer
+  ) async throws -> Answer {
     let installer = try await installer()
     var registry = configuration(with: login)
     // A user may be waiting for the answers about many images.
     registry.retry.attempts = 3
     registry.retry.longestRetryAfter = .seconds(10)
     return try await RegistryClient.withClient(for: reference.registry, registry) { @Sendable client in
-      try await TagLookup(reference: reference, client: client, installer: installer).answer(query)
+      try await ask(TagLookup(reference: reference, client: client, installer: installer))
     }
   }
 

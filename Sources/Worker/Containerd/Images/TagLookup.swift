@@ -2,7 +2,7 @@ import ClusterModel
 import FoundationEssentials
 import OCI
 
-/// Asks a registry whether a tag has another image for this node's platform, and whether there are newer tags.
+/// Asks a registry what a tag has for this node's platform, without pulling it.
 struct TagLookup: Sendable {
   let reference: ImageReference
   let client: RegistryClient
@@ -31,6 +31,18 @@ struct TagLookup: Sendable {
       answer.tagProblem = error.message
     }
     return answer
+  }
+
+  /// - Throws: with the cause `PlatformMismatch` if the image does not exist for this node's platform.
+  func checkPlatform() async throws {
+    let document = try await client.resolve(reference)
+    if MediaType.isIndex(document.descriptor.mediaType) {
+      _ = try installer.choose(from: JSONDecoder().decode(Index.self, from: Data(document.bytes)), name: "\(reference)")
+      return
+    }
+    let manifest = try JSONDecoder().decode(Manifest.self, from: Data(document.bytes))
+    let config = try await client.configuration(manifest.config, of: reference)
+    try installer.check(JSONDecoder().decode(ImageConfig.self, from: Data(config)), name: "\(reference)")
   }
 
   /// The digest of the manifest that this node would run. The registry is asked only if the node lacks the document.

@@ -49,6 +49,16 @@ extension RegistryClient {
       subject: "manifest \(descriptor.digest) of \(reference)")
   }
 
+  /// An image's configuration, for a look at it. A pull checks its digest, and stores it.
+  func configuration(_ descriptor: Descriptor, of reference: ImageReference) async throws -> [UInt8] {
+    let subject = "the configuration of \(reference)"
+    return try await retrying {
+      try await get(
+        "blobs/\(descriptor.digest)", of: reference.repository, subject: subject, capability: .pull, headers: [:]
+      ) { try await Self.collect($0, limit: Self.maximumManifest, endpoint: $1, subject: subject) }
+    }
+  }
+
   private func manifest(_ identifier: String, of repository: String, expected: Digest?, subject: String) async throws
     -> FetchedManifest
   {

@@ -103,6 +103,10 @@ package struct WorkerOperations: NodeOperations {
     return stream
   }
 
+  package func hasPlatform(of reference: String, login: RegistryLogin?) async throws -> Bool {
+    try await runtime.client.whileAnswering { try await runtime.images.hasPlatform(of: reference, login: login) }
+  }
+
   package func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64) {
     try await runtime.client.whileAnswering {
       try await runtime.images.prune(only: references) { try await imagesInUse() }

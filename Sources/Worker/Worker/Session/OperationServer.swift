@@ -60,6 +60,7 @@ struct OperationServer: Sendable {
     case .logs, .exec, .runBackup, .pullImage, .exportImage, .getGrantorStatus, nil: break
     default: try await started(writer)
     }
+    let login = start.hasLogin ? RegistryLogin(wire: start.login) : nil
     switch start.request {
     case .logs(let logs):
       let lines = try await operations.logs(of: TaskID(logs.task), LogQuery(wire: logs))
@@ -109,13 +110,15 @@ struct OperationServer: Sendable {
       try await writer.write(.with { $0.hasLayer_p = found })
     case .pullImage(let pull):
       let progress = try await operations.pullImage(
-        pull.reference, login: start.hasLogin ? RegistryLogin(wire: start.login) : nil)
+        pull.reference, login: login)
       try await started(writer)
       for try await step in progress { try await writer.write(.with { $0.progress = step.wire(on: node) }) }
     case .lookUpTag(let query):
-      let login = start.hasLogin ? RegistryLogin(wire: start.login) : nil
       let answer = try await operations.lookUpTag(TagQuery(wire: query), login: login)
       try await writer.write(.with { $0.tag = answer.wire })
+    case .checkPlatform(let reference):
+      let answer = try await operations.hasPlatform(of: reference, login: login)
+      try await writer.write(.with { $0.hasPlatform_p = answer })
     case .moveTag(let reference):
       try await operations.moveTag(to: reference)
     case .cloneData(let request):

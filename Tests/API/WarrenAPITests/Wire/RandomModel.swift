@@ -118,6 +118,7 @@ extension RandomModel {
     value.leaving = bool()
     value.forced = bool()
     value.blocks = list { $0.subnet() }
+    value.imageSupport = labels().mapValues(\.isEmpty)
     value.relayLane = optional { $0.int(ClusterRange.laneNumbers) }
     value.unknown = unknown()
     return value

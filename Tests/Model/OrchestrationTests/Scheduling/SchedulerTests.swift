@@ -42,6 +42,12 @@ import Testing
     #expect(Self.schedule(tasks, in: cluster).map(\.nodeID) == ["n2", "n2"])
   }
 
+  @Test func aTaskAvoidsANodeForWhichItsImageDoesNotExist() {
+    var cluster = PlanFixture(nodes: 2)
+    cluster.nodes[0].imageSupport[cluster.service.spec.task.container.image] = false
+    #expect(Self.schedule(Self.pending(2, in: cluster), in: cluster).map(\.nodeID) == ["n2", "n2"])
+  }
+
   /// Each slot's old task is removed only after its new one is placed, as with start-first.
   @Test func anUpdateKeepsTasksSpreadOverTheNodes() {
     var cluster = PlanFixture(nodes: 2)

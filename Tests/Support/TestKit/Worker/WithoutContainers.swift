@@ -13,6 +13,7 @@ extension WithoutContainers {
   package func processes(of task: TaskID) throws -> [TaskProcess] { throw refusal }
   package func send(signal: String, to task: TaskID) throws { throw refusal }
   package func lookUpTag(_ query: TagQuery, login: RegistryLogin?) throws -> TagAnswer { throw refusal }
+  package func hasPlatform(of reference: String, login: RegistryLogin?) throws -> Bool { throw refusal }
   package func moveTag(to reference: String) throws { throw refusal }
   package func cloneData(_ clones: [DataClone], maxFreeze: Duration) throws { throw refusal }
 }

@@ -1,0 +1,119 @@
+package import ClusterModel
+import ClusterStore
+import OCI
+import Orchestration
+
+/// Fills in `ClusterNode.imageSupport` while the workers have different architectures.
+///
+/// A node also rejects an image of another platform by itself, but by then the task's new volumes belong to that node.
+/// So a deploy asks first, and a loop asks for the nodes and images that arrive in other ways.
+package struct PlatformSurvey: Sendable {
+  /// A site without its registry must not wait for it.
+  private static let timeout = Duration.seconds(5)
+  /// The entries of images that no service has are kept up to this number, because a deploy may be about to use them.
+  private static let mostUnused = 64
+
+  private let context: OperationContext
+
+  package init(_ context: OperationContext) { self.context = context }
+
+  /// Until cancelled.
+  package func run(in loops: LoopContext) async {
+    await LeaderLoop("survey-platforms", in: loops).run(wakingOn: .matching(\.mayChangeImageSupport)) {
+      guard isNeeded else { return .done }
+      for node in context.store.view.nodes where node.isWorker {
+        while context.isReconnecting(node.id) { try await context.pause() }
+      }
+      try await ask(about: context.store.view.services.map(\.spec), repeatingRefusals: false)
+      return .done
+    }
+  }
+
+  /// - Parameter repeatingRefusals: also asks about an image that lacked a platform, which may have been pushed since.
+  package func ask(about specs: [ServiceSpec], repeatingRefusals: Bool = true) async throws {
+    guard isNeeded else { return }
+    let view = context.store.view
+    let workers = view.nodes.filter { context.nodes.isConnected($0.id) }.sorted(on: \.id)
+    let answers = await withTaskGroup(of: (architecture: String, image: String, isSupported: Bool?).self) { group in
+      for (architecture, nodes) in Dictionary(grouping: workers, by: \.description.architecture) {
+        // A node that may not run the service must not get its registry's login.
+        let wanted = specs.filter { spec in nodes.contains { spec.task.placement.allows($0.id, $0) } }
+        for spec in wanted.distinct(by: \.task.container.image) {
+          let container = spec.task.container
+          let allowed = nodes.filter { spec.task.placement.allows($0.id, $0) }
+          group.addTask {
+            let answer = try? await withDeadline(Self.timeout, clock: context.clock) {
+              try await isSupported(container, on: allowed, repeatingRefusals: repeatingRefusals)
+            }
+            return (architecture, container.image, answer)
+          }
+        }
+      }
+      return await group.reduce(into: [String: [String: Bool]]()) {
+        $0[$1.architecture, default: [:]][$1.image] = $1.isSupported
+      }
+    }
+    // Detached from the call, so that a dry run leaves no audit record.
+    try await Task.detached { [context] in
+      try await context.store.update { try Self.record(answers, on: workers.map(\.id), in: &$0) }
+    }.value
+  }
+
+  /// Entries from a mixed past are kept up to date, or they would hold tasks back for ever.
+  private var isNeeded: Bool {
+    let workers = context.store.view.nodes.filter(\.isWorker)
+    return Set(workers.map(\.description.architecture)).count > 1
+      || workers.contains { $0.imageSupport.values.contains(false) }
+  }
+
+  /// - Parameter nodes: the connected workers of one architecture.
+  private func isSupported(
+    _ container: ContainerSpec, on nodes: [ClusterNode], repeatingRefusals: Bool
+  ) async throws -> Bool? {
+    let view = context.store.view
+    let name = try ImageReference(container.image).description
+    // Nodes copy a loaded image only for the platform that they have unpacked.
+    if let record = view.images[Identifier(name)] {
+      let loaded = record.nodes.compactMap(view.node).map(\.description.architecture)
+      if loaded.isEmpty || nodes.contains(where: { loaded.contains($0.description.architecture) }) { return true }
+      // The record is that of the last load, and another architecture may have had the same name before.
+      for node in nodes {
+        let images = try await context.operations(on: node.id, needing: .base).listImages()
+        if images.contains(where: { $0.reference == name }) { return true }
+      }
+      return false
+    }
+    if let known = nodes.compactMap({ $0.imageSupport[container.image] }).first, known || !repeatingRefusals {
+      return known
+    }
+    guard container.options.pullPolicy != .never, let node = nodes.first else { return nil }
+    let login = try context.sealer.login(for: name, in: view)
+    return try await context.operations(on: node.id, needing: .resilience).hasPlatform(of: name, login: login)
+  }
+
+  /// - Parameter answers: by architecture and image.
+  private static func record(
+    _ answers: [String: [String: Bool]], on nodes: [NodeID], in transaction: inout StoreTransaction
+  ) throws {
+    let used = Set(transaction.view.services.map(\.spec.task.container.image))
+    for old in nodes.compactMap(transaction.view.node) {
+      var node = old
+      if node.imageSupport.count > used.count + mostUnused {
+        node.imageSupport = node.imageSupport.filter { used.contains($0.key) }
+      }
+      node.imageSupport.merge(answers[node.description.architecture] ?? [:]) { $1 }
+      if node != old { try transaction.put(node) }
+    }
+  }
+}
+
+extension StoreChange {
+  fileprivate var mayChangeImageSupport: Bool {
+    switch self {
+    case .service(let old, let new?): old?.spec.task.container.image != new.spec.task.container.image
+    case .node(let old, let new?): old?.state != new.state || old?.description.underlay != new.description.underlay
+    case .image(let old, let new): old?.nodes != new?.nodes
+    default: false
+    }
+  }
+}
