@@ -198,7 +198,7 @@ let package = Package(
     library(
       "Manager/Protection",
       [
-        "ClusterModel", "ClusterSecurity", "ClusterStore", "DataRules", "ManagerCore", "Orchestration", "Restic",
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "DataRules", "ManagerCore", "OCI", "Orchestration", "Restic",
         "Stacks", "WarrenAPI", "WarrenProto", .logging, .nioConcurrency, .protobuf,
       ]),
     library(

@@ -21,7 +21,10 @@ struct OperationDispatch: OperationPerformer {
     case .importVolume: try await VolumeImporter.perform(operation, context)
     case .deleteVolume: break
     case .undeleteVolume(let request, _): try await VolumeUndeleter.perform(request, as: id, context)
-    case .deleteStack, .pruneStack: try await StackOperations.run(id, context)
+    case .deleteStack(let services, _, _):
+      await NodeTags(context).restore(forDeleted: services)
+      try await StackOperations.run(id, context)
+    case .pruneStack: try await StackOperations.run(id, context)
     case .restoreBackup(let request, _, _):
       try await BackupRestorer(context: context, id: id, request: request, sources: backups).run()
     case .failOver(let request, _):

@@ -83,6 +83,7 @@ extension StackUpdate {
     backupDestination = wire.backupDestination
     previousDeploy = wire.previousDeploy
     fault = wire.fault
+    serving = wire.serving
     lastLines = wire.lastLines
     if wire.hasBackupTime { backupTime = Timestamp(wire: wire.backupTime) }
     stage = try Stage(wire: wire.stage, field: "StackUpdate.stage")
@@ -97,6 +98,7 @@ extension StackUpdate {
       $0.backupDestination = backupDestination
       $0.previousDeploy = previousDeploy
       $0.fault = fault
+      $0.serving = serving
       $0.lastLines = lastLines
       if let backupTime { $0.backupTime = backupTime.wire }
       $0.source = Warren_V1_UpdateSource(source)

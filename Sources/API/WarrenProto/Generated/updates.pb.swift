@@ -386,6 +386,9 @@ package nonisolated struct Warren_V1_StackUpdate: Sendable {
   /// of that container, or of its check
   package var lastLines: [String] = []
 
+  /// the services that were up before the deploy, and have to be afterwards
+  package var serving: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -726,7 +729,7 @@ nonisolated extension Warren_V1_CheckImagesResponse: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackUpdate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}stage\0\u{1}services\0\u{3}no_rehearsal\0\u{1}caller\0\u{1}changes\0\u{3}backup_destination\0\u{3}backup_time\0\u{3}previous_deploy\0\u{1}fault\0\u{3}last_lines\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}stage\0\u{1}services\0\u{3}no_rehearsal\0\u{1}caller\0\u{1}changes\0\u{3}backup_destination\0\u{3}backup_time\0\u{3}previous_deploy\0\u{1}fault\0\u{3}last_lines\0\u{1}serving\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -745,6 +748,7 @@ nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobu
       case 9: try { try decoder.decodeSingularUInt64Field(value: &self.previousDeploy) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.fault) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.lastLines) }()
+      case 12: try { try decoder.decodeRepeatedStringField(value: &self.serving) }()
       default: break
       }
     }
@@ -788,6 +792,9 @@ nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobu
     if !self.lastLines.isEmpty {
       try visitor.visitRepeatedStringField(value: self.lastLines, fieldNumber: 11)
     }
+    if !self.serving.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.serving, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -803,6 +810,7 @@ nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobu
     if lhs.previousDeploy != rhs.previousDeploy {return false}
     if lhs.fault != rhs.fault {return false}
     if lhs.lastLines != rhs.lastLines {return false}
+    if lhs.serving != rhs.serving {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -42,7 +42,7 @@ struct StackUpdateCommand: AsyncParsableCommand {
 
   private func summary(of operation: ClusterOperation) -> String {
     guard operation.state == .succeeded, let changes = operation.update?.changes else { return "" }
-    if changes.isEmpty { return "No tag has a new image; nothing was changed\n" }
+    if changes.isEmpty { return "No new image was found; nothing was changed\n" }
     let short = { (digest: String) in digest.trimmingPrefix("sha256:").prefix(12) }
     let lines = changes.map { "  \($0.service): \($0.image) \(short($0.oldDigest)) → \(short($0.newDigest))\n" }
     return SafeText.lines("✓ Stack updated: \(name)\n" + lines.joined())

@@ -134,6 +134,7 @@ package struct Deployment {
     let updates = UpdateWait(client, options)
     let rehearsal = try await updates.wait(for: updates.start(.with { $0.deploy = plan.request }))
     try rehearsal.requireSuccess()
+    if rehearsal.findings.isEmpty { Terminal.notes(["no container is replaced, so there is nothing to rehearse"]) }
     try await LocalFileSender(client: client, options: options).send(plan)
     var request = plan.commit
     request.rehearsalID = rehearsal.id.rawValue

@@ -231,7 +231,7 @@ enum FieldAccess {
     StackDeploy: stack number meta previous restores adopted changes images -services -networks -secrets volumes failed
       caller digests previous_digests
     StackUpdate: source stage services no_rehearsal caller changes backup_destination backup_time previous_deploy fault
-      ~last_lines
+      ~last_lines serving
     StandbyPolicy: node_id interval failover max_loss max_freeze bandwidth
     StandbyStatus: node_id state age reason policy volumes failover_obstacle auto_ready last_failover verification
       size_bytes

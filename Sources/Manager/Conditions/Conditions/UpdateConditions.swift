@@ -41,7 +41,9 @@ enum UpdateConditions {
         "update-failed", failure.wasDeployed ? .critical : .warning, .stack(item.stack),
         incident: "update-failed-\(failure.at.inWholeSeconds)", since: failure.at,
         summary: "the update of stack \(item.stack) failed: \(failure.reason)",
-        nextStep: "to try again, and see the container's last lines: warren stack update \(item.stack)")
+        nextStep: failure.wasDeployed
+          ? "check the stack's data before you try again; see: warren stack ps \(item.stack)"
+          : "to try again, and see the container's last lines: warren stack update \(item.stack)")
     }
   }
 

@@ -11,8 +11,10 @@ package enum Operations {
     _ operation: ClusterOperation, in transaction: inout StoreTransaction
   ) throws -> OperationID {
     // Counted apart, so that a prune of many volumes does not push out the result of a failover.
+    // So are updates, since a failed one keeps its backup from being pruned.
+    let isOfUpdate = operation.kind == .updateStack
     let finished = transaction.view.operations.filter { $0.isFinished && $0.isAwaited == operation.isAwaited }
-      .sorted { $0.meta.version > $1.meta.version }
+      .filter { ($0.kind == .updateStack) == isOfUpdate }.sorted { $0.meta.version > $1.meta.version }
     // Later restores of lost data read its time limit.
     let kept = transaction.view.firstRestoreOfLostData?.id
     for old in finished.dropFirst(mostFinished) where old.id != kept { try transaction.remove(old) }

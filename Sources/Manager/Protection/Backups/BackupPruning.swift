@@ -39,7 +39,8 @@ enum BackupPruning {
     let lastGood = Set(view.backupRecords.map(\.snapshotID))
     let moments = Set(own.filter { $0.members > 1 && lastGood.contains($0.id) }.map(\.moment))
     let damaged = replacedDamaged(of: snapshots, in: view).filter { now - ($0.markedDamagedAt ?? now) > damagedPeriod }
-    let removed = expired.filter { !moments.contains($0.moment) } + damaged
+    let held = heldByUpdates(own, at: destination, now: now, in: view)
+    let removed = expired.filter { !moments.contains($0.moment) && !held.contains($0.id) } + damaged
     let removedIDs = Set(removed.map(\.id))
     let needed = Set(snapshots.filter { !removedIDs.contains($0.id) }.flatMap(\.images))
     // An image is saved before the state that needs it.
@@ -48,6 +49,19 @@ enum BackupPruning {
         && !needed.contains($0.shortID) && !lastGood.contains($0.id) && !removedIDs.contains($0.id)
     }
     return removed + images
+  }
+
+  /// The ids of the snapshots that the restore command of a failed update would choose.
+  private static func heldByUpdates(
+    _ snapshots: [BackupSnapshot], at destination: BackupDestination.ID, now: Timestamp, in view: StoreView
+  ) -> Set<String> {
+    let name = view.backupDestinations[destination]?.name
+    let times = view.operations.compactMap(\.unprovenUpdate).filter { $0.backupDestination == name }.compactMap(
+      \.backupTime)
+    let held = times.filter { now - $0 < StackUpdates.backupHold }.flatMap { time in
+      snapshots.filter { $0.isUsable(at: time) }.sorted { $0.time > $1.time }.distinct(by: \.volumeID)
+    }
+    return Set(held.map(\.id))
   }
 
   /// The cluster's damaged snapshots whose data has a newer snapshot without any flaw.

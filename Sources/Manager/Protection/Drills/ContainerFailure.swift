@@ -18,6 +18,10 @@ struct ContainerFailure: Error {
     details = ([summary] + output).joined(separator: ": ")
   }
 
+  init(endedServer name: String, task: ClusterTask) {
+    self.init("\(name) exited with 0, although it has been a server", output: task.lastLines)
+  }
+
   init(_ problem: DeployVerdict.Problem, of service: String, task: ClusterTask?) {
     // The verdict's advice is left out, because its task is gone by the time this is read.
     let reason = problem.message.split(separator: "; ").prefix(2).joined(separator: "; ")

@@ -85,10 +85,12 @@ package struct DrillCopy: Sendable {
   func check(_ plan: DrillPlan) async throws -> [Finding] {
     let up = plan.services.map(task)
     let settling = Stopwatch(context.clock)
+    for service in plan.services { try requireSameRole(service) }
     var findings: [Finding] = []
     for service in plan.services { findings.append(try await verify(service)) }
     try await context.clock.sleep(for: max(.zero, Self.settleTime - settling.elapsed))
     for (service, before) in zip(plan.services, up) { try requireUnchanged(service, since: before) }
+    for service in plan.services { try requireSameRole(service) }
     return findings
   }
 
@@ -117,6 +119,15 @@ package struct DrillCopy: Sendable {
 
   func hasCheck(_ service: DrillPlan.Service) -> Bool {
     task(of: service)?.readinessCheck != nil || !service.verifyCommands.isEmpty
+  }
+
+  /// A new image can pass every check, and yet not serve the old one's data.
+  private func requireSameRole(_ service: DrillPlan.Service) throws {
+    guard let task = task(of: service) else { return }
+    let name = service.original.spec.name
+    if service.isServer, task.status.state == .complete { throw ContainerFailure(endedServer: name, task: task) }
+    guard let lost = service.imageVolumes.first(where: { !task.status.anonymousVolumes.contains($0) }) else { return }
+    throw ContainerFailure("\(name) did not get its data, because the new image has no VOLUME \(lost)")
   }
 
   private func requireUnchanged(_ service: DrillPlan.Service, since before: ClusterTask?) throws {

@@ -8,6 +8,7 @@ import Stacks
 /// The copy of a stack that a drill or a rehearsal starts, and the data that it starts on. Pure.
 struct DrillPlan: Sendable {
   struct Service: Sendable {
+    let id = ServiceID.random()
     let original: ClusterService
     let node: NodeID
     var spec: ServiceSpec
@@ -17,6 +18,10 @@ struct DrillPlan: Sendable {
     var restored: Set<String> = []
 
     var verifyCommands: [[String]] = []
+    /// In a rehearsal: the original is up, so an exit with 0 is a failure.
+    var isServer = false
+    /// In a rehearsal: the paths at which the original has data only because its image declares a `VOLUME`.
+    var imageVolumes: [String] = []
   }
 
   struct Volume: Sendable {
@@ -129,7 +134,7 @@ struct DrillPlan: Sendable {
     let ids = try services.map { service in
       var spec = service.spec
       try spec.task.container.updateSecretReferences { try copyIfUnstored(&$1, sealer, in: &transaction) }
-      var copy = try ServiceCreation.createService(id: .random(), spec: spec, in: &transaction)
+      var copy = try ServiceCreation.createService(id: service.id, spec: spec, in: &transaction)
       copy.imageDigests[copy.revision] = service.original.imageDigests[service.original.revision]
       try transaction.put(copy)
       return copy.id
@@ -227,6 +232,7 @@ struct DrillPlan: Sendable {
       service.verifyCommands = []
       service.caveats.append("its verify command was not run, since that is for a dump")
     }
+    service.isServer = isRehearsal && StackUpdates.isServing(original, in: view)
     service.spec.labels = labels
     // The node hides the pipes and sockets in the bind mounts of a container with this label.
     service.spec.task.container.labels = [Drill.label: name]
@@ -239,10 +245,25 @@ struct DrillPlan: Sendable {
     let local = data.filter { $0.record.nodeID == nil || $0.record.nodeID == node }
     let ofImage = local.filter { spec.task.container.mount(at: $0.target) == nil }.distinct(by: \.target)
     service.spec.task.container.mounts = []
-    for mount in spec.task.container.mounts + ofImage.map({ Mount(kind: .volume, target: $0.target) }) {
+    for data in ofImage where isRehearsal && data.record.hasData { addImageVolume(data, to: &service) }
+    let declared = isRehearsal ? [] : ofImage.map { Mount(kind: .volume, target: $0.target) }
+    for mount in spec.task.container.mounts + declared {
       try add(mount, of: local.first { $0.target == mount.target }?.record, to: &service)
     }
     services.append(service)
+  }
+
+  /// The copy stays anonymous, so that the new image gets it only if it would get the live volume.
+  private mutating func addImageVolume(_ data: MountedData, to service: inout Service) {
+    let name = volume(for: data.record.backupName, on: service.node, from: nil, original: data.record)
+    guard let index = volumes.firstIndex(where: { $0.record.name == name }) else { return }
+    volumes[index].record.owner = .init(
+      serviceID: service.id, serviceName: service.spec.name, slot: 1, target: data.target)
+    volumes[index].record.addUser(.init(service.spec))
+    let tasks = view.wantedTasks(of: service.original)
+    if tasks.allSatisfy({ $0.status.anonymousVolumes.contains(data.target) }) {
+      service.imageVolumes.append(data.target)
+    }
   }
 
   private mutating func add(_ mount: Mount, of record: ClusterVolume?, to service: inout Service) throws {

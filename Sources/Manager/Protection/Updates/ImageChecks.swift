@@ -102,11 +102,24 @@ package enum ImageChecks {
     if answer.digest != check.tagDigest {
       check.tagDigest = answer.digest.clipped(toBytes: 200)
       check.newSince = answer.outdatedDigests.contains(check.runningDigest) ? now : nil
+    }
+    // A deploy may have damaged the data, so its failure stays in sight for a while after the image is withdrawn.
+    if let failure = check.failure, !check.hasPendingFailure,
+      !failure.wasDeployed || now - failure.at >= .seconds(86_400)
+    {
       check.failure = nil
     }
     check.tagProblem = answer.tagProblem.clipped(toBytes: 400)
     guard check.tagProblem.isEmpty else { return }
     check.newerTag = answer.newerTag.clipped(toBytes: 128)
     check.newerMajorTag = answer.newerMajorTag.clipped(toBytes: 128)
+  }
+}
+
+extension ImageCheck {
+  /// Whether the tag still has the image that has failed.
+  var hasPendingFailure: Bool {
+    guard let failure, let newSince else { return false }
+    return newSince <= failure.at
   }
 }

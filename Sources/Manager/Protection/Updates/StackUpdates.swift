@@ -6,6 +6,8 @@ import Stacks
 
 /// The transactions of an update. See docs/design/operations.md.
 package enum StackUpdates {
+  /// For how long the backup from before a failed deploy is not pruned.
+  static let backupHold = Duration.seconds(7 * 86_400)
   private static let mostTriedDigests = 8
 
   /// - Parameter update: its services may lack the stack's prefix.
@@ -29,6 +31,17 @@ package enum StackUpdates {
     // Its first start would be the first run of the new image.
     if !DrillPlan.isMeantToRun(service) { return "it is stopped" }
     return service.isRolling ? "a rollout of it is not finished" : nil
+  }
+
+  /// Whether the service is a server whose tasks are all up, with no check failing.
+  static func isServing(_ service: ClusterService, in view: StoreView) -> Bool {
+    let tasks = view.wantedTasks(of: service)
+    return !tasks.isEmpty && tasks.allSatisfy(\.isServing)
+      && !view.services.contains { $0.spec.startsAfterCompletion.contains(service.spec.name) }
+  }
+
+  private static func serving(ofStack stack: String, in view: StoreView) -> [String] {
+    ImageChecks.services(ofStack: stack, in: view).filter { isServing($0, in: view) }.map(\.spec.name)
   }
 
   /// The services that a file's deploy creates or replaces.
@@ -67,6 +80,7 @@ package enum StackUpdates {
     for (index, change) in update.changes.enumerated() {
       update.changes[index].revision = try transaction.view.findService(change.service).revision
     }
+    update.serving = serving(ofStack: operation.subject, in: transaction.base)
     update.stage = .deploying
     try transaction.advance(operation.id) { $0.update = update }
   }
@@ -96,6 +110,9 @@ package enum StackUpdates {
       try transaction.put(service)
     }
     update.changes = changes(ofStack: stack, from: transaction.base, to: transaction.view)
+    if transaction.view.stack(stack)?.deploys.last != update.previousDeploy {
+      update.serving = serving(ofStack: stack, in: transaction.base)
+    }
     update.stage = .deploying
     try start(update, ofStack: stack, as: watcher(ofRehearsal: id), in: &transaction)
   }
@@ -130,8 +147,21 @@ package enum StackUpdates {
     if data.isEmpty { return "" }
     let warning = "; the new containers may have changed the data"
     guard let time = update.backupTime?.inWholeSeconds else { return "\(warning), and this update made no backup" }
-    return "\(warning); to return to the backup from before them, and lose all later writes, run: "
+    // A restore starts the services again.
+    let first = update.stage == .rollingBack ? "" : "deploy the earlier version first, and then "
+    return "\(warning)\(noteOnEarlierFailure(before: update, ofStack: stack, in: view)); to return to the backup from "
+      + "before them, and lose all later writes, \(first)run: "
       + "warren backup restore --stack \(stack) --destination \(update.backupDestination) --at \(time)"
+  }
+
+  /// A second attempt has backed up whatever the first one did to the data.
+  private static func noteOnEarlierFailure(before update: StackUpdate, ofStack stack: String, in view: StoreView)
+    -> String
+  {
+    guard let own = update.backupTime else { return "" }
+    let times = view.operations.filter { $0.subject == stack }.compactMap(\.unprovenUpdate?.backupTime)
+    guard let first = times.filter({ $0 < own && own - $0 < backupHold }).min() else { return "" }
+    return ", and so may an earlier failed update, whose backup is --at \(first.inWholeSeconds)"
   }
 
   /// Notes the result with the services' checks, in the transaction that finishes the update.
@@ -145,12 +175,14 @@ package enum StackUpdates {
       else { continue }
       // A full disk or a failed backup says nothing about the image, so the schedule tries it again.
       if wasDeployed || !update.fault.isEmpty {
-        let others = check.triedDigests.filter { $0 != change.newDigest }
-        check.triedDigests = (others + [change.newDigest]).suffix(mostTriedDigests)
+        let digests = wasDeployed ? [change.oldDigest, change.newDigest] : [change.newDigest]
+        check.triedDigests = (check.triedDigests.filter { !digests.contains($0) } + digests).suffix(mostTriedDigests)
       }
-      if check.tagDigest == change.newDigest {
-        check.failure = operation.failure.map { [since = check.failure?.at] in
-          .init(at: since ?? now, reason: $0.message.clipped(toBytes: 650), wasDeployed: wasDeployed)
+      // A failed rehearsal must not replace the advice about the data of a failed deploy.
+      let earlier = check.hasPendingFailure ? check.failure : nil
+      if check.tagDigest == change.newDigest, wasDeployed || earlier?.wasDeployed != true {
+        check.failure = operation.failure.map {
+          .init(at: earlier?.at ?? now, reason: $0.message.clipped(toBytes: 650), wasDeployed: wasDeployed)
         }
       }
       try ImageChecks.store(check, of: service, in: &transaction)
@@ -160,4 +192,9 @@ package enum StackUpdates {
   private static func changedMeanwhile(_ stack: String) -> WarrenError {
     WarrenError(.failedPrecondition, "someone else has changed stack \(stack) meanwhile; try again")
   }
+}
+
+extension ClusterTask {
+  /// A failed check counts at once, because its retries may take minutes.
+  var isServing: Bool { status.isUp && status.health?.output.isEmpty != false }
 }

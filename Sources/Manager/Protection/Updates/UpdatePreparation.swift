@@ -94,6 +94,10 @@ package struct UpdatePreparation: Sendable {
       findings.append(Finding(.kept, ObjectName(.service, check.service), text: text))
     }
     if changes.isEmpty, let kept = findings.first { throw Self.refusal(kept.text, "see: warren stack ps \(stack)") }
+    for check in checks where changes.isEmpty && !check.note.isEmpty {
+      let text = "the image of \(check.service) was not checked: \(check.note)"
+      findings.append(Finding(.kept, ObjectName(.service, check.service), text: text))
+    }
     try await context.advance(id) {
       $0.update?.changes = changes
       $0.findings = findings
@@ -101,7 +105,8 @@ package struct UpdatePreparation: Sendable {
   }
 
   private func prepare(changing basis: StoreView, to view: StoreView) async throws {
-    if try !update.changes.isEmpty {
+    let isRemoval = ImageChecks.services(ofStack: stack, in: basis).contains { view.service($0.id)?.deleting != false }
+    if try isRemoval || !update.changes.isEmpty {
       // Planned first, so that a stack that cannot be rehearsed is refused at once.
       let plan = try await orSuggestingNoRehearsal {
         try update.rehearses ? DrillPlan(rehearsing: stack, as: Drill.stack(of: id), in: view) : nil
@@ -190,7 +195,9 @@ package struct UpdatePreparation: Sendable {
         $0.update?.fault = failure.summary
         $0.update?.lastLines = failure.lastLines
       }
-      throw WarrenError(.failedPrecondition, "in the rehearsal, \(failure.summary); \(Self.unchanged)")
+      let shared = store.view.stack(stack)?.borrowed.filter { $0.kind == .network }.map(\.name) ?? []
+      let hint = shared.isEmpty ? "" : "; a copy reaches no other stack in \(shared.abridgedList); \(try skipAdvice)"
+      throw WarrenError(.failedPrecondition, "in the rehearsal, \(failure.summary); \(Self.unchanged)\(hint)")
     }
     try await copy.remove()
   }

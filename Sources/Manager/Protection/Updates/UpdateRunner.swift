@@ -11,6 +11,9 @@ package struct UpdateRunner: Sendable {
   /// For how long a rollout may wait for one task, besides the times of its own policy.
   private static let stallLimit = Duration.seconds(15 * 60)
 
+  /// For how long a service may need to reconnect to one that was replaced.
+  private static let recoveryLimit = Duration.seconds(120)
+
   private let context: OperationContext
   private let id: OperationID
   private let stack: String
@@ -42,7 +45,7 @@ package struct UpdateRunner: Sendable {
   }
 
   private func watchDeploy() async throws {
-    guard let failure = try await awaitVerdict("deploying") else { return try await moveTags() }
+    guard let failure = try await awaitVerdict("deploying") else { return try await finishDeploy() }
     try await context.advance(id) {
       $0.update?.fault = failure.summary
       $0.update?.lastLines = failure.lastLines
@@ -97,10 +100,32 @@ package struct UpdateRunner: Sendable {
         let task = tasks.sorted(on: \.meta.createdAt).last { $0.displayName == problem.name }
         return ContainerFailure(problem, of: task?.serviceName ?? problem.name, task: task)
       }
-      if verdict.waiting.isEmpty { return nil }
+      if verdict.waiting.isEmpty { return update.stage == .deploying ? try await awaitServing(update) : nil }
       try await context.pause()
     }
   }
+  /// The verdict knows only the changed services, and takes an exit with 0 for a success.
+  private func awaitServing(_ update: StackUpdate) async throws -> ContainerFailure? {
+    let stopwatch = Stopwatch(context.clock)
+    while true {
+      let view = store.view
+      let changed = try Self.services(of: update, in: view).map(\.id)
+      let tasks = update.serving.compactMap(view.service(named:)).filter(DrillPlan.isMeantToRun).flatMap(
+        view.wantedTasks
+      )
+      .filter { !$0.isServing && view.isReady($0.nodeID) }
+      if let ended = tasks.first(where: { $0.status.state == .complete && changed.contains($0.serviceID) }) {
+        return ContainerFailure(endedServer: ended.serviceName, task: ended)
+      }
+      guard let failing = tasks.first(where: { $0.status.state != .complete }) else { return nil }
+      if stopwatch.elapsed > Self.recoveryLimit {
+        return ContainerFailure("\(failing.serviceName) is no longer healthy", output: failing.lastLines)
+      }
+      context.activity.report(CopyProgress("waiting for \(failing.serviceName) to recover"), of: id)
+      try await context.pause()
+    }
+  }
+
   /// - Throws: during the deploy, if someone else has changed one of the services. That change must not be undone.
   private static func services(of update: StackUpdate, in view: StoreView) throws -> [ClusterService] {
     try update.changes.compactMap { change in
@@ -114,24 +139,8 @@ package struct UpdateRunner: Sendable {
     }
   }
 
-  private func moveTags() async throws {
-    var findings: [Finding] = []
-    let moved = try update.changes.filter { !["", $0.oldDigest].contains($0.newDigest) && !$0.image.contains("@") }
-    for change in moved.distinct(by: \.image) {
-      for node in store.view.nodes.filter(\.isWorker).map(\.id) {
-        do {
-          try await withDeadline(.seconds(30), clock: context.clock) {
-            while context.isReconnecting(node) { try await context.pause() }
-            let operations = try context.operations(on: node, needing: .resilience)
-            try await operations.moveTag(to: "\(change.image)@\(change.newDigest)")
-          }
-        } catch {
-          let text =
-            "node \(node) may keep an older \(change.image); run: warren image pull \(change.image) --node \(node)"
-          findings.append(Finding(.kept, ObjectName(.service, change.service), on: node, text: text))
-        }
-      }
-    }
+  private func finishDeploy() async throws {
+    var findings = await NodeTags(context).follow(try update.changes)
     for name in try update.changes.map(\.service) where store.view.service(named: name)?.rollout?.state == .staged {
       let text = "the update of \(name) is only staged; finish it with: warren service promote \(name)"
       findings.append(Finding(.kept, ObjectName(.service, name), text: text))

@@ -45,7 +45,7 @@ package struct ImageCheck: Hashable, Sendable {
   package var announcedAt: Timestamp?
   /// When the service's schedule was last due, or first seen.
   package var scheduledAt: Timestamp?
-  /// The digests that have failed or were deployed. A schedule skips them, so it also never undoes a rollback.
+  /// The digests that updates have tried or replaced. A schedule skips them, so it undoes no rollback and no update.
   package var triedDigests: [String] = []
   /// Why the last update to `tagDigest` failed.
   package var failure: Failure?

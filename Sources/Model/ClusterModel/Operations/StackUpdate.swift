@@ -41,6 +41,8 @@ package struct StackUpdate: Hashable, Sendable {
   package var caller = ""
   /// Stored before the pull, so that every step and every leader uses the same digests.
   package var changes: [Change] = []
+  /// The services that were up before the deploy. They have to be up afterwards, also if they are not changed.
+  package var serving: [String] = []
   package var backupDestination = ""
   package var backupTime: Timestamp?
   /// The deploy that a rollback returns to. 0 if the stack was not deployed.
@@ -51,4 +53,9 @@ package struct StackUpdate: Hashable, Sendable {
   package var lastLines: [String] = []
 
   package init(_ source: Source) { self.source = source }
+}
+
+extension ClusterOperation {
+  /// The update, if it has run new containers on the live data without a success, so its backup may be needed.
+  package var unprovenUpdate: StackUpdate? { state == .succeeded || update?.stage == .preparing ? nil : update }
 }

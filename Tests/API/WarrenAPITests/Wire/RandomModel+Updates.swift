@@ -37,6 +37,7 @@ extension RandomModel {
     value.backupDestination = text()
     value.fault = text()
     value.services = texts()
+    value.serving = texts()
     value.lastLines = texts()
     value.backupTime = optional { $0.time() }
     value.changes = list {

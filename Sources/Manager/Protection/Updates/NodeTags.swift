@@ -1,0 +1,58 @@
+package import ClusterModel
+import ClusterStore
+package import ManagerCore
+import OCI
+
+/// Moves the tags that nodes have. A service that is created again, as by `down` and `up`, gets its node's tag.
+package struct NodeTags: Sendable {
+  private static let timeout = Duration.seconds(30)
+
+  private let context: OperationContext
+
+  package init(_ context: OperationContext) { self.context = context }
+
+  private var workers: [NodeID] { context.store.view.nodes.filter(\.isWorker).map(\.id) }
+
+  /// After a successful update.
+  /// - Returns: a finding for each tag that could not be moved.
+  func follow(_ changes: [StackUpdate.Change]) async -> [Finding] {
+    var findings: [Finding] = []
+    let moved = changes.filter { !["", $0.oldDigest].contains($0.newDigest) && !$0.image.contains("@") }
+    for change in moved.distinct(by: \.image) {
+      let image = change.image
+      for node in workers {
+        do { try await call(node) { try await $0.moveTag(to: "\(image)@\(change.newDigest)") } } catch {
+          let text = "node \(node) may keep an older \(image); run: warren image pull \(image) --node \(node)"
+          findings.append(Finding(.kept, ObjectName(.service, change.service), on: node, text: text))
+        }
+      }
+    }
+    return findings
+  }
+
+  /// Takes the tags back from images that these services have rejected or left. A rollback leaves a tag there, and so
+  /// does the update of another stack. An image that the user has pulled stays.
+  package func restore(forDeleted ids: [ServiceID]) async {
+    let view = context.store.view
+    for service in ids.compactMap(view.service) where service.pulledDigest.isEmpty {
+      guard let digest = service.imageDigest, let name = try? ImageReference(service.spec.task.container.image),
+        let others = ImageChecks.last(of: service, in: view)?.triedDigests.filter({ $0 != digest }), !others.isEmpty
+      else { continue }
+      for node in workers {
+        // A node that is down must not hold up the deletion.
+        try? await call(node) { operations in
+          let tagged = try await operations.listImages().first { $0.reference == name.description }
+          if others.contains(tagged?.digest ?? "") { try await operations.moveTag(to: "\(name)@\(digest)") }
+        }
+      }
+    }
+  }
+
+  private func call(_ node: NodeID, _ body: @escaping @Sendable (any NodeOperations) async throws -> Void) async throws
+  {
+    try await withDeadline(Self.timeout, clock: context.clock) {
+      while context.isReconnecting(node) { try await context.pause() }
+      try await body(try context.operations(on: node, needing: .resilience))
+    }
+  }
+}
