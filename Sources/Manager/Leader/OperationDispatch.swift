@@ -21,8 +21,8 @@ struct OperationDispatch: OperationPerformer {
     case .importVolume: try await VolumeImporter.perform(operation, context)
     case .deleteVolume: break
     case .undeleteVolume(let request, _): try await VolumeUndeleter.perform(request, as: id, context)
-    case .deleteStack(let services, _, _):
-      await NodeTags(context).restore(forDeleted: services)
+    case .deleteStack:
+      await NodeTags(context).restore(beforeDeleting: operation.subject)
       try await StackOperations.run(id, context)
     case .pruneStack: try await StackOperations.run(id, context)
     case .restoreBackup(let request, _, _):

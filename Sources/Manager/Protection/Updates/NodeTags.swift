@@ -30,11 +30,11 @@ package struct NodeTags: Sendable {
     return findings
   }
 
-  /// Takes the tags back from images that these services have rejected or left. A rollback leaves a tag there, and so
+  /// Takes the tags back from images that the stack has rejected or left. A rollback leaves a tag there, and so
   /// does the update of another stack. An image that the user has pulled stays.
-  package func restore(forDeleted ids: [ServiceID]) async {
+  package func restore(beforeDeleting stack: String) async {
     let view = context.store.view
-    for service in ids.compactMap(view.service) where service.pulledDigest.isEmpty {
+    for service in view.services(ofStack: stack) where service.pulledDigest.isEmpty {
       guard let digest = service.imageDigest, let name = try? ImageReference(service.spec.task.container.image),
         let others = ImageChecks.last(of: service, in: view)?.triedDigests.filter({ $0 != digest }), !others.isEmpty
       else { continue }
