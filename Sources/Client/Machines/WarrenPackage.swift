@@ -110,7 +110,13 @@ package struct WarrenPackage: Equatable, Sendable {
     let build = [
       "install -D -m 755 upload root/usr/bin/warren", "rm upload", "dpkg-deb -Znone --build root warren.deb >/dev/null",
     ]
-    return (["umask 022"] + writes + build).joined(separator: "\n")
+    // The control file names the oldest glibc of any build, and this program may need a newer one.
+    let check = """
+      if ldd ./upload 2>&1 | grep -q 'GLIBC_.*not found'; then
+        echo 'its C library is too old for this program; upgrade the system, or use --package' >&2; exit 1
+      fi
+      """
+    return (["umask 022", check] + writes + build).joined(separator: "\n")
   }
 }
 
