@@ -206,7 +206,8 @@ struct ComposeWriter {
 
   private static func cdiNames(of request: DockerObject) -> [String] {
     let count = Int(request["Count"].number)
-    return CDIName.gpus(ids: request["DeviceIDs"].texts, count: count < 0 ? nil : count)
+    let names = CDIName.gpus(ids: request["DeviceIDs"].texts, count: count < 0 ? nil : count)
+    return request["Driver"].text == "amd" ? names.map { $0.replacing(CDIName.gpuPrefix, with: "amd.com/gpu=") } : names
   }
 
   private mutating func addLimits() {

@@ -113,6 +113,7 @@ import Testing
     #expect(try CapabilityName.parse("cap_net_admin") == "NET_ADMIN")
     #expect(throws: ValueError.self) { try CapabilityName.parse("FLY") }
     #expect(try DeviceText.parse("/dev/ttyUSB0:/dev/tty0:rw") == "/dev/ttyUSB0:/dev/tty0:rw")
+    #expect((try? DeviceText.parse("/dev/fuse:rw")) == "/dev/fuse:/dev/fuse:rw")
     for wrong in ["", "ttyUSB0", "/dev/a:/dev/b:rx", "/dev/a:/dev/b:rr", "/dev/a:/dev/b:r:w"] {
       #expect(throws: ValueError.self) { try DeviceText.parse(wrong) }
     }

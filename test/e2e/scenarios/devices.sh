@@ -31,6 +31,11 @@ cdi_file 2 | on h2 sh -c "$INSTALL_GPU"
 check "after a change of the driver, a restart" api compose -p media restart name
 check "gets the new one" eventually 30 prints media_name 'echo $DRIVER' 2
 
+check "a service with the GPU and a volume" create camera --gpus all --mount clips:/data
+check "gets a standby, with a warning" says 'node h1 has no device' api volume update clips --standby
+check "its volume does not move there" refuses 1 'node h1 has no device' api volume move clips --to h1
+check "and does not switch over" refuses 1 'node h1 has no device' api volume failover clips
+
 # The daemon takes its architecture from uname.
 # shellcheck disable=SC2317 # launches calls it
 program_on() { echo setarch linux32 "$WARREN"; }

@@ -20,7 +20,7 @@ extension ComposeService {
     try item.requireKeys(among: ["driver", "count", "device_ids", "capabilities", "options"])
     let request = try DeviceRequest(
       driver: item.field("driver")?.text() ?? "", count: item.field("count")?.text(),
-      ids: item.field("device_ids")?.texts() ?? [])
+      ids: item.field("device_ids")?.texts().flatMap { $0.split(separator: ",").map(String.init) } ?? [])
     guard DeviceRequest.drivers.contains(request.driver), isForGPUs || !request.driver.isEmpty else {
       return try reading.leaveOut(item, "use the driver nvidia or cdi, or name the device's files under devices")
     }

@@ -6,6 +6,10 @@ enum DeviceText {
     if CDIName.isValid(text) { return text }
     let usage = "use /dev/HOST[:/dev/CONTAINER[:rwm]], or a CDI name such as nvidia.com/gpu=0"
     let parts = text.fields(separator: ":")
+    // Docker's short form, with the access in place of the container's path.
+    if parts.count == 2, text.hasPrefix("/"), !parts[1].isEmpty, parts[1].allSatisfy("rwm".contains) {
+      return try parse("\(parts[0]):\(text)")
+    }
     guard (1...3).contains(parts.count), parts.prefix(2).allSatisfy({ $0.hasPrefix("/") }) else {
       throw ValueError("'\(text)' is not a device; \(usage)")
     }

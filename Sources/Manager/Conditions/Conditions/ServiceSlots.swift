@@ -73,7 +73,7 @@ extension ServiceSlots {
   static func unavailableNodes(for run: ClusterTask, in view: StoreView) -> [ClusterNode] {
     let needed = ([run.nodeID] + awaitedData(of: run, in: view).map(\.nodeID)).compactMap { $0.flatMap(view.node) }
     guard needed.isEmpty, let service = view.service(run.serviceID) else { return needed.filter { $0.state == .down } }
-    let eligible = eligibleNodes(for: service, in: view)
+    let eligible = eligibleNodes(for: service, in: view).filter { $0.hasHardware(for: run.spec.container) }
     return eligible.allSatisfy { $0.state == .down || $0.availability == .drain } ? eligible : []
   }
 

@@ -23,7 +23,10 @@ package struct RestorePlacement {
     let given = confirmed ?? request.node ?? (records + tied).compactMap(\.nodeID).first(where: view.isReady)
     let workers = view.nodes.filter { $0.isWorker }.map(\.id).sorted()
     let candidates = given.map { [$0] } ?? workers
-    let fitting = candidates.filter { obstacle(on: $0, to: records, with: tied) == nil }
+    let possible = candidates.filter { obstacle(on: $0, to: records, with: tied) == nil }
+    let services = graph.services(using: tied)
+    let equipped = possible.filter { view.node($0)?.hardwareObstacle(to: services) == nil }
+    let fitting = equipped.isEmpty ? possible : equipped
     if let node = fitting.first(where: { $0 == home }) ?? view.emptiestNode(where: { fitting.contains($0.id) }) {
       return node
     }
@@ -74,6 +77,12 @@ package struct RestorePlacement {
         !own.contains($0) && (try? Constraint(parsing: $0).matches(node)) != true
       }
       if let broken { return "\(spec.name) may not run on node \(id) (\(broken))" }
+    }
+    // If the only node with the hardware is lost, the data must still be restored somewhere.
+    if arriving.contains(where: { view.isReady($0.nodeID) }),
+      let obstacle = node.hardwareObstacle(to: graph.services(using: tied))
+    {
+      return obstacle
     }
     let taken = view.volumes.filter { $0.nodeID == id }.compactMap(\.hostPath)
     let path = arriving.compactMap(\.hostPath).first { taken.contains(where: $0.overlaps) }

@@ -59,18 +59,19 @@ package struct StandbyPlacement {
         $0 != own && (try? Constraint(parsing: $0).matches(node)) != true
       }
       if let broken { return "\(user.service.spec.name) may not run on node \(id) (\(broken))" }
-      if node.lacksPlatform(of: user.service.spec.task.container) {
-        return "the image of \(user.service.spec.name) is not for the platform of node \(id)"
-      }
     }
-    return nil
+    return node.platformObstacle(to: services)
   }
+
+  /// A node without a device may keep the standby, since its owner can move a USB stick there after a failure.
+  package func hardwareObstacle(on id: NodeID) -> String? { view.node(id)?.hardwareObstacle(to: services) }
+
+  /// Why a service would not start after a failover. Only an operator who has lost the primary may accept that.
+  package func obstacleToServing(on id: NodeID) -> String? { obstacle(on: id) ?? hardwareObstacle(on: id) ?? tie }
 
   /// What the services would wait for on that node: a device, or something that other tasks hold.
   package func shortage(on node: ClusterNode) -> String? {
-    if let device = node.missingDevice(among: services.flatMap(\.spec.task.container.devices)) {
-      return "node \(node.id) has no device \(device)"
-    }
+    if let obstacle = node.hardwareObstacle(to: services) { return obstacle }
     let own = Set(services.map(\.id))
     let others = view.tasks(onNode: node.id).filter {
       !own.contains($0.serviceID) && $0.run == nil && $0.isMeantToRun && !$0.status.state.isTerminal
@@ -95,7 +96,8 @@ package struct StandbyPlacement {
     let architecture = primary.flatMap(view.node)?.description.architecture
     func rank(_ node: ClusterNode) -> [Int] {
       let drawbacks = [
-        node.id == last, node.description.architecture != architecture, shortage(on: node) != nil,
+        node.id == last, node.hardwareObstacle(to: services) != nil,
+        node.description.architecture != architecture, shortage(on: node) != nil,
         policy.failover == .auto && !view.quorumSurvives(node.id), !node.diskPressure.isEmpty,
       ]
       return drawbacks.map { $0 ? 1 : 0 } + [view.standbyGroups.count { $0.standbyNode == node.id }]

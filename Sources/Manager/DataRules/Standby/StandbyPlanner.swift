@@ -83,6 +83,11 @@ package struct StandbyPlanner {
     if let named = placement.namedNode(by: group.policy) {
       return placement.obstacle(on: named) == nil ? named : current?.id
     }
+    if let current, placement.hardwareObstacle(on: current.id) != nil,
+      let better = placement.bestNode(for: group.policy), placement.hardwareObstacle(on: better) == nil
+    {
+      return better
+    }
     // With both grantors of its lease on one node, the writer would stop whenever that node is away.
     if let current, group.policy.failover == .auto, !view.quorumSurvives(current.id),
       let better = placement.bestNode(for: group.policy), view.quorumSurvives(better)

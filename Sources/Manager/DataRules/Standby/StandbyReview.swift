@@ -35,6 +35,11 @@ enum StandbyReview {
     if let lack = placement.lackOfNode(for: policy, isLasting: false) {
       texts.append("no node can take over \(placement.title): \(lack)")
     }
+    if let node = placement.namedNode(by: policy) ?? placement.bestNode(for: policy),
+      let obstacle = placement.hardwareObstacle(on: node)
+    {
+      texts.append("a service would not start after a failover of \(placement.title): \(obstacle)")
+    }
     // Of a standby that exists, `status` says whether a backup knows it.
     let isNew = placement.records.allSatisfy { view.standbyGroup(of: $0.id)?.standbyNode == nil }
     if let node = view.onlyManager, node.isWorker, isNew || view.backupDestinations.isEmpty,

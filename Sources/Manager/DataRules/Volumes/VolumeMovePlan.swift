@@ -53,11 +53,8 @@ package struct VolumeMovePlan: Sendable {
           (try? Constraint(parsing: $0).matches(node)) != true
         }
         if let broken { return "\(user.displayName) may not run on node \(node.id) (\(broken))" }
-        if !node.hasHardware(for: user.service.spec.task.container) {
-          return "node \(node.id) lacks a device of \(user.displayName), or its image is for another platform"
-        }
       }
-      return nil
+      return node.hardwareObstacle(to: group.users.map(\.service))
     }
     if let node, node.id != volume.nodeID, let reason = obstacle(node) {
       throw refusal("\(reason); choose another node")

@@ -110,8 +110,11 @@ package struct PlatformSurvey: Sendable {
 extension StoreChange {
   fileprivate var mayChangeImageSupport: Bool {
     switch self {
-    case .service(let old, let new?): old?.spec.task.container.image != new.spec.task.container.image
-    case .node(let old, let new?): old?.state != new.state || old?.description.underlay != new.description.underlay
+    case .service(let old, let new?):
+      old?.spec.task.container.image != new.spec.task.container.image
+        || old?.spec.task.placement != new.spec.task.placement
+    case .node(let old, let new?):
+      old?.state != new.state || old?.labels != new.labels || old?.description.underlay != new.description.underlay
     case .image(let old, let new): old?.nodes != new?.nodes
     default: false
     }

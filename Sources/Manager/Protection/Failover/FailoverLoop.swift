@@ -99,7 +99,7 @@ package struct FailoverLoop: Sendable {
       return "its last failover failed (see: warren operation list)"
     }
     let placement = StandbyPlacement(view.volumes(of: group), in: view)
-    return FailoverPlan.obstacle(to: group, in: view) ?? group.standbyNode.flatMap(placement.obstacle) ?? placement.tie
+    return FailoverPlan.obstacle(to: group, in: view) ?? group.standbyNode.flatMap(placement.obstacleToServing)
   }
 }
 

@@ -51,7 +51,7 @@ package struct FailoverPlan: Sendable {
     }
     guard view.isReady(target) else { return "node \(target), which has its standby, is down" }
     let placement = StandbyPlacement(volumes, in: view)
-    if view.hasPrimary(group) { return placement.obstacle(on: target) ?? placement.tie }
+    if view.hasPrimary(group) { return placement.obstacleToServing(on: target) }
     // Now part of the data is better than none, and a drained node better than no node.
     let isDrained = view.node(target)?.drainedByAdministrator == true
     return isDrained ? placement.lastingObstacle(on: target) : placement.obstacle(on: target)
@@ -63,6 +63,9 @@ package struct FailoverPlan: Sendable {
     var texts: [String] = []
     if !group.isReady(reading.replica) {
       texts.append("The standby is from before its services were first healthy, so they may not start on it.")
+    }
+    if let obstacle = StandbyPlacement(volumes, in: view).hardwareObstacle(on: target) {
+      texts.append("A service will not start: \(obstacle).")
     }
     if view.node(target)?.availability == .drain { texts.append("Node \(target) is drained, and will be activated.") }
     return texts

@@ -1,4 +1,4 @@
-package import ClusterModel
+import ClusterModel
 import ClusterStore
 package import ManagerCore
 import OCI

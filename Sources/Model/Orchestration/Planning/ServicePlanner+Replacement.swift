@@ -9,7 +9,7 @@ extension ServicePlanner {
 
   static let firstDelay: Duration = .seconds(1)
   static let longestDelay: Duration = .seconds(60)
-  /// How long a task waits for its node's container runtime before it is moved. The runtime may just be restarting.
+  /// How long a task waits for its node's container runtime or a device before it is moved. Both may be starting.
   static let engineGrace: Duration = .seconds(30)
   /// If a slot's tasks were created further apart than this, the backoff starts over.
   static let seriesGap: Duration = .seconds(180)
@@ -41,8 +41,9 @@ extension ServicePlanner {
     // If no other node is eligible, the task waits for its node. Its container may still be running, and a replacement
     // would stop it for nothing.
     if node.state == .down, task.slot > 0, hasAlternative(for: task) { return .replace(due: now) }
-    // The node's record is written when its runtime's state changes, so `updatedAt` dates the problem.
-    if isStuck(task), task.slot > 0, hasAlternative(for: task) {
+    // The node's record is written when its runtime's state or its devices change, so `updatedAt` dates the problem.
+    let hasLostDevice = task.status.state < .running && !node.hasHardware(for: task.spec.container)
+    if isStuck(task) || hasLostDevice, task.slot > 0, hasAlternative(for: task) {
       return .replace(due: node.meta.updatedAt + Self.engineGrace)
     }
     return .keep

@@ -49,8 +49,9 @@ struct CDIRegistry {
     var files: Set<String> = []
     for name in names {
       guard let entry = entries[name] else {
-        let advice = problems.first ?? "have the vendor's tool write its file to /etc/cdi or /var/run/cdi"
-        throw WarrenError(.failedPrecondition, "there is no CDI device \(name) on this node; \(advice)")
+        let advice = "have the vendor's tool write one file for it to /etc/cdi or /var/run/cdi"
+        let parts = ["there is no CDI device \(name) on this node"] + problems.prefix(2) + [advice]
+        throw WarrenError(.failedPrecondition, parts.joined(separator: "; "))
       }
       if files.insert(entry.file).inserted { edits.append(entry.spec.containerEdits) }
       edits.append(entry.device.containerEdits)
@@ -83,7 +84,7 @@ struct CDIRegistry {
     case .keyNotFound(let key, _): "the key \(key.stringValue) is missing"
     case .dataCorrupted(let place), .typeMismatch(_, let place), .valueNotFound(_, let place):
       place.codingPath.last { $0.intValue == nil }.map { "the value of \($0.stringValue) is not valid" }
-        ?? "it is not a mapping in JSON or YAML"
+        ?? "it is not valid JSON or YAML, or not a mapping"
     default: (error as? WarrenError)?.message ?? error.localizedDescription
     }
   }

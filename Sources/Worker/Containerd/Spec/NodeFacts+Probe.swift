@@ -34,6 +34,12 @@ extension NodeFacts {
   mutating func findDevices(_ wanted: [String]) throws {
     let names = wanted.filter(CDIName.isValid)
     if !names.isEmpty { cdiEdits = try CDIRegistry().edits(for: names) }
+    let sources = cdiEdits.flatMap { $0.mounts ?? [] }.map(\.hostPath)
+    if let gone = sources.first(where: { $0.hasPrefix("/") && access($0, F_OK) != 0 }) {
+      throw WarrenError(
+        .failedPrecondition,
+        "there is no \(gone) on this node, although a CDI file names it; have the vendor's tool write the file again")
+    }
     let paths = try wanted.filter { !names.contains($0) }.map { try DeviceMapping($0).host }
     for path in paths + cdiEdits.flatMap({ $0.deviceNodes ?? [] }).map(\.source) {
       devices[path] = Self.devices(at: path)

@@ -31,6 +31,19 @@ import Testing
     #expect(cluster.summary == ["1:running:pending", "1:shutdown:preparing", "2:running:running"])
   }
 
+  @Test func aTaskWhoseDeviceIsGoneMovesToANodeThatHasOne() {
+    var cluster = PlanFixture(nodes: 2)
+    cluster.service.spec.task.container.devices = ["/dev/dri"]
+    for index in cluster.nodes.indices { cluster.nodes[index].description.devices = NodeDevices() }
+    cluster.nodes[0].meta.updatedAt = cluster.now
+    let waiting = cluster.add(slot: 1, .preparing)
+    cluster.now = cluster.now + .seconds(30)
+    #expect(cluster.plan().isEmpty)
+    cluster.nodes[1].description.devices?.paths = ["/dev/dri/card0"]
+    _ = cluster.plan()
+    #expect(cluster.task(waiting)?.desiredState == .shutdown)
+  }
+
   /// The stuck task stops only when containerd answers again, which may be days later.
   @Test(arguments: [UpdatePolicy.Strategy.rolling, .blueGreen(keep: .zero)])
   func aStuckTaskDoesNotBlockALaterRollout(_ strategy: UpdatePolicy.Strategy) throws {
