@@ -202,8 +202,8 @@ import Testing
     "security_opt: ['seccomp:profile.json']",
     "pid: service:db", "ports: ['80:80/sctp']", "ports: ['1-20000:1-20000/udp']", "platform: wasi/wasm",
     "networks: {default: {ipv4_address: 10.0.0.5}}",
-    "deploy: {resources: {reservations: {devices: [{capabilities: [gpu]}]}}}",
-    "deploy: {placement: {constraints: [engine.labels.x==y]}}", "devices: [nvidia.com/gpu=all]",
+    "deploy: {resources: {reservations: {devices: [{capabilities: [tpu]}]}}}",
+    "deploy: {placement: {constraints: [engine.labels.x==y]}}", "gpus: [{driver: other}]",
     "external_links: ['a:b']",
   ]) func `What would change behaviour is listed with its place and an alternative`(_ line: String) throws {
     let unsupported = try Documents().read(("f.yaml", compose(line))).unsupported

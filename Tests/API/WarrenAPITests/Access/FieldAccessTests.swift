@@ -35,7 +35,9 @@ import WarrenProto
       var random = RandomModel(seed: seed)
       let service = try known(random.service().wire)
       let task = try known(random.task().wire)
-      let node = try known(random.node().wire)
+      var node = try known(random.node().wire)
+      // This field is closed, because it names the images of all stacks.
+      node.imageSupport = [:]
       #expect(try FieldFilter.answer(service, for: .deployer) == service)
       #expect(try FieldFilter.answer(task, for: .deployer) == task)
       #expect(try FieldFilter.answer(node, for: .viewer) == node)

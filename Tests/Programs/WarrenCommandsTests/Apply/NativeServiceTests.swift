@@ -35,6 +35,7 @@ import Testing
     ("workdir: /w", ["--workdir", "/w"]), ("hostname: h", ["--hostname", "h"]), ("read-only: true", ["--read-only"]),
     ("read-only: false", []),
     ("cap-add: [net_admin]", ["--cap-add", "net_admin"]), ("cap-drop: ALL", ["--cap-drop", "ALL"]),
+    ("gpus: all", ["--gpus", "all"]),
     ("device: [/dev/null]", ["--device", "/dev/null"]),
     ("ulimit: [nofile=9:10]", ["--ulimit", "nofile=9:10"]), ("init: true", ["--init"]),
     ("allow-new-privileges: true", ["--allow-new-privileges"]),
