@@ -58,7 +58,7 @@ enum BackupPruning {
     let name = view.backupDestinations[destination]?.name
     let times = view.operations.compactMap(\.unprovenUpdate).filter { $0.backupDestination == name }.compactMap(
       \.backupTime)
-    let held = times.filter { now - $0 < StackUpdates.backupHold }.flatMap { time in
+    let held = times.filter { now - $0 < StackUpdate.backupHold }.flatMap { time in
       snapshots.filter { $0.isUsable(at: time) }.sorted { $0.time > $1.time }.distinct(by: \.volumeID)
     }
     return Set(held.map(\.id))
@@ -86,4 +86,9 @@ extension StoreView {
   package var operationReadingBackups: ClusterOperation? {
     operations.first { [.restoreBackup, .drill].contains($0.kind) && !$0.isFinished }
   }
+}
+
+extension StackUpdate {
+  /// For how long the backup from before a failed deploy is not pruned.
+  static let backupHold = Duration.seconds(7 * 86_400)
 }

@@ -232,7 +232,7 @@ struct DrillPlan: Sendable {
       service.verifyCommands = []
       service.caveats.append("its verify command was not run, since that is for a dump")
     }
-    service.isServer = isRehearsal && StackUpdates.isServing(original, in: view)
+    service.isServer = isRehearsal && view.isServing(original)
     service.spec.labels = labels
     // The node hides the pipes and sockets in the bind mounts of a container with this label.
     service.spec.task.container.labels = [Drill.label: name]

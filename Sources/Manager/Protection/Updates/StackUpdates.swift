@@ -6,8 +6,6 @@ import Stacks
 
 /// The transactions of an update. See docs/design/operations.md.
 package enum StackUpdates {
-  /// For how long the backup from before a failed deploy is not pruned.
-  static let backupHold = Duration.seconds(7 * 86_400)
   private static let mostTriedDigests = 8
 
   /// - Parameter update: its services may lack the stack's prefix.
@@ -33,15 +31,8 @@ package enum StackUpdates {
     return service.isRolling ? "a rollout of it is not finished" : nil
   }
 
-  /// Whether the service is a server whose tasks are all up, with no check failing.
-  static func isServing(_ service: ClusterService, in view: StoreView) -> Bool {
-    let tasks = view.wantedTasks(of: service)
-    return !tasks.isEmpty && tasks.allSatisfy(\.isServing)
-      && !view.services.contains { $0.spec.startsAfterCompletion.contains(service.spec.name) }
-  }
-
   private static func serving(ofStack stack: String, in view: StoreView) -> [String] {
-    ImageChecks.services(ofStack: stack, in: view).filter { isServing($0, in: view) }.map(\.spec.name)
+    ImageChecks.services(ofStack: stack, in: view).filter(view.isServing).map(\.spec.name)
   }
 
   /// The services that a file's deploy creates or replaces.
@@ -160,7 +151,7 @@ package enum StackUpdates {
   {
     guard let own = update.backupTime else { return "" }
     let times = view.operations.filter { $0.subject == stack }.compactMap(\.unprovenUpdate?.backupTime)
-    guard let first = times.filter({ $0 < own && own - $0 < backupHold }).min() else { return "" }
+    guard let first = times.filter({ $0 < own && own - $0 < StackUpdate.backupHold }).min() else { return "" }
     return ", and so may an earlier failed update, whose backup is --at \(first.inWholeSeconds)"
   }
 
@@ -192,9 +183,4 @@ package enum StackUpdates {
   private static func changedMeanwhile(_ stack: String) -> WarrenError {
     WarrenError(.failedPrecondition, "someone else has changed stack \(stack) meanwhile; try again")
   }
-}
-
-extension ClusterTask {
-  /// A failed check counts at once, because its retries may take minutes.
-  var isServing: Bool { status.isUp && status.health?.output.isEmpty != false }
 }
