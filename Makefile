@@ -80,9 +80,19 @@ faults: deps ## break machines of a real cluster under load and judge it: SEED=n
 coverage: ## which lines the unit, integration and end-to-end tests reach: .build/coverage/lcov.info and summary.txt
 	@scripts/coverage.sh
 
+ifeq ($(filter-out $(shell dpkg --print-architecture 2>/dev/null),$(ARCH)),)
 package: build ## a .deb and a tarball with their checksums, in dist/
 	@command -v python3 >/dev/null || scripts/dependencies.sh node
 	@scripts/package.sh bin/warren dist
+else ifeq ($(ARCH),arm64)
+package: deps
+	@command -v python3 >/dev/null || scripts/dependencies.sh node
+	@scripts/cross-build.sh $(RELEASE_FLAGS)
+	@scripts/package.sh bin/arm64/warren dist
+else
+package:
+	$(error this machine cannot build for $(ARCH); leave ARCH out, or use ARCH=arm64)
+endif
 
 reference: ## regenerate docs/reference/cli.md
 	scripts/debug-build.sh --product warren
@@ -104,4 +114,4 @@ deps:
 	@scripts/dependencies.sh build
 
 clean: ## remove what builds made
-	rm -rf .build .build-optimized bin dist
+	rm -rf .build .build-optimized .build-arm64 bin dist

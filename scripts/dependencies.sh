@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# dependencies.sh PURPOSE...: installs what is missing for build, node, run, images, test, lint, site, buildah, browser, package, crun, lima, vm or bench.
+# dependencies.sh PURPOSE...: installs what is missing for build, node, run, images, test, lint, site, buildah,
+# browser, package, crun, lima, cross, vm, vm-arm64 or bench.
 # The purpose conda only checks for micromamba, which Debian does not package.
 # Packages come from apt; the linters and Zensical go into virtual environments under .build. Prints nothing when nothing is missing.
 set -euo pipefail
@@ -117,6 +118,11 @@ for purpose in "$@"; do
       need docker-registry docker-registry
       need jq jq
       ;;
+    cross)
+      need mmdebstrap mmdebstrap
+      need qemu-aarch64-static qemu-user-static
+      ;;
+    vm-arm64) need qemu-system-aarch64 qemu-system-arm ;;
     bench)
       need ab apache2-utils
       need dnsperf dnsperf

@@ -3,7 +3,16 @@
 set -euo pipefail
 binary=$(realpath "$1") out=$(realpath -m "$2")
 cd "$(dirname "$0")/.."
-version=$("$binary" --version | cut -d' ' -f2) architecture=$(dpkg --print-architecture)
+case $(LC_ALL=C readelf --file-header "$binary") in
+  *AArch64*) architecture=arm64 ;;
+  *) architecture=$(dpkg --print-architecture) ;;
+esac
+# The completions and the manual page come from running the program. cross-build.sh makes that possible.
+export RUNNABLE=$binary
+[ "$architecture" = "$(dpkg --print-architecture)" ] || RUNNABLE=${binary%/*}/emulated
+version=$("$RUNNABLE" --version | cut -d' ' -f2)
+# The newest version of glibc that the program refers to. Its packed relocations need 2.36 in any case.
+libc=$({ readelf --version-info "$binary" | grep -oP 'GLIBC_\K[0-9.]+' && echo 2.36; } | sort -V | tail -n 1)
 maintainer=${MAINTAINER:-$(git log -1 --format='%an <%ae>')}
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH
@@ -24,7 +33,8 @@ printf 'warren (%s) stable; urgency=medium\n\n  * See NEWS.gz.\n\n -- %s  %s\n' 
 size=$(du -sk "$root" | cut -f1)
 (cd "$root" && find lib usr -type f -print0 | sort -z | xargs -0 md5sum) | install -D -m 0644 /dev/stdin "$root/DEBIAN/md5sums"
 install -m 0755 packaging/debian/{postinst,prerm,postrm} "$root/DEBIAN"
-sed "s|@VERSION@|$version|; s|@ARCHITECTURE@|$architecture|; s|@MAINTAINER@|$maintainer|; s|@SIZE@|$size|" packaging/debian/control >"$root/DEBIAN/control"
+sed "s|@VERSION@|$version|; s|@ARCHITECTURE@|$architecture|; s|@MAINTAINER@|$maintainer|; s|@SIZE@|$size|
+  s|libc6 (>= [0-9.]*)|libc6 (>= $libc)|" packaging/debian/control >"$root/DEBIAN/control"
 dpkg-deb --root-owner-group -Zgzip --build "$root" "$out/$deb" >/dev/null
 
 root=$work/tar

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # stage.sh BINARY PREFIX ROOT: writes the binary, its completions, its man page, the examples and the group under
-# ROOT/PREFIX, and prints the unit.
+# ROOT/PREFIX, and prints the unit. RUNNABLE runs a binary of another architecture.
 set -euo pipefail
 binary=$1 prefix=$2 tree=$3$2
+runnable=${RUNNABLE:-$binary}
 source_root=$(dirname "$0")/..
 
 # Replaced in one step, because containers start this file as their log driver.
@@ -11,9 +12,10 @@ mv "$tree/bin/warren.new" "$tree/bin/warren"
 zsh=site-functions
 [ "$prefix" != /usr ] || zsh=vendor-completions
 for shell in bash:bash-completion/completions/warren "zsh:zsh/$zsh/_warren" fish:fish/vendor_completions.d/warren.fish; do
-  "$binary" --generate-completion-script "${shell%%:*}" | sed '1{/^#!/d}' | install -D -m 0644 /dev/stdin "$tree/share/${shell#*:}"
+  "$runnable" --generate-completion-script "${shell%%:*}" | sed '1{/^#!/d}' |
+    install -D -m 0644 /dev/stdin "$tree/share/${shell#*:}"
 done
-"$source_root/scripts/manual.py" "$binary" | install -D -m 0644 /dev/stdin "$tree/share/man/man1/warren.1"
+"$source_root/scripts/manual.py" "$runnable" | install -D -m 0644 /dev/stdin "$tree/share/man/man1/warren.1"
 install -D -m 0644 "$source_root/packaging/warren.sysusers" "$tree/lib/sysusers.d/warren.conf"
 for example in app traefik; do
   install -D -m 0644 -t "$tree/share/warren/examples/$example" "$source_root/examples/$example/compose.yaml"
