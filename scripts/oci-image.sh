@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # oci-image.sh ROOT OUT.tar NAME CONFIG: packs a directory as an image of one layer, in an OCI layout archive.
 # CONFIG is the JSON object "config" of https://github.com/opencontainers/image-spec/blob/main/config.md.
+# MACHINE_TYPE is the processor that its programs are for, as "uname -m" names it. The default is this machine's.
 set -euo pipefail
 root=$1 out=$2 name=$3 settings=$4
 full_name=$name
@@ -14,7 +15,7 @@ tar --sort=name --numeric-owner --mtime=@0 -C "$root" -cf "$work/layer.tar" .
 diff_id=$(sha256sum "$work/layer.tar" | cut -d' ' -f1)
 gzip -n "$work/layer.tar"
 
-case $(uname -m) in
+case ${MACHINE_TYPE:-$(uname -m)} in
   x86_64) architecture=amd64 ;;
   aarch64) architecture=arm64 ;;
   *) architecture=$(uname -m) ;;

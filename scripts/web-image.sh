@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # web-image.sh OUT.tar [NAME [HEALTHCHECK]]: makes a small web server image as an OCI layout archive, from the distribution's own busybox, without a registry.
 # GET / answers a page, GET /cgi-bin/whoami the name of the replica that answered. HEALTHCHECK is what the image's configuration has under that name.
-# With VOLUME in the environment, the image declares that path as a volume.
+# With VOLUME in the environment, the image declares that path as a volume. BUSYBOX names another static busybox.
 set -euo pipefail
 out=$1 name=${2:-web:demo} healthcheck=${3:-null}
 volumes=''
@@ -9,7 +9,7 @@ volumes=''
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 root=$work/root
-busybox=$(command -v busybox)
+busybox=${BUSYBOX:-$(command -v busybox)}
 
 mkdir -p "$root"/{bin,etc,tmp,proc,sys,dev,run,www/cgi-bin}
 chmod 1777 "$root/tmp"

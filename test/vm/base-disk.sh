@@ -6,16 +6,19 @@ system=${1:?usage: base-disk.sh SYSTEM DIRECTORY}
 base=$(realpath -m "${2:?usage: base-disk.sh SYSTEM DIRECTORY}")
 stamp=$(sha256sum <"$0")
 [ "$(cat "$base/stamp" 2>/dev/null)" != "$stamp" ] || exit 0
+# The mount namespace keeps the mounts of an interrupted build off the host.
+[ -n "${BASE_IN_NAMESPACE:-}" ] || BASE_IN_NAMESPACE=yes exec unshare --mount "$0" "$@"
 
 # What the package depends on, and what the tutorial uses of its recommendations, since the VM reaches no mirror.
 dependencies=(containerd runc nftables iproute2 conntrack libsqlite3-0 passwd ca-certificates restic rsync tini)
 packages=(
   # What a Debian server has.
-  linux-image-cloud-amd64 systemd-sysv systemd-resolved libpam-systemd udev dbus kmod zstd apparmor openssh-server
+  systemd-sysv systemd-resolved libpam-systemd udev dbus kmod zstd apparmor openssh-server
   # Used by the checks.
   curl jq procps
 )
 docker=(docker.io docker-cli docker-compose docker-buildx)
+kernel=linux-image-cloud-amd64
 case $system in
   debian-12)
     suite=bookworm
@@ -32,6 +35,13 @@ case $system in
     packages+=("${docker[@]}" lxc lxcfs uidmap)
     started_by_steps=(docker.service docker.socket lxc lxc-net lxc-monitord lxcfs)
     ;;
+  debian-13-arm64)
+    suite=trixie
+    # Pages of 16 KiB, as on a Raspberry Pi 5.
+    kernel=linux-image-arm64-16k
+    packages+=(busybox-static)
+    started_by_steps=()
+    ;;
   debian-unstable)
     suite=sid
     packages+=("${docker[@]}")
@@ -42,7 +52,7 @@ case $system in
     exit 2
     ;;
 esac
-packages+=("${dependencies[@]}")
+packages+=("$kernel" "${dependencies[@]}")
 # shellcheck disable=SC2016 # a format of apt
 mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
 # mmdebstrap does not read the host's settings of apt, and a mirror that is a snapshot needs these two.
@@ -57,13 +67,27 @@ if [ "$system" = debian-12-minimal ]; then
     apt-get install --yes --download-only -o Dir::Cache::archives=\"\$1/var/local/apt\" $wanted")
 fi
 
+if [ "$system" = debian-13-arm64 ]; then
+  # The packages' scripts run under QEMU. Unless the host has registered that, it lasts as long as this mount.
+  mount -t binfmt_misc none /proc/sys/fs/binfmt_misc
+  [ -e /proc/sys/fs/binfmt_misc/qemu-aarch64 ] ||
+    cat /usr/lib/binfmt.d/qemu-aarch64.conf >/proc/sys/fs/binfmt_misc/register
+  # The default processor has pointer authentication, which Debian 13 uses and which is slow to emulate.
+  export QEMU_CPU=cortex-a76
+  # An initramfs with all drivers would take minutes to make there.
+  # shellcheck disable=SC2016 # for the shell of mmdebstrap
+  hooks=(--architectures=arm64 --skip=check/qemu --setup-hook='cd "$1" &&
+    mkdir -p etc/initramfs-tools/conf.d usr/share/initramfs-tools/modules.d &&
+    printf "%s\n" MODULES=list COMPRESSLEVEL=1 >etc/initramfs-tools/conf.d/vm &&
+    printf "%s\n" virtio_pci virtio_blk ext4 crc32c_generic >usr/share/initramfs-tools/modules.d/vm')
+fi
+
 echo "Building the base disk in $base"
 root=$base/root
 mkdir -p "$base"
 rm -rf --one-file-system "$root" "$base"/{stamp,disk,key,key.pub}
 trap 'rm -rf --one-file-system "$root"' EXIT
-# The mount namespace keeps the mounts of an interrupted build off the host.
-unshare --mount mmdebstrap --variant=apt --include="${packages[*]}" --dpkgopt='path-exclude=/usr/share/doc/*' \
+mmdebstrap --variant=apt --include="${packages[*]}" --dpkgopt='path-exclude=/usr/share/doc/*' \
   --dpkgopt='path-exclude=/usr/share/locale/*' "${apt_options[@]}" "${hooks[@]}" \
   "$suite" "$root" "${mirror:-http://deb.debian.org/debian}" \
   >"$base/build.log" 2>&1 || { tail -n 20 "$base/build.log" >&2 && exit 1; }
@@ -103,6 +127,7 @@ units mask apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer fstrim.t
 
 cp "$root"/boot/vmlinuz-* "$base/kernel"
 cp "$root"/boot/initrd.img-* "$base/initrd"
+[ "$system" != debian-13-arm64 ] || cp "$root/usr/bin/busybox" "$base"
 
 # The unprivileged container is a copy of the system, whose ids are shifted as on Proxmox.
 if [ "$system" = debian-13 ]; then

@@ -24,11 +24,13 @@ vm_create() {
 }
 
 vm_boot() {
+  local machine=(qemu-system-x86_64) tty=ttyS0
+  if [ "${architecture:-}" = arm64 ]; then machine=(qemu-system-aarch64 -M virt -cpu cortex-a76) tty=ttyAMA0; fi
   # The parent-death signal ends QEMU even if this script is killed.
-  setpriv --pdeathsig KILL qemu-system-x86_64 -accel tcg -m 2048 -nodefaults -display none \
+  setpriv --pdeathsig KILL "${machine[@]}" -accel tcg -m 2048 -nodefaults -display none \
     -chardev "file,id=console,path=$work/console.log,append=on" -serial chardev:console \
     -kernel "$base/kernel" -initrd "$base/initrd" \
-    -append "root=/dev/vda rw console=ttyS0 quiet systemd.show_status=true mitigations=off systemd.hostname=$hostname" \
+    -append "root=/dev/vda rw console=$tty quiet systemd.show_status=true mitigations=off systemd.hostname=$hostname" \
     -drive "file=$work/disk,format=raw,if=virtio,cache=unsafe" \
     -drive "file=$work/files.disk,format=raw,if=virtio,readonly=on" \
     -netdev "tap,id=net,ifname=tap$number,script=no,downscript=no" -device "virtio-net-pci,netdev=net,romfile=,mac=52:54:00:00:00:0$number" \

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # run.sh [--system SYSTEM] BINARY_DIR [STEP...]: packages BINARY_DIR/warren, installs that in a VM with systemd and
 # cgroup v2, and runs these steps, or all that the system has. SYSTEM is debian-12 (the default),
-# debian-12-minimal, debian-13 or debian-unstable. See docs/testing/gate.md.
+# debian-12-minimal, debian-13, debian-13-arm64 or debian-unstable. For arm64 it packages BINARY_DIR/arm64/warren.
+# See docs/testing/gate.md.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
@@ -10,7 +11,7 @@ refuse() {
   echo "error: $1" >&2
   exit 2
 }
-system=debian-12
+system=debian-12 architecture=amd64
 if [ "${1:-}" = --system ]; then
   system=${2:-}
   shift 2 || true
@@ -30,16 +31,24 @@ case $system in
     on_node="install limits apparmor signals takeover reboot"
     on_fresh_disk="tutorial unprivileged"
     ;;
+  debian-13-arm64)
+    architecture=arm64
+    on_node="install reboot mixed-cluster"
+    on_fresh_disk=
+    ;;
   debian-unstable)
     on_node="install limits apparmor signals takeover reboot"
     on_fresh_disk=tutorial
     ;;
-  *) refuse "there is no system '$system'; choose from: debian-12 debian-12-minimal debian-13 debian-unstable" ;;
+  *) refuse "there is no system '$system'; the top of $0 lists them" ;;
 esac
 all="$on_node $on_fresh_disk"
 
 [ $# -gt 0 ] || refuse "usage: run.sh [--system SYSTEM] BINARY_DIR [STEP...]; the steps of $system are: $all"
 [[ -f $1/warren && -x $1/warren ]] || refuse "$1 does not contain the program warren"
+packaged=$1/warren
+[ $architecture = amd64 ] || packaged=$1/$architecture/warren
+[ -x "$packaged" ] || refuse "there is no $packaged; run: make package ARCH=$architecture"
 read -ra steps <<<"${*:2}"
 [ ${#steps[@]} -gt 0 ] || read -ra steps <<<"$all"
 node_steps=()
@@ -54,6 +63,7 @@ done
 dir=$(realpath -m "${VM_DIR:-$root/.build/vm}/$system")
 if [ -z "${VM_IN_NAMESPACE:-}" ]; then
   "$root/scripts/dependencies.sh" run vm
+  [ $architecture = amd64 ] || "$root/scripts/dependencies.sh" cross vm-arm64
   mkdir -p "$dir"
   exec 9>"$dir/lock"
   flock --nonblock 9 || refuse "another run uses $dir; wait for it, or set VM_DIR"
@@ -104,6 +114,7 @@ finish() {
   vm_power_off
   second_power_off
   stop_outside
+  if [ -n "${MACHINE_PID:-}" ]; then machine_power_off && machine_remove_cgroups; fi
   rm -rf "$work"/{disk,second,files,files.disk,output,registry}
   if [ "$failed" = 0 ]; then rm -rf "$work"; else echo "The VM's logs are in $work."; fi
   echo "$passed passed, $failed failed"
@@ -115,10 +126,14 @@ exec 3>&1
 trap finish EXIT
 trap 'exit 130' INT TERM HUP
 
-"$root/scripts/package.sh" "$1/warren" "$work/files" >/dev/null
+"$root/scripts/package.sh" "$packaged" "$work/files" >/dev/null
 cp -R "$here/guest" "$work/files/test"
 cp "$root/test/e2e/assertions.sh" "$work/files/test/guest"
-"$root/scripts/web-image.sh" "$work/files/web.tar"
+if [ $architecture = arm64 ]; then
+  BUSYBOX=$base/busybox MACHINE_TYPE=aarch64 "$root/scripts/web-image.sh" "$work/files/web.tar"
+else
+  "$root/scripts/web-image.sh" "$work/files/web.tar"
+fi
 vm_create "$work/files"
 
 run_step() {
