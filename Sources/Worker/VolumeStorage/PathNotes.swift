@@ -11,7 +11,7 @@ struct PathNotes: Sendable {
   let directories: VolumeDirectories
 
   func file(_ id: String) throws(WarrenError) -> String {
-    directories.notesRoot + (try directories.path(id)).dropFirst(directories.root.count) + Self.suffix
+    directories.notesRoot + String(try directories.path(id).dropFirst(directories.root.count)) + Self.suffix
   }
 
   /// Also when the note is damaged.
