@@ -69,7 +69,7 @@ package struct StandbyPlacement {
   /// Why a service would not start after a failover. Only an operator who has lost the primary may accept that.
   package func obstacleToServing(on id: NodeID) -> String? { obstacle(on: id) ?? hardwareObstacle(on: id) ?? tie }
 
-  /// What the services would wait for on that node: a device, or something that other tasks hold.
+  /// The device, host port, memory or CPU that the services would wait for on that node.
   package func shortage(on node: ClusterNode) -> String? {
     if let obstacle = node.hardwareObstacle(to: services) { return obstacle }
     let own = Set(services.map(\.id))

@@ -51,7 +51,7 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   package var blocks: [IPv4Subnet] = []
   /// The node's lane (see `ClusterRange`), if it relays traffic between nodes that cannot reach each other directly.
   package var relayLane: Int?
-  /// By image name, whether the image exists for the node's platform. The leader fills it in while the workers have
+  /// Whether each image, by name, exists for the node's platform. The leader fills it in while the workers have
   /// different architectures. An image without an entry is tried.
   package var imageSupport: [String: Bool] = [:]
   package var unknown = UnknownFields()

@@ -7,7 +7,7 @@ package struct RuntimeSpec: Codable, Hashable, Sendable {
   package var root: Root
   package var hostname: String?
   package var mounts: [Mount] = []
-  /// By the name of their stage, such as `createContainer`.
+  /// The hooks of each lifecycle stage, such as `createContainer`.
   package var hooks: [String: [Hook]]?
   package var linux = Linux()
 
