@@ -118,10 +118,9 @@ extension RaftMember {
     do {
       try storage.write([LogWrite(hardState: storage.hardState)])
       change { foundRoom(&$0) }
-    } catch  where error.code == .resourceExhausted {
-      writeThread.asyncAfter(deadline: .now() + Self.diskRetry) { [weak self] in self?.lookForRoom() }
     } catch {
-      fail(error)
+      guard error.code == .resourceExhausted else { return fail(error) }
+      writeThread.asyncAfter(deadline: .now() + Self.diskRetry) { [weak self] in self?.lookForRoom() }
     }
   }
 

@@ -222,7 +222,8 @@ package final class LogDatabase: MemberStorage {
     do {
       try location.translating { try queue.inDatabase { _ = try $0.checkpoint(mode) } }
       state.withLockedValue { $0.unchecked = 0 }
-    } catch  where error.code == .resourceExhausted {
+    } catch {
+      guard error.code == .resourceExhausted else { throw error }
       // Nothing is lost: the write-ahead log keeps the data, and grows until a checkpoint finds space.
       logger.warning("log.checkpoint.postponed", metadata: ["reason": "\(error)"])
     }

@@ -34,7 +34,8 @@ extension DaemonConfiguration {
       logger.warning("port.no-second", metadata: ["port": "\(port.port)", "reason": "\(error.message)"])
       return nil
     }
-    do { if !isYielded { try listener.open() } } catch  where !port.isClusterPort {
+    do { if !isYielded { try listener.open() } } catch {
+      if port.isClusterPort { throw error }
       logger.warning("port.taken", metadata: ["port": "\(port.port)", "second_port": "\(port.secondPort)"])
     }
     return listener

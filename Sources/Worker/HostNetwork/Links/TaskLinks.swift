@@ -128,9 +128,9 @@ struct TaskLinks: Sendable {
   private func bridge(_ node: RoutingSocket) throws -> Int32 {
     // Without an address of its own, a bridge changes it whenever its ports change.
     let hardwareAddress = [0x06, 0x77] + configuration.subnet.gateway.bytes
-    do { try node.addLink(names.bridge, kind: "bridge", hardwareAddress: hardwareAddress) } catch
-      where error.code == EEXIST
-    {}
+    do { try node.addLink(names.bridge, kind: "bridge", hardwareAddress: hardwareAddress) } catch {
+      guard error.code == EEXIST else { throw error }
+    }
     let link = try node.bringUp(names.bridge)
     try node.addIfMissing(bridgeAddress, to: link)
     return link

@@ -118,7 +118,7 @@ struct RoutingSocket {
 
   /// Fine when it is gone already.
   func deleteLink(_ name: String) throws(SystemError) {
-    do { try socket.request(Request.deleteLink, [], Self.link(name)) } catch  where error.code == ENODEV {}
+    try request(Request.deleteLink, [], Self.link(name), ignoring: ENODEV)
   }
 
   func add(_ address: LinkAddress, to link: Int32) throws(SystemError) {
@@ -131,14 +131,12 @@ struct RoutingSocket {
     // RTPROT_KERNEL, as in the route that comes with the address.
     route[5] = 2
     for (type, payload) in [(Request.newAddress, Self.encode(address, link)), (Request.newRoute, route)] {
-      do { try socket.request(type, [.create, .exclusive], payload) } catch  where error.code == EEXIST {}
+      try request(type, [.create, .exclusive], payload, ignoring: EEXIST)
     }
   }
 
   func delete(_ address: LinkAddress, from link: Int32) throws(SystemError) {
-    do { try socket.request(Request.deleteAddress, [], Self.encode(address, link)) } catch
-      where error.code == EADDRNOTAVAIL
-    {}
+    try request(Request.deleteAddress, [], Self.encode(address, link), ignoring: EADDRNOTAVAIL)
   }
 
   /// Replaces a route with the same destination and metric.
@@ -179,7 +177,7 @@ struct RoutingSocket {
     // Some were replaced, and a request to delete one of those could match its replacement.
     if !missing.isEmpty { present = try routes() }
     for route in present.subtracting(wanted) where route.link == link {
-      do { try socket.request(Request.deleteRoute, [], Self.encode(route)) } catch  where error.code == ESRCH {}
+      try request(Request.deleteRoute, [], Self.encode(route), ignoring: ESRCH)
     }
     return !missing.isEmpty
   }
@@ -190,6 +188,15 @@ struct RoutingSocket {
     try socket.request(
       Request.newNeighbour, [.create, .replace],
       header + Attribute.bytes(1, address.bytes) + Attribute.bytes(2, hardwareAddress))
+  }
+
+  /// - Parameter code: the error which means that the kernel has the wanted state already.
+  private func request(
+    _ type: UInt16, _ flags: NetlinkSocket.Flags, _ payload: [UInt8], ignoring code: Int32
+  ) throws(SystemError) {
+    do { try socket.request(type, flags, payload) } catch {
+      guard error.code == code else { throw error }
+    }
   }
 
   /// struct ifinfomsg, and the link's name.
