@@ -18,17 +18,20 @@ package final class CopyStore: Sendable {
 
   private let directories: VolumeDirectories
   private let trust: StampTrust
+  private let leastSkippedEntries: Int
   private let clock = ContinuousClock()
   private let calls = TimedCalls(timeout: VolumeMounter.mountTimeout)
   private let lookups = TimedCalls(timeout: .seconds(3))
   private let claimed = Mutex<Set<String>>([])
   private let pinned = Mutex<Set<String>>([])
 
-  /// - Parameter settleTime: longer than a tick of any file system's clock.
-  package init(
-    directories: VolumeDirectories, settleTime: Duration = .seconds(2)
-  ) {
+  /// - Parameters:
+  ///   - settleTime: longer than a tick of any file system's clock.
+  ///   - leastSkippedEntries: how many entries a short freeze must leave out to be worth the risk of a second freeze.
+  ///     Visiting 5,000 takes about 50 ms.
+  package init(directories: VolumeDirectories, settleTime: Duration = .seconds(2), leastSkippedEntries: Int = 5000) {
     self.directories = directories
+    self.leastSkippedEntries = leastSkippedEntries
     trust = StampTrust(settleTime: settleTime)
   }
 
@@ -83,7 +86,7 @@ package final class CopyStore: Sendable {
     return isUnwritable == true
   }
 
-  /// Makes the copies show one moment. It calls `freeze` only if the originals keep changing.
+  /// Makes the copies show one moment. It calls `freeze` only if the originals keep changing, and at most twice.
   /// - Parameters:
   ///   - originals: by the id under which each copy is kept.
   ///   - isOfStandby: see `CopyRoom.bytes(besideKeptCopyOf:)`.
@@ -215,15 +218,23 @@ package final class CopyStore: Sendable {
       last = took
     }
     // After a pass that found nothing to do, the copies show the moment at which that pass began.
-    if group.wasBehind {
-      let result = Mutex(group)
-      try await freeze { [group] in
-        let frozen = try await ThreadCancellation.run { try group.updated(trust: .never, $0) }
-        result.withLock { $0 = frozen }
-      }
-      group = result.withLock { $0 }
+    if group.wasBehind, group.inactiveCount >= leastSkippedEntries {
+      let frozen = try await Self.update(group, .activeEntries, under: freeze)
+      group = try await ThreadCancellation.run { [group] in try frozen.checkingSkippedEntries(since: group, $0) }
     }
+    if group.wasBehind { group = try await Self.update(group, .everything, under: freeze) }
     try await onOwnThread { [group] in try group.saveIndexes() }
+  }
+
+  private static func update(_ group: GroupCopy, _ scope: MirrorPass.Scope, under freeze: Freeze) async throws
+    -> GroupCopy
+  {
+    let result = Mutex(group)
+    try await freeze {
+      let frozen = try await ThreadCancellation.run { try group.updated(scope, trust: .never, $0) }
+      result.withLock { $0 = frozen }
+    }
+    return result.withLock { $0 }
   }
 
   private static func save(_ source: ArchiveSource, at path: String, in claim: CopyClaim, name: String) async throws {

@@ -3,8 +3,10 @@ import ClusterModel
 /// The copies of the volumes and paths that must show the same moment. All calls block.
 struct GroupCopy: Sendable {
   private var members: [KeptCopy]
-  /// Whether the last update found anything to do.
+  /// Whether the last update found anything to do, or the last check found a change.
   private(set) var wasBehind = true
+
+  var inactiveCount: Int { members.map(\.inactiveCount).reduce(0, +) }
 
   /// - Parameter isOfStandby: it leaves more room.
   /// - Throws: `resourceExhausted` unless all of them fit.
@@ -25,11 +27,23 @@ struct GroupCopy: Sendable {
     throw WarrenError(.resourceExhausted, "no room for a copy of \(names): it needs \(lack)")
   }
 
-  func updated(trust: StampTrust, _ cancellation: ThreadCancellation) throws -> GroupCopy {
+  func updated(
+    _ scope: MirrorPass.Scope = .everything, trust: StampTrust, _ cancellation: ThreadCancellation
+  ) throws -> GroupCopy {
     var group = self
     group.wasBehind = false
-    for index in members.indices where try group.members[index].update(trust: trust, cancellation) {
+    for index in members.indices where try group.members[index].update(scope, trust: trust, cancellation) {
       group.wasBehind = true
+    }
+    return group
+  }
+
+  /// See `KeptCopy.checkSkippedEntries`.
+  func checkingSkippedEntries(since earlier: GroupCopy, _ cancellation: ThreadCancellation) throws -> GroupCopy {
+    var group = self
+    group.wasBehind = false
+    for (index, member) in earlier.members.enumerated() {
+      if try group.members[index].checkSkippedEntries(since: member, cancellation) { group.wasBehind = true }
     }
     return group
   }

@@ -21,7 +21,11 @@ struct KeptCopy: Sendable {
   /// Held here, so that it lasts as long as a thread that was abandoned still writes.
   let claim: CopyClaim
   private var index: CopyIndex
+  private var active = ActiveEntries()
   private var hasChanged = false
+
+  /// About how many entries a pass over the active ones would leave out.
+  var inactiveCount: Int { max(index.versions.count - active.count, 0) }
 
   private var indexFile: String { "\(claim.path)/index" }
 
@@ -45,19 +49,38 @@ struct KeptCopy: Sendable {
   }
 
   /// - Returns: whether anything was not known to be equal.
-  mutating func update(trust: StampTrust, _ cancellation: ThreadCancellation) throws -> Bool {
+  mutating func update(_ scope: MirrorPass.Scope, trust: StampTrust, _ cancellation: ThreadCancellation) throws -> Bool
+  {
     var position: [RawPath] = []
     do {
-      var pass = MirrorPass(in: try claim.openDirectory(), previous: index, trust: trust, cancellation: cancellation) {
-        [self] in
+      var pass = MirrorPass(
+        in: try claim.openDirectory(), previous: index, active: active, scope: scope, trust: trust,
+        cancellation: cancellation
+      ) { [self] in
         if !hasChanged { try removeIndex() }
       }
       defer { position = pass.path }
       try pass.run(from: try original.open())
       index = pass.index
+      active = pass.active
       hasChanged = hasChanged || pass.changes > 0
       return pass.changes > 0
     } catch let error as Errno { throw failure(error, at: position) }
+  }
+
+  /// Completes the index after a pass over the active entries.
+  /// - Parameter earlier: this copy before that pass.
+  /// - Returns: whether an entry that the pass left out has changed.
+  mutating func checkSkippedEntries(since earlier: KeptCopy, _ cancellation: ThreadCancellation) throws -> Bool {
+    do {
+      guard let top = try SkippedEntryCheck.directory(try claim.openDirectory().entry(MirrorPass.topName)) else {
+        return false
+      }
+      var check = SkippedEntryCheck(beforeFreeze: earlier.index, visited: index, cancellation: cancellation)
+      try check.checkEntries(of: top, against: try SkippedEntryCheck.directory(try original.open()))
+      index = check.index
+      return check.foundChange
+    } catch let error as Errno { throw failure(error, at: []) }
   }
 
   func saveIndex() throws {

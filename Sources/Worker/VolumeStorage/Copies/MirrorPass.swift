@@ -10,6 +10,12 @@ import SystemPackage
 struct MirrorPass {
   static let topName = RawPath("data".utf8)
 
+  enum Scope {
+    case everything
+    /// In a directory that has not changed, only the active entries. `SkippedEntryCheck` must follow.
+    case activeEntries
+  }
+
   private struct FirstLink {
     var path: [RawPath]
     var inode: UInt64
@@ -17,12 +23,16 @@ struct MirrorPass {
 
   private let directory: Inode
   private let previous: CopyIndex
+  private let scope: Scope
   private var trust: StampTrust
   private let cancellation: ThreadCancellation
   private let beforeFirstChange: () throws -> Void
   private var firstLinks: [FileStamp.Identity: FirstLink] = [:]
+  /// How many active entries this pass has met. A rise marks the name that is being walked as active.
+  private var activeCount = 0
 
   private(set) var index = CopyIndex()
+  private(set) var active: ActiveEntries
   /// Entries that were not known to be equal.
   private(set) var changes = 0
   /// Of the current entry, below `directory`. After an error it names the entry that failed.
@@ -30,11 +40,13 @@ struct MirrorPass {
 
   /// - Parameter directory: holds the copy, under `topName`.
   init(
-    in directory: Inode, previous: CopyIndex, trust: StampTrust, cancellation: ThreadCancellation,
-    beforeFirstChange: @escaping () throws -> Void
+    in directory: Inode, previous: CopyIndex, active: ActiveEntries, scope: Scope, trust: StampTrust,
+    cancellation: ThreadCancellation, beforeFirstChange: @escaping () throws -> Void
   ) {
     self.directory = directory
     self.previous = previous
+    self.active = active
+    self.scope = scope
     self.trust = trust
     self.cancellation = cancellation
     self.beforeFirstChange = beforeFirstChange
@@ -47,7 +59,7 @@ struct MirrorPass {
 
   mutating func run(from original: Inode) throws {
     path = [Self.topName]
-    index.versions.reserveCapacity(previous.versions.count)
+    if scope == .everything { index.versions.reserveCapacity(previous.versions.count) }
     try mirror(original, as: Self.topName, in: directory)
   }
 
@@ -62,19 +74,29 @@ struct MirrorPass {
     let isCurrent = changes == before && previous.versions[inode] == stamp.version
     if !isCurrent { try noteChange() }
     let isTrusted = try isCurrent || trust.settle(original, stamp, at: now)
-    if stamp.type == S_IFDIR { try mirrorEntries(of: original, in: copy) }
+    if !isTrusted || (!isCurrent && previous.versions[inode] != nil) { activeCount += 1 }
+    if stamp.type == S_IFDIR { try mirrorEntries(of: original, in: copy, inode: inode, isCurrent: isCurrent) }
     if stamp.type == S_IFREG { try FileContents(of: original, to: copy, cancellation: cancellation).update() }
     if changes != before { try FileAttributes.copy(of: original, stamp, to: copy) }
     record(stamp, at: inode, isTrusted: isTrusted)
   }
 
-  private mutating func mirrorEntries(of original: Inode, in copy: Inode) throws {
+  /// - Parameters:
+  ///   - inode: the number of `copy`.
+  ///   - isCurrent: the directory has had the same entries since the previous pass.
+  private mutating func mirrorEntries(of original: Inode, in copy: Inode, inode: UInt64, isCurrent: Bool) throws {
     if path.count > Inode.mostDepth { throw Errno.fileNameTooLong }
-    let names = try Self.copiedNames(in: original)
-    for name in try copy.names() where !names.contains(name) { try remove(name, in: copy) }
+    let names: Set<RawPath>
+    if scope == .activeEntries, isCurrent {
+      names = active.names(in: inode)
+    } else {
+      names = try Self.copiedNames(in: original)
+      for name in try copy.names() where !names.contains(name) { try remove(name, in: copy) }
+    }
     for name in names {
       try cancellation.check()
       path.append(name)
+      let activeBefore = activeCount
       let isUnchanged = try FileStamp(name, in: original).map { try keepsUnchanged($0, as: name, in: copy) } ?? false
       if !isUnchanged {
         if let entry = try original.entry(name) {
@@ -83,13 +105,17 @@ struct MirrorPass {
           try remove(name, in: copy)
         }
       }
+      if activeCount != activeBefore { active.insert(name, in: inode) }
       path.removeLast()
     }
   }
 
-  /// Opens nothing, because most of a freeze is spent here when there are many files.
+  /// Opens nothing, because most of a pass is spent here when there are many files.
   private mutating func keepsUnchanged(_ stamp: FileStamp, as name: RawPath, in parent: Inode) throws -> Bool {
-    guard stamp.type != S_IFDIR, let copy = try FileStamp(name, in: parent) else { return false }
+    guard stamp.type != S_IFDIR else { return false }
+    // The names of one inode are visited together or not at all, since the index knows a copy only by its inode.
+    if stamp.links > 1 { activeCount += 1 }
+    guard let copy = try FileStamp(name, in: parent) else { return false }
     if let first = firstLink(of: stamp) { return first.inode == copy.inode }
     guard index.versions[copy.inode] == nil, previous.versions[copy.inode] == stamp.version else { return false }
     record(stamp, at: copy.inode, isTrusted: true)

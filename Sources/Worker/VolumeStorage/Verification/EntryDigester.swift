@@ -12,9 +12,9 @@ final class EntryDigester {
   private static let seekData: Int32 = 3
   private static let noAccessTime: Int32 = 0o1_000_000
   #if arch(arm64)
-    private static let direct: Int32 = 0o200_000
+    static let direct: Int32 = 0o200_000
   #else
-    private static let direct: Int32 = 0o40_000
+    static let direct: Int32 = 0o40_000
   #endif
   private static let chunkBytes = 256 << 10
 

@@ -1,0 +1,45 @@
+import FileCopy
+import Glibc
+
+/// The walk after a short freeze, which proves that the entries left out of it have not changed. It blocks, and writes
+/// nothing.
+///
+/// A trusted stamp changes with every write. So an entry that has the same stamp before the freeze and after the thaw
+/// equalled its copy during the freeze.
+struct SkippedEntryCheck {
+  private let beforeFreeze: CopyIndex
+  private let cancellation: ThreadCancellation
+
+  /// The entries that the freeze visited, and then also the skipped ones that are unchanged.
+  private(set) var index: CopyIndex
+  private(set) var foundChange = false
+
+  init(beforeFreeze: CopyIndex, visited: CopyIndex, cancellation: ThreadCancellation) {
+    self.beforeFreeze = beforeFreeze
+    self.cancellation = cancellation
+    index = visited
+  }
+
+  /// Follows the names of the copy, because those are what the original had during the freeze.
+  /// - Parameter original: nil if the directory has been removed or replaced since.
+  mutating func checkEntries(of copy: Inode, against original: Inode?) throws {
+    for name in try copy.names() {
+      try cancellation.check()
+      guard let copied = try FileStamp(name, in: copy) else { continue }
+      if index.versions[copied.inode] == nil {
+        let version = try original.flatMap { try FileStamp(name, in: $0) }?.version
+        if let version, version == beforeFreeze.versions[copied.inode] {
+          index.versions[copied.inode] = version
+        } else {
+          foundChange = true
+        }
+      }
+      guard copied.type == S_IFDIR, let inner = try copy.entry(name) else { continue }
+      try checkEntries(of: inner, against: try Self.directory(try original?.entry(name)))
+    }
+  }
+
+  static func directory(_ entry: Inode?) throws -> Inode? {
+    try entry.flatMap { try FileStamp($0).type == S_IFDIR ? $0 : nil }
+  }
+}
