@@ -11,6 +11,8 @@ struct CommitNotices {
   /// For each member, the index of the last entry that it forwarded and does not yet know to be committed.
   private var awaited: [MemberID: LogIndex] = [:]
 
+  var isEmpty: Bool { kept.isEmpty }
+
   /// Records that a caller on `member` waits for the entries up to `index` to commit.
   mutating func expect(_ index: LogIndex, for member: MemberID) { awaited[member] = max(awaited[member] ?? 0, index) }
 

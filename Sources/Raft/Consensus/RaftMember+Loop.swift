@@ -13,8 +13,10 @@ extension RaftMember {
   /// and resumes waiting callers.
   func change<Result>(_ body: (inout State) throws -> Result) rethrows -> Result {
     let (result, answers, writes, appliesHere) = try state.withLockedValue { state in
+      performDeferredTicks(&state)
       let result = try body(&state)
       carryOut(&state)
+      resumeTicksIfBusy(&state)
       let applies = !state.applies.isEmpty && !state.isApplying && !state.mayApplyLater
       let appliesHere = applies && state.isBriefToApply
       if applies, !appliesHere { applyThread.async { self.applyBatch() } }
@@ -116,7 +118,7 @@ extension RaftMember {
     let ready = state.confirmedReads.filter { $0.index <= applied }
     guard !ready.isEmpty else { return }
     state.confirmedReads.removeAll { $0.index <= applied }
-    state.answers += ready.map { ready in { ready.read.continuation.resume(returning: applied) } }
+    for (_, read) in ready { state.answers.append { read.continuation.resume(returning: applied) } }
   }
 
   /// Resumes the callers that wait for a handover, and publishes leadership changes. A member counts as the leader only
@@ -124,7 +126,7 @@ extension RaftMember {
   private func updateLeadership(_ state: inout State) {
     if !state.leavers.isEmpty {
       let now = state.node.isLeader && state.hasOtherVoters ? state.now : .max
-      state.answers += state.leavers.filter { now >= $0.until }.map { leaver in { leaver.continuation.resume() } }
+      for leaver in state.leavers where now >= leaver.until { state.answers.append { leaver.continuation.resume() } }
       state.leavers.removeAll { now >= $0.until }
     }
     let term = state.node.hardState.term

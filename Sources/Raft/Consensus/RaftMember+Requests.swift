@@ -178,7 +178,7 @@ extension RaftMember {
     state.confirmedReads.removeAll { moment >= $0.read.expiresAt }
     if expired.isEmpty { return }
     let error = unknownOutcome(state, at: moment)
-    state.answers += expired.map { read in { read.continuation.resume(throwing: error) } }
+    for read in expired { state.answers.append { read.continuation.resume(throwing: error) } }
   }
 
   private static let reviewPause = Duration.milliseconds(50)

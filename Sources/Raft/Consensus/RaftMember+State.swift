@@ -104,6 +104,10 @@ extension RaftMember {
     var refusals: [MemberID: (pause: Int, until: UInt64)] = [:]
 
     var isTicking = false
+    /// When the next tick is due.
+    var tickDue = ContinuousClock.now
+    /// How many ticks the tick thread sleeps through. Any input first performs those of them that are due.
+    var deferredTicks = 0
     /// Ticks since the start.
     var now: UInt64 = 0
     /// The last time that each member was heard from. Ticks decide whether a member is gone, because they stop while
@@ -180,6 +184,17 @@ extension RaftMember {
 
     /// Whether the member needs ticks. A leader with no other members does not.
     var needsClock: Bool { !isAlone || !node.isLeader }
+
+    /// How many of the next ticks would only advance counters, so that they need not wake the process.
+    func deferrableTicks(_ timing: RaftTiming) -> Int {
+      let hasRequests = !proposals.isEmpty || !reads.isEmpty || !confirmedReads.isEmpty || !rollCalls.isEmpty
+      let hasWork = isWriting || !applies.isEmpty || !notices.isEmpty || isLeaving || !leavers.isEmpty
+      guard !hasRequests, !hasWork, end == nil, node.softState.leader != .none else { return 0 }
+      // A follower stops short of its election timeout. If its machine stalls, all deferred ticks pass at once, and it
+      // still needs time to read the heartbeats that have arrived meanwhile.
+      let limit = node.isLeader ? timing.heartbeatTicks : timing.electionTicks / 2
+      return max(limit - node.elapsedTicks - 1, 0)
+    }
 
     /// Whether there is another voter that could take over leadership.
     var hasOtherVoters: Bool { node.configuration.voters.members.contains { $0 != node.id } }

@@ -1,6 +1,5 @@
 import ClusterModel
 import Dispatch
-import Glibc
 import Logging
 import NIOConcurrencyHelpers
 package import Raft
@@ -21,59 +20,83 @@ extension RaftMember {
     return !isAlone
   }
 
-  /// Ticks from a thread that sleeps in between, because a Dispatch timer would wake three threads for each tick.
+  /// Ticks from a thread that sleeps in between, because a Dispatch timer would wake three threads for each tick. An
+  /// idle member sleeps through the ticks that have nothing to do.
   private func keepTicking(each tick: Duration) {
-    tickThread.async { [weak self] in
-      var time = ContinuousClock.now + tick * Double.random(in: 0..<1)
-      repeat {
-        while case let rest = time - .now, rest > .zero { usleep(useconds_t(rest.nanoseconds / 1000 + 1)) }
-        self?.tick()
-        // Skip the ticks that a busy machine missed. A burst of them could start an election although the leader is
-        // fine.
-        time = max(time + tick, .now)
-      } while self?.goesOnTicking() == true
+    state.withLockedValue { $0.tickDue = .now + tick * Double.random(in: 0..<1) }
+    tickThread.async { [weak self, tickAlarm] in
+      while let deadline = self?.tickIfDue(each: tick) {
+        _ = tickAlarm.wait(timeout: .now() + .nanoseconds(Int((deadline - .now).nanoseconds)))
+      }
     }
   }
 
-  private func goesOnTicking() -> Bool {
-    state.withLockedValue { state in
-      state.isTicking = state.end == nil && state.needsClock
-      return state.isTicking
-    }
-  }
-
-  package func tick() {
+  /// - Returns: when to call it again; nil if the member needs no more ticks.
+  private func tickIfDue(each length: Duration) -> ContinuousClock.Instant? {
     change { state in
-      if state.end != nil { return }
-      if state.isAlone {
-        // A single member wins once its vote is durable, so do not time out during that write. Ticks are needed only if
-        // a message from a former member interrupted the election.
-        if !state.node.isLeader, !state.isWriting, !state.isDiskFull { state.node.tick() }
-        return
-      }
-      expireRequests(&state)
-      // With a full disk the member can neither vote nor lead, so it behaves as if it were down.
-      if state.isDiskFull { return }
-      state.now += 1
-      state.outbox += state.notices.release()
-      state.node.tick()
-      // Report failed snapshots whose backoff is over, unless a later term has started another transfer meanwhile.
-      for (member, refusal) in state.refusals where refusal.until == state.now && state.outgoing[member] == nil {
-        state.node.reportSnapshot(member, succeeded: false)
-      }
-      campaignIfDue(&state)
-      if state.now.isMultiple(of: 5) { sendAgain(&state) }
-      // Retry a snapshot that failed on a full disk. A joining member may need it, and an idle cluster has no writes
-      // that would trigger it.
-      if state.snapshots.isPostponed, state.now.isMultiple(of: UInt64(timing.snapshotRetryTicks.upperBound)) {
-        state.snapshots.force()
-        state.applies.append(.entries([], then: []))
-      }
-      if state.isWriting, state.node.isLeader, state.now - state.writingSince >= UInt64(timing.stalledDiskTicks) {
-        leaveStalledDisk(&state)
-      }
-      if state.isLeaving { handOver(&state) }
+      let moment = ContinuousClock.now
+      guard moment >= state.tickDue else { return }
+      tick(&state)
+      // Skip the ticks that a busy machine missed. A burst of them could start an election although the leader is fine.
+      state.tickDue = max(state.tickDue + length, moment + length / 2)
     }
+    return state.withLockedValue { state in
+      state.isTicking = state.end == nil && state.needsClock
+      state.deferredTicks = state.isTicking ? state.deferrableTicks(timing) : 0
+      return state.isTicking ? state.tickDue + length * state.deferredTicks : nil
+    }
+  }
+
+  /// Brings the member's time up to date before it handles an input.
+  func performDeferredTicks(_ state: inout State) {
+    guard state.deferredTicks > 0, let length = timing.tick else { return }
+    let moment = ContinuousClock.now
+    while state.deferredTicks > 0, moment >= state.tickDue {
+      state.deferredTicks -= 1
+      state.tickDue += length
+      tick(&state)
+    }
+  }
+
+  /// Wakes the tick thread if an input has given the ticks that it sleeps through something to do.
+  func resumeTicksIfBusy(_ state: inout State) {
+    guard state.deferredTicks > 0, state.deferredTicks > state.deferrableTicks(timing) else { return }
+    state.deferredTicks = 0
+    tickAlarm.signal()
+  }
+
+  package func tick() { change { tick(&$0) } }
+
+  private func tick(_ state: inout State) {
+    if state.end != nil { return }
+    if state.isAlone {
+      // A single member wins once its vote is durable, so do not time out during that write. Ticks are needed only if
+      // a message from a former member interrupted the election.
+      if !state.node.isLeader, !state.isWriting, !state.isDiskFull { state.node.tick() }
+      return
+    }
+    expireRequests(&state)
+    // With a full disk the member can neither vote nor lead, so it behaves as if it were down.
+    if state.isDiskFull { return }
+    state.now += 1
+    state.outbox += state.notices.release()
+    state.node.tick()
+    // Report failed snapshots whose backoff is over, unless a later term has started another transfer meanwhile.
+    for (member, refusal) in state.refusals where refusal.until == state.now && state.outgoing[member] == nil {
+      state.node.reportSnapshot(member, succeeded: false)
+    }
+    campaignIfDue(&state)
+    if state.now.isMultiple(of: 5) { sendAgain(&state) }
+    // Retry a snapshot that failed on a full disk. A joining member may need it, and an idle cluster has no writes
+    // that would trigger it.
+    if state.snapshots.isPostponed, state.now.isMultiple(of: UInt64(timing.snapshotRetryTicks.upperBound)) {
+      state.snapshots.force()
+      state.applies.append(.entries([], then: []))
+    }
+    if state.isWriting, state.node.isLeader, state.now - state.writingSince >= UInt64(timing.stalledDiskTicks) {
+      leaveStalledDisk(&state)
+    }
+    if state.isLeaving { handOver(&state) }
   }
 
   private func leaveStalledDisk(_ state: inout State) {

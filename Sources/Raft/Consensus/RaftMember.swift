@@ -62,6 +62,8 @@ package final class RaftMember: ReplicatedLog, Sendable {
   let applyThread = DispatchQueue(label: "warren.apply")
   let snapshotThread = DispatchQueue(label: "warren.snapshot", qos: .utility)
   let tickThread = DispatchQueue(label: "warren.raft.ticks", qos: .userInteractive)
+  /// Wakes the tick thread before its deadline.
+  let tickAlarm = DispatchSemaphore(value: 0)
 
   /// Restores the state machine from the snapshot and starts the member. A single member is the leader on return, and
   /// has applied its whole log. Otherwise, watch `leadershipChanges`.

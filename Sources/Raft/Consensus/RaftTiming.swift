@@ -23,7 +23,7 @@ package struct RaftTiming: Sendable, Hashable {
   /// The time that voters have to answer a `rollCall()` before they count as lost.
   package var rollCallTicks: Int
 
-  /// The timing for managers at one site: heartbeats every 50 ms, elections after 300 to 600 ms.
+  /// The timing for managers at one site: heartbeats every 100 ms, elections after 300 to 600 ms.
   package static let lan = RaftTiming(scale: 1)
   /// The timing for managers that are far apart: heartbeats and elections take five times as long.
   package static let wan = RaftTiming(scale: 5)
@@ -31,7 +31,7 @@ package struct RaftTiming: Sendable, Hashable {
   /// - Parameter scale: multiplies the length of a tick and not the counts, because each tick wakes the process.
   private init(scale: Int) {
     tick = .milliseconds(10 * scale)
-    heartbeatTicks = 5
+    heartbeatTicks = 10
     electionTicks = 30
     hintJitterTicks = 5
     candidateRetryTicks = 5...15

@@ -163,6 +163,8 @@ extension RawNode {
   package var isChangingMembers: Bool {
     core.pendingChangeIndex > core.log.applied || core.tracker.configuration.isJoint
   }
+  /// The ticks since a leader last sent heartbeats, or since another member last restarted its election timeout.
+  package var elapsedTicks: Int { isLeader ? core.heartbeatElapsed : core.electionElapsed }
   package var transferee: MemberID { core.transferee }
   package var configuration: Configuration { core.tracker.configuration }
   package var log: RaftLog { core.log }
