@@ -9,7 +9,7 @@ import Worker
 extension CertificateRenewal {
   /// Of a node that is only a worker: it asks any manager that it knows of.
   init(
-    _ membership: WorkerMembership, _ credentials: CurrentCredentials, logger: Logger,
+    _ membership: WorkerMembership, _ credentials: CurrentCredentials, session: NetworkSession, logger: Logger,
     managers: @escaping @Sendable () async -> [String]
   ) {
     let calls = CertificateCalls(credentials, now: { .now }, managers: managers)
@@ -25,6 +25,10 @@ extension CertificateRenewal {
       authority: {
         // Managers do not say when the replacement is over: it is looked for once an hour.
         let isRecent = .now - renewedAt.withLockedValue { $0 } < .seconds(3600)
+        // A new connection costs ten times the traffic, so it is made only if the session does not confirm the pin.
+        if let pin = await session.authority(), pin == credentials.value?.trust.pins.first?.text {
+          return Authority(pin: pin, isBeingReplaced: isRecent)
+        }
         return await calls.authority().map { Authority(pin: $0, isBeingReplaced: isRecent) }
       },
       ask: { request, key in

@@ -48,7 +48,7 @@ struct WorkerRole: NodeRole {
       let managers = try ManagerReach(await membership.knownManagers(worker.journal))
       try await WarrenClient.connected(to: managers, tls: ManagerTLS(credentials, now: { .now }), body)
     })
-    parts.renewal = CertificateRenewal(membership, credentials, logger: logger) {
+    parts.renewal = CertificateRenewal(membership, credentials, session: worker.session, logger: logger) {
       await membership.knownManagers(worker.journal)
     }
     parts.serving = [

@@ -28,6 +28,7 @@ final class ManagerLink: Sendable {
     var unresumable: Set<UInt64> = []
     var wasTooSlow = false
     var traffic: ConnectionTraffic?
+    var client: GRPCClient<HTTP2ClientTransport.Posix>?
   }
 
   let address: String
@@ -73,6 +74,8 @@ final class ManagerLink: Sendable {
       let connection = try dial(address)
       state.withLockedValue { $0.traffic = connection.traffic }
       let client = GRPCClient(transport: connection.transport)
+      state.withLockedValue { $0.client = client }
+      defer { state.withLockedValue { $0.client = nil } }
       try await client.whileConnected {
         try await withThrowingTaskGroup(of: Void.self) { group in
           group.addTask { try await self.converse(Stub(wrapping: client), connection, dial) }
@@ -210,6 +213,14 @@ extension ManagerLink {
       }
       if let known { continuation.resume(with: known) }
     }
+  }
+
+  /// Asks for the pin of the cluster's certificate authority, on the session's connection. Nil without an answer.
+  func authority() async -> String? {
+    guard let client = state.withLockedValue({ $0.client }) else { return nil }
+    var options = CallOptions.defaults
+    options.timeout = .seconds(10)
+    return try? await Warren_V1_WarrenAPI.Client(wrapping: client).getClusterInfo(.init(), options: options).authority
   }
 
   /// Sends a request, and waits for the manager's answer.
