@@ -56,7 +56,8 @@ package enum Output {
 
   /// YAML is a superset of JSON, so the JSON form is read as YAML and written again in block style.
   package static func yaml(_ json: String) throws -> String {
-    guard let node = try Yams.compose(yaml: json) else { return "" }
+    // No tag is written, so none has to be resolved.
+    guard let node = try Yams.compose(yaml: json, .basic) else { return "" }
     return SafeText.escaped(try Yams.serialize(node: blockStyle(node), width: -1, allowUnicode: true))
   }
 
@@ -78,11 +79,18 @@ package enum Output {
   private static func plainIfSafe(_ scalar: Node.Scalar) -> Node.Scalar {
     guard scalar.style == .doubleQuoted,
       !scalar.string.unicodeScalars.contains(where: { $0 != "\n" && SafeText.isUnsafe($0) }),
-      Resolver.default.resolveTag(of: .scalar(.init(scalar.string, .implicit, .plain))) == .str
+      isReadAsString(scalar.string)
     else {
       return scalar
     }
     return Node.Scalar(scalar.string, scalar.tag, .any)
+  }
+
+  private static func isReadAsString(_ text: String) -> Bool {
+    // The resolver tries seven regular expressions. Those for text that begins with a letter match only words such as
+    // "yes", "null" and "false", with or without a final line break.
+    if let first = text.first, first.isLetter, text.count > 6 || !"fnotyFNOTY".contains(first) { return true }
+    return Resolver.default.resolveTag(of: .scalar(.init(text, .implicit, .plain))) == .str
   }
 }
 

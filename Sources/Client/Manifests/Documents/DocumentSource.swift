@@ -20,7 +20,8 @@ package struct DocumentSource {
   func documents() throws -> [DocumentValue] {
     try YAMLLimits.check(self)
     do {
-      let parser = try Parser(yaml: text, encoding: .utf8)
+      // Scalars are read as text. The default resolver would try seven regular expressions on each key.
+      let parser = try Parser(yaml: text, resolver: .basic, encoding: .utf8)
       var documents: [DocumentValue] = []
       while let node = try parser.nextRoot() { documents.append(DocumentValue(node: node, file: name, name: "")) }
       return documents.filter { !$0.isNull }
