@@ -36,6 +36,14 @@ check "gets a standby, with a warning" says 'node h1 has no device' api volume u
 check "its volume does not move there" refuses 1 'node h1 has no device' api volume move clips --to h1
 check "and does not switch over" refuses 1 'node h1 has no device' api volume failover clips
 
+check "a service with data on the node without a GPU" create notes --mount notes:/data --constraint node.id==h1
+check "is not stopped for one" refuses 1 'its data is on node h1' api service update notes --gpus all
+check "and still runs" runs_on notes h1
+check "it may leave that node" api service update notes --constraint-rm node.id==h1
+check "its volume moves, as advised" api volume move notes --to h2
+check "and then it gets the GPU" api service update notes --gpus all
+check "it is deleted" api service delete notes
+
 # The daemon takes its architecture from uname.
 # shellcheck disable=SC2317 # launches calls it
 program_on() { echo setarch linux32 "$WARREN"; }

@@ -18,7 +18,7 @@ package struct MountedData {
 
 /// Resolves the mounts of services by their current templates, as the scheduler will.
 package struct MountResolver {
-  private let view: StoreView
+  let view: StoreView
   let bindings: DataBindings
 
   package init(_ view: StoreView, abandoning nodes: Set<NodeID> = []) {

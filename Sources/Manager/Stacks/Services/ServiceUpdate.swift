@@ -141,6 +141,7 @@ package struct ServiceUpdate: Sendable {
         new.restore(template, digest: restoredDigest, as: restoration, at: now)
       } else {
         new.update(to: template, force: isForced, at: now)
+        try MountResolver(transaction.view).requireDevices(of: new, addedSince: old)
         // Deploying again is how a user retries, for example after a registry login.
         if isDeclared, spec.stack != nil, new.rollout?.isPausedByFailure == true { try? new.resumeRollout() }
       }
