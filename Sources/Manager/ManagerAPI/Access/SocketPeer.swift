@@ -54,9 +54,9 @@ struct SocketPeer: Sendable {
   /// For root, the user who ran sudo. Root could forge that, as it could everything on this machine.
   var user: String {
     if uid == 0, pid > 0, let environment = FileManager.default.contents(atPath: "/proc/\(pid)/environ") {
-      let variables = environment.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
-      if let variable = variables.first(where: { $0.hasPrefix("SUDO_USER=") }) {
-        return Self.printable(variable.trimmingPrefix("SUDO_USER="))
+      let prefix = Array("SUDO_USER=".utf8)
+      if let variable = [UInt8](environment).split(separator: 0).first(where: { $0.starts(with: prefix) }) {
+        return Self.printable(String(decoding: variable.dropFirst(prefix.count), as: UTF8.self))
       }
     }
     var entry = passwd()

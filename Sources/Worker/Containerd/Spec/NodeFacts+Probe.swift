@@ -93,8 +93,9 @@ extension NodeFacts {
   /// - Parameter limits: the content of `/proc/<pid>/limits`.
   static func hardLimits(_ limits: String, mayRaise: Bool) -> [String: UInt64] {
     var result: [String: UInt64] = [:]
+    let lines = limits.split(separator: "\n")
     for (label, type) in limitNames {
-      let line = limits.split(separator: "\n").first { $0.hasPrefix(label) }
+      let line = lines.first { $0.hasPrefix(label) }
       let hard = line?.dropFirst(label.count).split(separator: " ").dropFirst().first
       result[type] = mayRaise ? .max : hard.flatMap { UInt64($0) } ?? .max
     }
@@ -134,9 +135,10 @@ extension NodeFacts {
 
   /// Whether an ELF file names no interpreter.
   private static func isStatic(_ path: String) -> Bool {
-    guard let data = FileManager.default.contents(atPath: path), data.prefix(5) == Data([0x7f, 0x45, 0x4c, 0x46, 2])
+    // Mapped, because only the headers are read.
+    guard let bytes = try? Data(contentsOf: URL(filePath: path), options: .alwaysMapped),
+      bytes.starts(with: [0x7f, 0x45, 0x4c, 0x46, 2])
     else { return false }
-    let bytes = [UInt8](data)
     func number(_ offset: Int, _ size: Int) -> Int {
       guard offset + size <= bytes.count else { return 0 }
       return bytes[offset..<offset + size].reversed().reduce(0) { $0 << 8 | Int($1) }

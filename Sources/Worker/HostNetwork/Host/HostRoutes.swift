@@ -89,13 +89,14 @@ package enum HostRoutes {
   static func table() -> String { KernelFile.text("/proc/net/route") }
 
   static func parse(_ table: String) -> [Route] {
-    table.split(separator: "\n").dropFirst().compactMap { line in
-      let fields = line.split(separator: "\t").map { $0.filter { !$0.isWhitespace } }
+    // By bytes, because each start of a container reads a table that has a line for each container.
+    table.utf8.split(separator: UInt8(ascii: "\n")).dropFirst().compactMap { line in
+      let fields = line.split { $0 <= UInt8(ascii: " ") }.map { String(decoding: $0, as: UTF8.self) }
       guard fields.count > 7, let destination = UInt32(fields[1], radix: 16), let mask = UInt32(fields[7], radix: 16),
         let flags = UInt32(fields[3], radix: 16), flags & unreachable == 0
       else { return nil }
       return Route(
-        interface: String(fields[0]),
+        interface: fields[0],
         subnet: IPv4Subnet(address: IPv4Address(rawValue: destination.byteSwapped), prefixLength: mask.nonzeroBitCount),
         metric: Int(fields[6]) ?? 0)
     }
