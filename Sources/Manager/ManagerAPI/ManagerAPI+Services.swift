@@ -91,8 +91,10 @@ extension ManagerAPI {
       case .resume: try service.resumeRollout()
       case .promote: try service.promoteRollout(at: store.now())
       case .rollBackTo(let revision):
-        let previous = service.spec.task
+        let old = service
+        let previous = old.spec.task
         try service.rollBack(to: revision == 0 ? nil : revision, because: "rolled back by hand", at: store.now())
+        try MountResolver(transaction.view).requireDevices(of: service, addedSince: old)
         try NetworkRules.bindNetworks(of: service.spec.task, service: service.id, previous: previous, in: &transaction)
         try FixedAddressRules.check(of: service, in: transaction.view)
         service.spec.task = try SecretRules.bindSecrets(of: service.spec.task, previous: previous, in: &transaction)

@@ -37,12 +37,17 @@ check "its volume does not move there" refuses 1 'node h1 has no device' api vol
 check "and does not switch over" refuses 1 'node h1 has no device' api volume failover clips
 
 check "a service with data on the node without a GPU" create notes --mount notes:/data --constraint node.id==h1
-check "is not stopped for one" refuses 1 'its data is on node h1' api service update notes --gpus all
+check "is not stopped for one" refuses 1 'volume move notes' api service update notes --gpus all
 check "and still runs" runs_on notes h1
 check "it may leave that node" api service update notes --constraint-rm node.id==h1
 check "its volume moves, as advised" api volume move notes --to h2
 check "and then it gets the GPU" api service update notes --gpus all
-check "it is deleted" api service delete notes
+check "it gives the GPU up" api service update notes --gpus 0
+check "and moves back" api volume move notes --to h1
+check "a rollback does not stop it either" refuses 1 'has no device' api service rollback notes
+check "a global service with a path there" create edge --mode global --mount /srv/media:/data --constraint node.id==h1
+check "is not left without a node" refuses 1 'copy the files' api service update edge --gpus all
+check "both are deleted" api service delete notes edge
 
 # The daemon takes its architecture from uname.
 # shellcheck disable=SC2317 # launches calls it

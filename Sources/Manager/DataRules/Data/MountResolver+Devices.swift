@@ -1,18 +1,33 @@
 package import ClusterModel
 import ClusterStore
+import Orchestration
 
 extension MountResolver {
-  /// Refuses a new device that is missing where the service's data is, since the update would stop the running task and
-  /// its replacement could only wait.
+  /// Refuses a new device that is missing where the service's data is, since the change would stop the running task and
+  /// its replacement could only wait. Updates and rollbacks both call it.
   package func requireDevices(of service: ClusterService, addedSince old: ClusterService) throws(WarrenError) {
-    let added = service.spec.task.container.devices.filter { !old.spec.task.container.devices.contains($0) }
-    guard !added.isEmpty, case .replicated = service.spec.mode else { return }
-    for record in data(of: service).filter({ $0.isWritten && $0.isCertain }).map(\.record) {
-      guard let node = record.nodeID.flatMap(view.node), let device = node.missingDevice(among: added) else { continue }
-      throw WarrenError(
+    let task = service.spec.task
+    let added = task.container.devices.filter { !old.spec.task.container.devices.contains($0) }
+    if added.isEmpty || service.spec.mode.replicas == 0 { return }
+    var isAnyEquipped = false
+    var refusal: WarrenError?
+    for mounted in data(of: service) where mounted.isCertain && (mounted.isWritten || !mounted.record.isPath) {
+      // `DataPlan` decides about data that the placement leaves behind.
+      guard let node = mounted.record.nodeID.flatMap(view.node), task.placement.allows(node.id, node) else { continue }
+      guard let device = node.missingDevice(among: added) else {
+        isAnyEquipped = true
+        continue
+      }
+      let move =
+        mounted.record.isPath
+        ? "copy the files to a node that has it, and constrain the service to that node"
+        : "allow the service on a node that has it, and run: warren volume move \(mounted.record.name) --to NODE"
+      refusal = WarrenError(
         .failedPrecondition,
-        "service \(service.spec.name) was not changed; its data is on node \(node.id), which has no device \(device); "
-          + "add the device there, or first move the data to a node that has it with 'warren volume move'")
+        "service \(service.spec.name) was not changed; the data at \(mounted.target) is on node \(node.id), "
+          + "which has no device \(device); add the device there, or \(move)")
     }
+    // A global service leaves out the nodes without its device.
+    if let refusal, service.spec.mode != .global || !isAnyEquipped { throw refusal }
   }
 }

@@ -141,10 +141,10 @@ package struct ServiceUpdate: Sendable {
         new.restore(template, digest: restoredDigest, as: restoration, at: now)
       } else {
         new.update(to: template, force: isForced, at: now)
-        try MountResolver(transaction.view).requireDevices(of: new, addedSince: old)
         // Deploying again is how a user retries, for example after a registry login.
         if isDeclared, spec.stack != nil, new.rollout?.isPausedByFailure == true { try? new.resumeRollout() }
       }
+      try MountResolver(transaction.view).requireDevices(of: new, addedSince: old)
     }
     try Self.keepVacantSlots(scaling: old, to: new, now: now, in: &transaction)
     if renewsAnonymousVolumes { try VolumeRecords.renewAnonymousVolumes(of: old, disposal: disposal, in: &transaction) }
