@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/test-steps.sh
 source scripts/test-steps.sh
 
-all="data leases chaos faults e2e systems"
+all="data leases chaos faults e2e systems arm64"
 read -ra parts <<<"$(tr , ' ' <<<"${*:-$all}")"
 # The part e2e includes year.
 check_names part "$all year" "${parts[@]}"
@@ -15,7 +15,7 @@ seed=$(commit_seed)
 begin soak
 purposes=(build run test lima)
 if [[ " ${parts[*]} " =~ \ (e2e|year|systems)\  ]]; then purposes+=(conda); fi
-if [[ " ${parts[*]} " == *" systems "* ]]; then purposes+=(vm); fi
+if [[ " ${parts[*]} " =~ \ (systems|arm64)\  ]]; then purposes+=(vm); fi
 required dependencies scripts/dependencies.sh "${purposes[@]}"
 for part in "${parts[@]}"; do
   case $part in
@@ -51,6 +51,11 @@ for part in "${parts[@]}"; do
       for system in debian-12-minimal debian-13 debian-unstable; do
         step "$system" test/vm/run.sh --system $system bin
       done
+      ;;
+    arm64)
+      required build-release make --no-print-directory build
+      required build-arm64 make --no-print-directory package ARCH=arm64
+      step debian-13-arm64 test/vm/run.sh --system debian-13-arm64 bin
       ;;
   esac
 done

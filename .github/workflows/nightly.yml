@@ -20,6 +20,7 @@ jobs:
         - {target: soak, parts: data leases chaos faults}
         - {target: soak, parts: e2e}
         - {target: soak, parts: systems}
+        - {target: soak, parts: arm64}
     runs-on: ubuntu-24.04
     container:
       image: swift:6.3-bookworm

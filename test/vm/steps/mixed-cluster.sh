@@ -12,9 +12,17 @@ soon() {
 }
 background() { in_machine setsid "${@:2}" </dev/null >>"$work/$1.log" 2>&1 & disown; }
 
-start_amd64_host() {
+boot_amd64_host() {
   machine_boot && ip link add amd up master lan type veth peer name lan netns "$MACHINE_PID" &&
-    in_machine sh -ec 'ip address add 192.168.78.3/24 dev lan; ip link set lan up' || return 1
+    in_machine sh -ec 'ip address add 192.168.78.3/24 dev lan; ip link set lan up'
+}
+restore_on_amd64() {
+  in_machine "$warren" cluster restore "$work/state" --manager-only --node-id restored --data-dir "$MACHINE/restored" \
+    --advertise-addr 192.168.78.3 </dev/null || return 1
+  in_machine "$warren" start --data-dir "$MACHINE/restored" </dev/null >"$work/restored.log" 2>&1 &
+  soon says web amd service list && in_machine pkill -f 'start --data-dir' && wait $!
+}
+start_amd64_cluster() {
   echo '{version: 0.1, storage: {inmemory: {}}, http: {addr: ":5000"}}' >"$MACHINE/registry.yaml"
   background registry docker-registry serve "$MACHINE/registry.yaml"
   # An emulated node answers late.
@@ -45,10 +53,9 @@ check "the VM has pages of 16 KiB" says 16384 vm getconf PAGESIZE
 require "it backs up its own cluster" vm warren cluster backup /tmp/state
 vm cat /tmp/state >"$work/state"
 require "and leaves it" vm warren reset --yes --volumes
-require "an amd64 host begins a cluster" start_amd64_host
-background restored "$warren" cluster restore "$work/state" --manager-only --node-id restored \
-  --data-dir "$MACHINE/restored" --socket /run/restored.sock --bind-addr 127.0.0.1:7950 --api-addr 127.0.0.1:8090
-check "amd64 restores the snapshot of arm64" soon says web amd service list --socket /run/restored.sock
+require "an amd64 host boots" boot_amd64_host
+require "and restores the snapshot of arm64" restore_on_amd64
+require "it begins a new cluster" start_amd64_cluster
 require "a registry has images for both" push_images
 require "a service keeps data on amd64" create db both --mount rows:/data
 in_db 'echo one >/data/rows'
