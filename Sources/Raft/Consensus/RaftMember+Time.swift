@@ -25,9 +25,7 @@ extension RaftMember {
   private func keepTicking(each tick: Duration) {
     state.withLockedValue { $0.tickDue = .now + tick * Double.random(in: 0..<1) }
     tickThread.async { [weak self, tickAlarm] in
-      while let deadline = self?.tickIfDue(each: tick) {
-        _ = tickAlarm.wait(timeout: .now() + .nanoseconds(Int((deadline - .now).nanoseconds)))
-      }
+      while let deadline = self?.tickIfDue(each: tick) { tickAlarm.sleep(for: deadline - .now) }
     }
   }
 

@@ -63,7 +63,7 @@ package final class RaftMember: ReplicatedLog, Sendable {
   let snapshotThread = DispatchQueue(label: "warren.snapshot", qos: .utility)
   let tickThread = DispatchQueue(label: "warren.raft.ticks", qos: .userInteractive)
   /// Wakes the tick thread before its deadline.
-  let tickAlarm = DispatchSemaphore(value: 0)
+  let tickAlarm = TickAlarm()
 
   /// Restores the state machine from the snapshot and starts the member. A single member is the leader on return, and
   /// has applied its whole log. Otherwise, watch `leadershipChanges`.

@@ -1,4 +1,3 @@
-import Dispatch
 import NIOConcurrencyHelpers
 import Raft
 import Testing
@@ -10,7 +9,7 @@ import Testing
 
   private func deferrable(_ member: RaftMember) -> Int { member.state.withLockedValue { $0.deferrableTicks(timing) } }
   private func elapsed(_ member: RaftMember) -> Int { member.state.withLockedValue { $0.node.elapsedTicks } }
-  private func wasWoken(_ member: RaftMember) -> Bool { member.tickAlarm.wait(timeout: .now()) == .success }
+  private func wasWoken(_ member: RaftMember) -> Bool { member.tickAlarm.sleep(for: .zero) }
 
   private func idleCluster() async throws -> RaftTestCluster {
     let cluster = try await RaftTestCluster.withLeader()
