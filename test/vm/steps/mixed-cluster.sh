@@ -75,7 +75,7 @@ check "its volume gets no standby elsewhere" refuses 1 'not for the platform' am
 
 # The VM's own SFTP server is the destination, since both nodes reach it.
 echo 'a password for tests' >"$MACHINE/password"
-ssh-keyscan "$address" >"$MACHINE/known_hosts" 2>/dev/null
+ssh-keyscan -T 120 "$address" >"$MACHINE/known_hosts" 2>/dev/null
 require "a destination" amd backup add nas "sftp:root@$address:/var/backups/warren" --timeout 10m \
   --password-file "$MACHINE/password" --ssh-key "$base/key" --known-hosts "$MACHINE/known_hosts"
 check "amd64 backs the volume up" amd backup run rows
