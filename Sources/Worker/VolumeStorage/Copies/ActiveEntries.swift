@@ -3,7 +3,7 @@ import FileCopy
 /// The entries of a copy that are likely to change again, and the directories that lead to them. A short freeze visits
 /// only these. See docs/design/copies.md.
 struct ActiveEntries: Sendable {
-  /// By the inode of the copy's directory.
+  /// The active names in each directory of the copy, keyed by that directory's inode.
   private var names: [UInt64: Set<RawPath>] = [:]
   private(set) var count = 0
 
