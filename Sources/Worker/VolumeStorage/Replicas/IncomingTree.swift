@@ -3,15 +3,21 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// The directory in which rsync updates one volume in place.
+/// The directory in which one volume is updated in place.
 package struct IncomingTree: Sendable {
   private static let roomInterval = Duration.milliseconds(50)
+  /// rsync's search is cheap in a smaller file.
+  private static let largeFileBytes = 8 << 20
 
   private let directory: OriginalData
   /// For each inode with hard links, the sender's file that it stays.
   private var linkGroups: [UInt64: Int?] = [:]
   /// The settings for both ends, once all files are prepared.
   package private(set) var rsync = Rsync()
+  /// The changed files that a `BlockTransfer` updates faster than rsync.
+  private var largeFiles: [ListedFile] = []
+  /// The room that those files will take in addition.
+  private var growthBytes = 0
 
   init(_ directory: OriginalData) { self.directory = directory }
 
@@ -26,27 +32,55 @@ package struct IncomingTree: Sendable {
     }
   }
 
-  /// Stops before the disk's reserve is used up.
+  /// Whether to call `receiveBlocks` before rsync runs.
+  package var wantsBlocks: Bool {
+    guard !largeFiles.isEmpty, BlockTransfer.isAvailable, !isLockedByRsync else { return false }
+    // rsync deletes files before it writes, and a nearly full disk may need that order.
+    return growthBytes < (try? CopyRoom(in: directory.path).bytes) ?? 0
+  }
+
+  package func receiveBlocks(over channel: any FrameChannel) async throws {
+    guard let data = try directory.open().entry(MirrorPass.topName) else { throw Errno.noSuchFileOrDirectory }
+    try await keepingReserve(BlockReceiver(files: largeFiles, tree: data, channel: channel).run)
+  }
+
   package func receive(over socket: Int32, mayChange: Bool) async throws {
+    try await keepingReserve { try await rsync.receive(into: directory, over: socket, mayChange: mayChange) }
+  }
+
+  /// Whether an rsync that was killed may still be writing. See `RsyncJail`.
+  private var isLockedByRsync: Bool {
+    guard let opened = try? Inode(open(directory.path, O_RDONLY | O_CLOEXEC)) else { return true }
+    return withExtendedLifetime(opened) { flock(opened.descriptor, LOCK_EX | LOCK_NB) != 0 }
+  }
+
+  /// Stops the transfer before the disk's reserve is used up.
+  private func keepingReserve(_ transfer: @escaping @Sendable () async throws -> Void) async throws {
     try await withCancellation {
       while (try? CopyRoom(in: directory.path).requireReserve()) != nil {
         try await Task.sleep(for: Self.roomInterval)
       }
       return WarrenError(.resourceExhausted, "no room for \(directory.name): the disk is full; free some space")
     } _: {
-      try await rsync.receive(into: directory, over: socket, mayChange: mayChange)
+      try await transfer()
     }
   }
 
   private mutating func prepare(_ file: ListedFile, below top: Inode) throws {
-    let presentBytes = try prepareEntry(of: file, below: top)
+    let present = try prepareEntry(of: file, below: top)
+    let presentBytes = present?.version.size ?? 0
     if file.hasHoles, presentBytes < file.size { rsync.makesHoles = true }
     if file.isChanged { rsync.largestFileBytes = max(rsync.largestFileBytes, file.size) }
+    // rsync is as fast for a file that is mostly new, and only it knows hard links.
+    let isUpdated = file.isChanged && file.size >= Self.largeFileBytes && presentBytes >= file.size / 2
+    guard isUpdated, file.linkGroup == nil else { return }
+    largeFiles.append(file)
+    growthBytes &+= max((file.allocatedBytes ?? file.size) &- (present?.allocatedBytes ?? 0), 0)
   }
 
   /// Follows no link.
-  /// - Returns: the size of what rsync will find there.
-  private mutating func prepareEntry(of file: ListedFile, below top: Inode) throws -> Int {
+  /// - Returns: what rsync will find there.
+  private mutating func prepareEntry(of file: ListedFile, below top: Inode) throws -> FileStamp? {
     let names = file.path.split(separator: UInt8(ascii: "/")).map { RawPath($0) }
     guard let name = names.last, !file.path.contains(0), !names.contains(RawPath("..".utf8)) else {
       throw Errno.invalidArgument
@@ -54,19 +88,19 @@ package struct IncomingTree: Sendable {
     var parent = top
     defer { withExtendedLifetime(parent) {} }
     for step in names.dropLast() {
-      guard let next = try parent.entry(step), try FileStamp(next).type == S_IFDIR else { return 0 }
+      guard let next = try parent.entry(step), try FileStamp(next).type == S_IFDIR else { return nil }
       parent = next
     }
-    guard let stamp = try FileStamp(name, in: parent), stamp.type != S_IFDIR else { return 0 }
+    guard let stamp = try FileStamp(name, in: parent), stamp.type != S_IFDIR else { return nil }
     if let group = linkGroups[stamp.inode], group == nil || group != file.linkGroup {
       try Errno.check(unlinkat(parent.descriptor, name.cString, 0))
-      return 0
+      return nil
     }
     if stamp.links > 1 { linkGroups[stamp.inode] = .some(file.linkGroup) }
     if file.isChanged, stamp.type == S_IFREG {
-      let other = timespec(tv_sec: file.modifiedSeconds == 1000 ? 2000 : 1000, tv_nsec: 0)
-      try Errno.check(utimensat(parent.descriptor, name.cString, [other, other], AT_SYMLINK_NOFOLLOW))
+      try Errno.check(
+        utimensat(parent.descriptor, name.cString, [file.otherTime, file.otherTime], AT_SYMLINK_NOFOLLOW))
     }
-    return stamp.version.size
+    return stamp
   }
 }

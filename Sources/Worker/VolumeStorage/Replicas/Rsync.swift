@@ -4,6 +4,8 @@ import Foundation
 
 /// Runs one end of rsync 3.2 or later on a connected socket. Neither end takes arguments from the other.
 package struct Rsync: Codable, Equatable, Sendable {
+  /// The silence that ends a transfer.
+  package static let timeoutSeconds = 120
   /// A database page, and the most that rsync takes.
   private static let blockRange = (8 << 10)...(128 << 10)
   /// Joins the client to descriptor 3, in place of ssh.
@@ -35,7 +37,8 @@ package struct Rsync: Codable, Equatable, Sendable {
     // The second X also copies the attributes that rsync itself uses, as in the volume of a backup server.
     return [
       "--archive", "--hard-links", "--acls", "-XX", "--numeric-ids", "--modify-window=-1", "--inplace",
-      "--delete-before", "--force", "--compress", "--compress-level=1", "--timeout=120", "--block-size=\(block)",
+      "--delete-before", "--force", "--compress", "--compress-level=1", "--timeout=\(Self.timeoutSeconds)",
+      "--block-size=\(block)",
     ] + (makesHoles ? ["--sparse"] : [])
   }
 

@@ -64,9 +64,11 @@ package struct TreeScan: Sendable {
   }
 
   /// The same scan, for which a receiver does not ask for `Rsync.makesHoles`.
-  package var withoutHoles: TreeScan {
+  /// - Parameter finished: the paths of files that need no second comparison.
+  package func withoutHoles(except finished: Set<Data>) -> TreeScan {
     var scan = self
-    for index in files.indices { scan.files[index].hasHoles = false }
+    scan.files.removeAll { finished.contains($0.path) }
+    for index in scan.files.indices { scan.files[index].hasHoles = false }
     return scan
   }
 
@@ -119,7 +121,8 @@ package struct TreeScan: Sendable {
     files.append(
       ListedFile(
         path: path, linkGroup: linkGroups[identity], isChanged: isChanged, size: size,
-        hasHoles: size - stamp.allocatedBytes >= Self.smallestHoleBytes, modifiedSeconds: stamp.modifiedSeconds))
+        hasHoles: size - stamp.allocatedBytes >= Self.smallestHoleBytes, modifiedSeconds: stamp.modifiedSeconds,
+        modifiedNanoseconds: stamp.modifiedNanoseconds, allocatedBytes: stamp.allocatedBytes))
   }
 
   private mutating func isTrusted(_ entry: Inode, _ stamp: FileStamp, at now: Int) throws -> Bool {

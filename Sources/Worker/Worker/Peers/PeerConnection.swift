@@ -7,7 +7,7 @@ import VolumeStorage
 /// A TCP connection to another node, which carries frames: a 32-bit length, then that many bytes.
 ///
 /// It reads nothing ahead, so its socket can be handed to rsync. A cancelled call closes the connection.
-final class PeerConnection: Sendable {
+final class PeerConnection: FrameChannel {
   static let mostFrameBytes = 32 << 20
 
   let socket: Socket

@@ -63,14 +63,16 @@ struct ReplicaReceiver: Sendable {
       try await tree.prepare(list)
       message = try await link.ask(.done)
     }
-    guard case .transfer(let mayChange) = message else { throw ReplicationMessage.unexpected }
+    guard case .transfer(let mayChange, let offersBlocks) = message else { throw ReplicationMessage.unexpected }
     let ticket = UUID().uuidString
-    try await link.send(.accepted(rsync: tree.rsync, ticket: ticket))
+    let usesBlocks = offersBlocks == true && tree.wantsBlocks
+    try await link.send(.accepted(rsync: tree.rsync, ticket: ticket, blocks: usesBlocks))
     for await connection in connections {
       // Skip a connection with the wrong ticket: it may be a late one from an earlier copy.
       guard (try? await connection.receive(atMost: ticket.utf8.count)) == Array(ticket.utf8) else { continue }
       connection.socket.setTimeout(seconds: 0)
       defer { connection.socket.shutDown() }
+      if usesBlocks { try await tree.receiveBlocks(over: connection) }
       return try await tree.receive(over: connection.socket.descriptor, mayChange: mayChange)
     }
     throw CancellationError()

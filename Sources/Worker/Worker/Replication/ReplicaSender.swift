@@ -186,43 +186,48 @@ struct ReplicaSender: Sendable {
   /// - Returns: false when some files could not be sent.
   private func transfer(
     _ tree: OriginalData, id: String, _ scan: TreeScan, mayChange: Bool, _ link: ReplicationLink,
-    progress: @Sendable (Int64) async throws -> Void
+    progress: @escaping @Sendable (Int64) async throws -> Void
   ) async throws -> Bool {
     let first = try await runRsync(tree, id: id, scan, mayChange: mayChange, link, progress: progress)
-    guard first.madeHoles else { return first.isComplete }
+    guard let second = first.secondRun else { return first.isComplete }
     // The first run may have left old bytes; see `Rsync.makesHoles`. A second run compares the changed files again.
-    return try await runRsync(tree, id: id, scan.withoutHoles, mayChange: mayChange, link) { _ in
+    return try await runRsync(tree, id: id, second, mayChange: mayChange, link) { _ in
       try await progress(scan.changedBytes)
     }.isComplete
   }
 
   private func runRsync(
     _ tree: OriginalData, id: String, _ scan: TreeScan, mayChange: Bool, _ link: ReplicationLink,
-    progress: @Sendable (Int64) async throws -> Void
-  ) async throws -> (isComplete: Bool, madeHoles: Bool) {
+    progress: @escaping @Sendable (Int64) async throws -> Void
+  ) async throws -> (isComplete: Bool, secondRun: TreeScan?) {
     try await link.tell(.volume(id: id, sizeBytes: scan.allocatedBytes))
     for start in stride(from: 0, to: scan.files.count, by: Self.filesInMessage) {
       try await link.tell(.files(list: Array(scan.files[start...].prefix(Self.filesInMessage))))
     }
-    guard case .accepted(let rsync, let ticket) = try await link.ask(.transfer(mayChange: mayChange)) else {
-      throw ReplicationMessage.unexpected
-    }
+    let bandwidth = options.isFinal ? nil : plan.policy.bandwidth
+    // Only rsync limits its bandwidth.
+    let offersBlocks = bandwidth == nil && BlockTransfer.isAvailable
+    let answer = try await link.ask(.transfer(mayChange: mayChange, blocks: offersBlocks))
+    guard case .accepted(let rsync, let ticket, let usesBlocks) = answer else { throw ReplicationMessage.unexpected }
     let connection = try await connect(for: .files)
     defer { connection.socket.shutDown() }
     try await connection.send(Array(ticket.utf8))
-    connection.socket.setTimeout(seconds: 0)
     let socket = connection.socket.descriptor
+    let blocks = BlockSender(of: tree, over: connection)
     let isComplete: Bool
-    let bandwidth = options.isFinal ? nil : plan.policy.bandwidth
     do {
-      isComplete = try await rsync.send(
-        tree, over: socket, mayChange: mayChange, bandwidth: bandwidth, progress: progress)
+      connection.socket.setTimeout(seconds: Rsync.timeoutSeconds)
+      let done = usesBlocks == true ? try await blocks.run(progress: progress) : 0
+      connection.socket.setTimeout(seconds: 0)
+      isComplete = try await rsync.send(tree, over: socket, mayChange: mayChange, bandwidth: bandwidth) {
+        try await progress(done &+ $0)
+      }
     } catch {
-      // If the receiver cut rsync off, wait for its error message, which ends the link with a better reason.
+      // If the receiver cut the transfer off, wait for its error, which ends the link with a better reason.
       if (error as? WarrenError)?.code == .unavailable { try await Task.sleep(for: Self.reasonWait) }
       throw error
     }
     guard case .done = try await link.receive() else { throw ReplicationMessage.unexpected }
-    return (isComplete, rsync.makesHoles)
+    return (isComplete, rsync.makesHoles ? scan.withoutHoles(except: blocks.finishedFiles) : nil)
   }
 }

@@ -13,9 +13,10 @@ enum ReplicationMessage: Codable, Sendable {
   case ready(token: UInt64?, checks: Bool?)
   case volume(id: String, sizeBytes: Int64)
   case files(list: [ListedFile])
-  case transfer(mayChange: Bool)
+  /// A `BlockTransfer` precedes rsync on its connection if both ends set `blocks`. Warren 0.4.0 omits it.
+  case transfer(mayChange: Bool, blocks: Bool?)
   /// The ticket is the first frame of the connection for rsync.
-  case accepted(rsync: Rsync, ticket: String)
+  case accepted(rsync: Rsync, ticket: String, blocks: Bool?)
   case check(id: String, request: DigestRequest, isUnchanged: Bool)
   case digests(list: [Data])
   case syncBase(id: String, base: FileTree)

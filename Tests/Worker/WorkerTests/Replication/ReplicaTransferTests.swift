@@ -79,6 +79,23 @@ import Testing
     #expect(try await pair.shell("ls outside").isEmpty)
   }
 
+  @Test(arguments: [ReplicaSender.Method.copy(maxFreeze: .seconds(60)), .stopped])
+  func largeFilesThatAreSentByBlocksKeepTheirAttributes(_ method: ReplicaSender.Method) async throws {
+    let pair = try await ReplicationPair()
+    let setCapability = """
+      python3 -c 'import os; os.setxattr("a", "security.capability", bytes([1, 0, 0, 2, 0, 32]) + bytes(14))'
+      """
+    try await pair.shell("cd source; head -c 9M /dev/urandom | tee a >b; ln b c; \(setCapability)")
+    try await pair.copy(method)
+    try await pair.shell(
+      """
+      cd source; touch -r a time; echo x | dd of=a seek=9000 conv=notrunc; touch -r time a; chmod 4400 a
+      cp -p b new; mv new c; echo more >>b; chown 5 b; \(setCapability)
+      """)
+    try await pair.copy(method)
+    try await pair.expectPromotion()
+  }
+
   @Test func onlyChangedFilesAreComparedAndNoChangeKeepsTheReplicaFresh() async throws {
     let pair = try await ReplicationPair()
     try await pair.shell("head -c 1M /dev/urandom >source/large; sleep 2")

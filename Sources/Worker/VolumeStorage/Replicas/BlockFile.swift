@@ -1,0 +1,67 @@
+import Crypto
+import FileCopy
+import Foundation
+import SystemPackage
+
+/// A regular file at either end of a `BlockTransfer`. All calls block.
+struct BlockFile: Sendable {
+  /// The Glibc module lacks it.
+  private static let noAccessTime: Int32 = 0o1_000_000
+  /// Fits the processor's cache.
+  private static let chunkBytes = 8 * BlockTransfer.blockBytes
+
+  private let file: Inode
+
+  /// Follows no link.
+  /// - Parameter path: as in a `ListedFile`.
+  init(at path: Data, in tree: Inode, access: FileDescriptor.AccessMode) throws {
+    var entries = TreeEntries(tree)
+    guard let entry = try entries.entry(at: path), try FileStamp(entry).type == S_IFREG else {
+      throw Errno.noSuchFileOrDirectory
+    }
+    file = try withExtendedLifetime(entry) { try Inode(open(entry.path, access.rawValue | O_CLOEXEC)) }
+    _ = fcntl(file.descriptor, F_SETFL, Self.noAccessTime)
+  }
+
+  /// Passes each block of a segment to `body`, with its offset and digest. The last block is padded with zeros.
+  ///
+  /// A digest is the start of a Poly1305 tag (RFC 8439) under a random key. The verification after the transfer uses
+  /// another key, so it finds a block that this comparison has missed.
+  /// - Throws: `Errno.noData` if the file ends before the segment does.
+  func forEachBlock(
+    in segment: Range<Int>, key: Data, _ body: (Int, UnsafeRawBufferPointer, _ digest: Data) -> Void
+  ) throws {
+    let key = SymmetricKey(data: key)
+    let nonce = try ChaChaPoly.Nonce(data: Data(count: 12))
+    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.chunkBytes, alignment: 64)
+    defer { buffer.deallocate() }
+    for offset in stride(from: segment.lowerBound, to: segment.upperBound, by: Self.chunkBytes) {
+      let count = min(Self.chunkBytes, segment.upperBound - offset)
+      if count < Self.chunkBytes { buffer.initializeMemory(as: UInt8.self, repeating: 0) }
+      try read(into: buffer, count: count, at: offset)
+      for start in stride(from: 0, to: count, by: BlockTransfer.blockBytes) {
+        let block = UnsafeRawBufferPointer(rebasing: buffer[start..<start + BlockTransfer.blockBytes])
+        let tag = try ChaChaPoly.seal(Data(), using: key, nonce: nonce, authenticating: block).tag
+        body(offset + start, block, tag.prefix(BlockTransfer.digestBytes))
+      }
+    }
+  }
+
+  func resize(to size: Int) throws { try Errno.check(ftruncate(file.descriptor, size)) }
+
+  func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws {
+    try FileDescriptor(rawValue: file.descriptor).writeAll(toAbsoluteOffset: Int64(offset), bytes)
+  }
+
+  func setModificationTime(_ time: timespec) throws { try Errno.check(futimens(file.descriptor, [time, time])) }
+
+  private func read(into buffer: UnsafeMutableRawBufferPointer, count: Int, at offset: Int) throws {
+    var done = 0
+    while done < count {
+      let rest = UnsafeMutableRawBufferPointer(rebasing: buffer[done..<count])
+      let got = try FileDescriptor(rawValue: file.descriptor).read(fromAbsoluteOffset: Int64(offset + done), into: rest)
+      if got == 0 { throw Errno.noData }
+      done += got
+    }
+  }
+}

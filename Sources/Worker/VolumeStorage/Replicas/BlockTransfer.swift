@@ -1,0 +1,74 @@
+import ChildProcess
+import ClusterModel
+import Crypto
+import Foundation
+
+/// A connection that carries whole frames, in order.
+package protocol FrameChannel: Sendable {
+  func send(_ bytes: [UInt8]) async throws
+  func receive(atMost limit: Int) async throws -> [UInt8]
+}
+
+/// The protocol that updates large files by comparing aligned blocks. See docs/design/copies.md.
+///
+/// rsync searches every changed block byte by byte for data that has moved. A database moves none, and that search is
+/// nine tenths of rsync's work on it.
+///
+/// - For each file, the receiver sends a `Request`, and then one frame of digests for each segment.
+/// - Meanwhile the sender sends one zstd stream of records: a `RecordHeader` and a block, for each block that differs.
+/// - An empty frame ends each direction.
+package enum BlockTransfer {
+  struct Request: Codable, Sendable {
+    /// As in a `ListedFile`.
+    let path: Data
+    let size: Int
+    var key = SymmetricKey(size: .bits256).withUnsafeBytes { Data($0) }
+
+    var segments: some Sequence<Range<Int>> {
+      stride(from: 0, to: size, by: segmentBytes).lazy.map { [size] in $0..<$0 + min(segmentBytes, size - $0) }
+    }
+  }
+
+  struct RecordHeader {
+    static let byteCount = 16
+    /// In place of an offset: the sender could not read all of this file.
+    static let unreadable = -1
+
+    /// The position of the file among the requests.
+    let file: Int
+    let offset: Int
+
+    var bytes: [UInt8] { [Int64(file).littleEndian, Int64(offset).littleEndian].withUnsafeBytes { Array($0) } }
+  }
+
+  /// A database page.
+  static let blockBytes = 8 << 10
+  static let segmentBytes = 4 << 20
+  static let recordBytes = RecordHeader.byteCount + blockBytes
+  static let digestBytes = 8
+  static let mostFrameBytes = 1 << 20
+
+  package static var isAvailable: Bool { SearchPath().find("zstd") != nil }
+
+  static var malformed: WarrenError {
+    WarrenError(.unimplemented, "the other node sent blocks that this one does not expect; upgrade Warren on both")
+  }
+
+  static func runZstd(
+    _ option: String, input: @escaping ArchiveSource, reading read: (ChildCommand.Output) async throws -> Void
+  ) async throws {
+    var command = ChildCommand("zstd", [option, "--quiet", "--stdout", "--single-thread"], input: .stream(input))
+    command.priority = .background
+    let exit = try await command.runUntilCancelled(reading: read)
+    if exit.succeeded { return }
+    let reason = exit.status == nil ? "it was killed" : Program.firstLines(of: exit.errors).clipped(toBytes: 500)
+    throw WarrenError(.unavailable, "zstd failed during a transfer (\(reason)); check the node's memory")
+  }
+}
+
+extension BlockTransfer.RecordHeader {
+  init(_ record: UnsafeRawBufferPointer) {
+    file = Int(Int64(littleEndian: record.loadUnaligned(as: Int64.self)))
+    offset = Int(Int64(littleEndian: record.loadUnaligned(fromByteOffset: 8, as: Int64.self)))
+  }
+}
