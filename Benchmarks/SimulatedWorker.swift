@@ -30,7 +30,7 @@ struct SimulatedWorker: Sendable {
     let session = NetworkSession(
       seeds: [manager], journal: try Journal(path: "\(directory)/\(id).db"),
       logger: Logger(label: "worker") { _ in SwiftLogNoOpLogHandler() }
-    ) { ManagerConnection(try ManagerReach(HostPort(manager: $0)).transport(tls)) }
+    ) { address, _ in ManagerConnection(try ManagerReach(HostPort(manager: address)).transport(tls)) }
     let assignments = try await session.open(node)
     ready()
     for try await assignment in assignments {

@@ -35,9 +35,11 @@ package final class ManagerReach: Sendable {
 
   /// A transport to the first of them that can be reached, and when that one is lost, to the next. Names are looked up
   /// at each attempt.
-  /// - Parameter serviceConfig: by default a call does not wait for a manager that cannot be reached.
+  /// - Parameters:
+  ///   - sendsPings: false if the manager sends heartbeats for as long as the connection is used.
+  ///   - serviceConfig: by default a call does not wait for a manager that cannot be reached.
   package func transport(
-    _ tls: ManagerTLS,
+    _ tls: ManagerTLS, sendsPings: Bool = true,
     serviceConfig: ServiceConfig = ServiceConfig(methodConfig: [
       MethodConfig(names: [.init(service: "")], waitForReady: false)
     ])
@@ -52,8 +54,8 @@ package final class ManagerReach: Sendable {
         config.connection.flushCoalescing = nil
         config.connection.maxIdleTime = nil
         // `StallWatch` decides when a silent manager is gone.
-        config.connection.keepalive = .init(
-          time: StallWatch.pingInterval, timeout: .seconds(3600), allowWithoutCalls: true)
+        config.connection.keepalive =
+          sendsPings ? .init(time: StallWatch.pingInterval, timeout: .seconds(3600), allowWithoutCalls: true) : nil
         config.backoff.initial = .milliseconds(50)
         config.backoff.max = .seconds(1)
         config.channelDebuggingCallbacks.onCreateHTTP2Stream = ClosedStreamGuard.install

@@ -2,7 +2,7 @@ import Glibc
 package import NIOCore
 
 /// Closes a client's connection when no data has moved in either direction for 15 s. It stands in front of TLS, and
-/// needs keepalive pings.
+/// needs keepalive pings or heartbeats.
 ///
 /// It replaces gRPC's keepalive timeout, which also closes a connection whose ping only waits behind an archive.
 package final class StallWatch: ChannelInboundHandler {

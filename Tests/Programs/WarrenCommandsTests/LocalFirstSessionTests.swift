@@ -36,7 +36,7 @@ import Worker
     let dialled = NIOLockedValueBox<[String]>([])
     let network = NetworkSession(
       seeds: [], journal: try Worker.Journal(path: "\(directory)/worker.sqlite"), logger: logger
-    ) { address in
+    ) { address, _ in
       dialled.withLockedValue { $0.append(address) }
       throw WarrenError(.unavailable, "nobody there")
     }

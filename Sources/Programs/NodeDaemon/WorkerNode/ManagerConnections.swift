@@ -7,9 +7,9 @@ import Worker
 struct ManagerConnections: Sendable {
   let credentials: CurrentCredentials
 
-  @Sendable func dial(_ address: String) throws -> ManagerConnection {
+  @Sendable func dial(_ address: String, for purpose: ManagerConnection.Purpose) throws -> ManagerConnection {
     let reach = ManagerReach(try HostPort(manager: address))
-    let transport = try reach.transport(ManagerTLS(credentials, now: { .now }))
+    let transport = try reach.transport(ManagerTLS(credentials, now: { .now }), sendsPings: purpose == .call)
     return ManagerConnection(transport, traffic: reach.traffic) { reach.reason }
   }
 }

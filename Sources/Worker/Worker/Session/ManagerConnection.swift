@@ -4,6 +4,12 @@ package import GRPCSupport
 
 /// A gRPC transport to one manager, with the traffic count and the connection error that gRPC does not expose.
 package struct ManagerConnection: Sendable {
+  package enum Purpose: Sendable {
+    /// The manager sends heartbeats, so the connection needs no keepalive pings.
+    case session
+    case call
+  }
+
   let transport: HTTP2ClientTransport.Posix
   let traffic: ConnectionTraffic
   /// Why the connection could not be made, if that is known.

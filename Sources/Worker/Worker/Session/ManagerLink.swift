@@ -71,7 +71,7 @@ final class ManagerLink: Sendable {
   /// Holds the session until it is over, for whatever reason, or the task is cancelled.
   func run(_ dial: @escaping NetworkSession.Dial) async {
     do {
-      let connection = try dial(address)
+      let connection = try dial(address, .session)
       state.withLockedValue { $0.traffic = connection.traffic }
       let client = GRPCClient(transport: connection.transport)
       state.withLockedValue { $0.client = client }
@@ -126,7 +126,7 @@ final class ManagerLink: Sendable {
     switch start.request {
     case .importVolume, .loadImages, .syncFiles, .copyTo, .exportVolume, .exportImage, .copyFrom:
       // Archives get their own connection. On a slow link they would delay the session's heartbeats for too long.
-      let client = GRPCClient(transport: try dial(address).transport)
+      let client = GRPCClient(transport: try dial(address, .call).transport)
       try await client.whileConnected { try await operations.perform(start, over: over, Stub(wrapping: client)) }
     default: try await operations.perform(start, over: over, stub)
     }

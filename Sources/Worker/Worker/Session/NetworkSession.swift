@@ -13,7 +13,7 @@ import WarrenProto
 /// when the managers that it was started with are gone.
 package actor NetworkSession: ManagerSession {
   /// Prepares a connection to the manager at `host:port`.
-  package typealias Dial = @Sendable (String) throws -> ManagerConnection
+  package typealias Dial = @Sendable (String, ManagerConnection.Purpose) throws -> ManagerConnection
 
   /// The size limit of one report. A follower forwards only whole messages, so on a slow link a larger one would look
   /// like silence to the leader.
@@ -183,7 +183,7 @@ package actor NetworkSession: ManagerSession {
   /// Asks the session's manager to load an image from another node onto this one. Returns false without a session.
   package func loadFromPeer(_ reference: String, on node: NodeID) async throws -> Bool {
     guard let link, !link.isOver else { return false }
-    let client = GRPCClient(transport: try dial(link.address).transport)
+    let client = GRPCClient(transport: try dial(link.address, .call).transport)
     return try await client.whileConnected {
       try await Warren_V1_WarrenAPI.Client(wrapping: client).loadFromPeer(reference, on: node)
     }
@@ -195,7 +195,7 @@ package actor NetworkSession: ManagerSession {
   /// Asks the manager of the session whether this node may yield the port.
   package func requireSecondPort(_ port: OwnPort, of node: NodeID) async throws {
     guard let link, !link.isOver else { throw WarrenError(.unavailable, "the worker has no session to a manager") }
-    let client = GRPCClient(transport: try dial(link.address).transport)
+    let client = GRPCClient(transport: try dial(link.address, .call).transport)
     try await client.whileConnected {
       try await Warren_V1_WarrenAPI.Client(wrapping: client).requireSecondPort(port, of: node)
     }

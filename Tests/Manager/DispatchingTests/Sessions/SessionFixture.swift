@@ -51,7 +51,7 @@ struct SessionFixture: Sendable {
     NetworkSession(
       seeds: seeds ?? [managers[0].address], journal: journal, clock: clock, random: { 0 },
       logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-    ) { address in
+    ) { address, _ in
       dialled(address)
       let manager = try HostPort(manager: address)
       let transport = try HTTP2ClientTransport.Posix(
