@@ -86,6 +86,9 @@ struct ServiceConditions {
   private var raiseMemory: String { "see 'warren stats', and raise the memory limit of \(name)" }
 
   private func gap() -> Condition? {
+    // The leader asks this of every service every few seconds, so the usual case does not sort the slots.
+    let areAllUp = tasks.allSatisfy { $0.status.isUp && $0.status.health?.state != .unhealthy }
+    if areAllUp, !tasks.isEmpty, candidates.isEmpty { return nil }
     let slots = ServiceSlots(service, in: view)
     let missing = slots.missing
     let severity: Condition.Severity = slots.ready == 0 ? .critical : .warning

@@ -129,6 +129,7 @@ struct WorkerSession {
       return true
     }
     let records = ingress.records(of: node, in: view)
+    if records.isEmpty, sentIngress.isEmpty { return false }
     var assignment = Assignment()
     assignment.ingress = Changes(from: sentIngress, to: records)
     sentIngress = Set(records)

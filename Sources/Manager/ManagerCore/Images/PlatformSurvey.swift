@@ -19,6 +19,8 @@ package struct PlatformSurvey: Sendable {
 
   /// Until cancelled.
   package func run(in loops: LoopContext) async {
+    // Only a change of the nodes can make it needed, so until then a change of a service wakes nothing.
+    guard await context.store.until([.node], { _ in isNeeded }) else { return }
     await LeaderLoop("survey-platforms", in: loops).run(wakingOn: .matching(\.mayChangeImageSupport)) {
       guard isNeeded else { return .done }
       for node in context.store.view.nodes where node.isWorker {

@@ -10,13 +10,13 @@ package struct Identifier<Entity>: Hashable, Comparable, Sendable, CustomStringC
 
   /// A new random identifier: 20 characters of lower-case base 32 (Crockford's alphabet), 100 bits.
   package static func random(using generator: inout some RandomNumberGenerator) -> Self {
-    let alphabet = Array("0123456789abcdefghjkmnpqrstvwxyz")
+    let alphabet = Array("0123456789abcdefghjkmnpqrstvwxyz".utf8)
     // Each random number yields ten characters, because each draw from the system's generator is a system call.
     let characters = (0..<2).flatMap { _ in
       let bits: UInt64 = generator.next()
       return (0..<10).map { alphabet[Int(bits >> (5 * $0) & 31)] }
     }
-    return Self(String(characters))
+    return Self(String(decoding: characters, as: UTF8.self))
   }
 
   package static var randomLength: Int { 20 }
