@@ -52,9 +52,10 @@ package enum AllFields<Verb: ServiceVerb>: OptionTable {
     if ParseScope.showsTitles { return sections }
     guard let arguments = ParseScope.arguments else { return ServiceField.all.flatMap(Verb.options) }
     let words = arguments.filter { $0.hasPrefix("--") }.map { $0.dropFirst(2).trimmingPrefix("no-") }
+    let hasShortOption = arguments.contains { $0.hasPrefix("-") && !$0.hasPrefix("--") }
     return ServiceField.all.filter { field in
-      if case .arguments = field.shape { return true }
-      return field.shortName != nil || words.contains { $0.hasPrefix(field.name) }
+      if case .arguments = field.shape { return arguments.contains("--") }
+      return hasShortOption && field.shortName != nil || words.contains { $0.hasPrefix(field.name) }
     }.flatMap(Verb.options)
   }
 
