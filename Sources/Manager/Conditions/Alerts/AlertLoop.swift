@@ -43,11 +43,11 @@ package actor AlertLoop {
           // The view must have all that earlier leaders recorded as sent.
           try await confirmQuorum()
           hasCaughtUp = true
-          return .again(after: step)
+          return .tick(every: step)
         }
         observe(after: step, connected: await connected())
         for id in outboxes.keys where busy.insert(id).inserted { group.addTask { await self.serve(id) } }
-        return .again(after: step)
+        return .tick(every: step)
       }
     }
     reader.onsets.withLockedValue { $0 = [:] }

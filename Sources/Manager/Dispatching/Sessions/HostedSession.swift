@@ -39,7 +39,7 @@ struct HostedSession: Sendable {
   private func beat() async throws {
     while true {
       try await response.write(.with { $0.heartbeat = .init() })
-      try await service.clock.sleep(for: service.timing.managerInterval)
+      try await service.clock.tick(every: service.timing.managerInterval)
     }
   }
 
@@ -47,7 +47,7 @@ struct HostedSession: Sendable {
   /// read.
   private func watch() async throws {
     while true {
-      try await service.clock.sleep(for: service.timing.managerInterval)
+      try await service.clock.tick(every: service.timing.managerInterval)
       try gate.withLockedValue { try $0.tick(receivedBytes: traffic?.receivedBytes ?? 0) }
     }
   }

@@ -39,7 +39,7 @@ package actor CertificateLoop {
           running.insert(order.certificate.id)
           group.addTask { await self.perform(self.lookedUp(order)) }
         }
-        return .again(after: Self.step)
+        return .tick(every: Self.step)
       }
     }
   }

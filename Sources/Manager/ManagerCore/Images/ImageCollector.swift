@@ -33,7 +33,7 @@ package struct ImageCollector: Sendable {
         sinceLastPass = Stopwatch(loops.clock)
         try await collect()
       }
-      return .again(after: Self.interval)
+      return .tick(every: Self.interval)
     }
   }
 

@@ -8,6 +8,8 @@ package struct LeaderLoop: Sendable {
   package enum Next {
     case done
     case again(after: Duration)
+    /// For a periodic check. See `Clock.tick(every:)`.
+    case tick(every: Duration)
   }
 
   private let key: LoopFailures.Key
@@ -48,6 +50,7 @@ package struct LeaderLoop: Sendable {
       switch next {
       case .again(.zero): continue
       case .again(let delay): try? await context.clock.sleep(for: delay)
+      case .tick(let interval): try? await context.clock.tick(every: interval)
       // A watch throws when it has lost changes, which calls for a pass too.
       case .done: guard let changes, (try? await changes.nextBatch())?.isEmpty != true else { return }
       }

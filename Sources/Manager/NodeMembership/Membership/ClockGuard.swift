@@ -22,7 +22,7 @@ package struct ClockGuard: Service {
     await cancelWhenGracefulShutdown {
       var wasWrong = false
       // Polled: nothing reports that a clock was set.
-      while (try? await Task.sleep(for: .seconds(1))) != nil {
+      while (try? await ContinuousClock().tick(every: .seconds(1))) != nil {
         let overview = log.overview
         let problem = overview.clockProblem(of: overview.own, now: now())
         if let problem, !wasWrong { logger.error("clock.wrong", metadata: ["reason": "\(problem)"]) }

@@ -30,7 +30,7 @@ package struct MemberLoop {
     await LeaderLoop("change-managers", in: loops, retryDelay: Self.interval).run {
       defer { leading += Self.interval }
       try await look(&trial, leading: leading)
-      return .again(after: Self.interval)
+      return .tick(every: Self.interval)
     }
   }
 

@@ -43,7 +43,7 @@ package struct BackupLoops: Sendable {
     await LeaderLoop(name, of: id.rawValue, in: loops).run {
       guard let destination = store.view.backupDestinations[id] else { return .done }
       try await work(destination)
-      return .again(after: Self.interval)
+      return .tick(every: Self.interval)
     }
   }
 
@@ -59,7 +59,7 @@ package struct BackupLoops: Sendable {
     await LeaderLoop(name, in: loops).run(wakingOn: [.backupDestination]) {
       if store.view.backupDestinations.isEmpty { return .done }
       try await work()
-      return .again(after: Self.interval)
+      return .tick(every: Self.interval)
     }
   }
 
@@ -122,7 +122,7 @@ package struct BackupLoops: Sendable {
     await LeaderLoop("remove-drill-copies", in: loops).run(wakingOn: [.operation]) {
       if Drills.copies(in: store.view).isEmpty { return .done }
       try await store.update(in: loops.term) { try Drills.removeAbandonedCopies(in: &$0) }
-      return .again(after: Self.interval)
+      return .tick(every: Self.interval)
     }
   }
 }

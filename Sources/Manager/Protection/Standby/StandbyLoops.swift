@@ -51,7 +51,7 @@ package struct StandbyLoops: Sendable {
     await LeaderLoop(name, in: loops, retryDelay: Self.interval).run(wakingOn: .matching(\.asksForStandby)) {
       guard store.view.usesStandbys else { return .done }
       try await work()
-      return .again(after: Self.interval)
+      return .tick(every: Self.interval)
     }
   }
 

@@ -24,7 +24,7 @@ struct RecordWatch: Service {
       var silentSince: ContinuousClock.Instant?
       var askedAt: ContinuousClock.Instant?
       while true {
-        try await Task.sleep(for: Self.interval)
+        try await ContinuousClock().tick(every: Self.interval)
         let (now, overview) = (ContinuousClock.now, log.overview)
         if let own = store.view.node(node), !own.isLastingManager { doubts.raise() }
         guard overview.leader == .none else {

@@ -49,7 +49,7 @@ struct FaultWatch: Service {
       // Nil at first, so that a restart does not withdraw the report of a path that is still broken.
       var suspects: Set<NodeID>?
       while true {
-        try await Task.sleep(for: Self.interval)
+        try await ContinuousClock().tick(every: Self.interval)
         var faults = NodeFaults()
         let disks = [dataDirectory, "\(dataDirectory)/volumes"].compactMap(DiskSpace.init(of:))
         faults.isDiskLow = disks.contains { $0.isLow }

@@ -132,12 +132,13 @@ struct OwnContainerd: Sendable {
 
   /// Returns when it has ended by itself.
   private func watch(_ process: DaemonProcess) async throws {
+    var isPIDKept = false
     do {
       while process.isRunning {
         shortenLog()
         // For the next Warren; there may have been no room for it.
-        try? Self.keep("\(process.pid)", in: pidFile)
-        try await clock.sleep(for: Self.watchInterval)
+        if !isPIDKept { isPIDKept = (try? Self.keep("\(process.pid)", in: pidFile)) != nil }
+        try await clock.tick(every: Self.watchInterval)
       }
       logger.warning("containerd.ended", metadata: ["pid": "\(process.pid)", "log": "\(logFile)"])
     } catch {

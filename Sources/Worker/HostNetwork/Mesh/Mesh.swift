@@ -311,7 +311,7 @@ package actor Mesh {
     let delay = min(paths?.wakeUp.map { $0 - now } ?? PeerPath.tickInterval, PeerPath.tickInterval)
     timer?.cancel()
     timer = Task { [sink = events.continuation] in
-      try await Task.sleep(for: delay)
+      try await ContinuousClock().tick(every: delay)
       sink.yield(.tick)
     }
   }

@@ -29,7 +29,7 @@ extension Agent {
   func watchEngine() async {
     guard let looks = configuration.engineLooks else { return await untilCancelled() }
     while !Task.isCancelled {
-      try? await clock.sleep(for: engine.isWell ? looks.whileWell : looks.whileIll)
+      try? await clock.tick(every: engine.isWell ? looks.whileWell : looks.whileIll)
       await reportEngine()
     }
   }

@@ -8,7 +8,7 @@ extension DataCopier: NodeReconciler {
   /// Periodically removes idle copies: those that no backup plan keeps, and under disk pressure the kept ones too.
   /// Copies that are pinned for standbys stay.
   package func run() async {
-    while (try? await Task.sleep(for: TrashPolicy.interval)) != nil {
+    while (try? await ContinuousClock().tick(every: TrashPolicy.interval)) != nil {
       await removeIdle { id in
         kept.withLockedValue { $0.contains(id) } && DiskSpace(of: directories.trash.root)?.isLow != true
       }

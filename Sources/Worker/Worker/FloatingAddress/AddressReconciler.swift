@@ -97,7 +97,7 @@ package actor AddressReconciler: NodeReconciler {
   /// Evaluates the node's fitness every second while it has a serving proxy. Runs until cancelled.
   package func watch(_ reach: @Sendable () async -> AddressFitness.Reach) async {
     var now = Duration.zero
-    while (try? await clock.sleep(for: Self.interval)) != nil {
+    while (try? await clock.tick(every: Self.interval)) != nil {
       now += Self.interval
       guard proxies?.isEmpty == false else { continue }
       let wasFit = fitness.isFit

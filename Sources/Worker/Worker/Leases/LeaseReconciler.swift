@@ -178,7 +178,7 @@ extension LeaseReconciler {
     }
     await withDiscardingTaskGroup { group in
       group.addTask { [clock] in
-        repeat { await self.requestRound() } while (try? await clock.sleep(for: LeaseTerms.renewalInterval)) != nil
+        repeat { await self.requestRound() } while (try? await clock.tick(every: LeaseTerms.renewalInterval)) != nil
       }
       for await _ in wakeups.stream {
         if isRoundDue {

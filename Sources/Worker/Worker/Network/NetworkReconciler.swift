@@ -65,13 +65,13 @@ package struct NetworkReconciler: NodeReconciler {
       if let interval = configuration.namesInterval {
         // Run at once and repeatedly: after a power cut, the node and its containers may be up before the router that
         // tells it its name servers.
-        group.addTask { repeat { files.renewNameServers() } while (try? await clock.sleep(for: interval)) != nil }
+        group.addTask { repeat { files.renewNameServers() } while (try? await clock.tick(every: interval)) != nil }
       }
       if let interval = configuration.firewallInterval {
-        group.addTask { while (try? await clock.sleep(for: interval)) != nil { await reopenFirewall() } }
+        group.addTask { while (try? await clock.tick(every: interval)) != nil { await reopenFirewall() } }
       }
       if let interval = configuration.upkeepInterval {
-        group.addTask { repeat { await upkeep() } while (try? await clock.sleep(for: interval)) != nil }
+        group.addTask { repeat { await upkeep() } while (try? await clock.tick(every: interval)) != nil }
       }
       await network.firewall.watch()
     }

@@ -50,7 +50,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     await withDiscardingTaskGroup { group in
       group.addTask { for await _ in self.cleanUps.stream { await self.cleanUp() } }
       for await _ in wakeUps.stream {
-        while !plans.isEmpty, (try? await Task.sleep(for: Self.tick)) != nil {
+        while !plans.isEmpty, (try? await ContinuousClock().tick(every: Self.tick)) != nil {
           group.addTask { await self.feeder.sendDueCopy() }
           group.addTask { await self.watchDisks() }
         }

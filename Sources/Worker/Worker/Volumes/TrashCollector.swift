@@ -12,7 +12,7 @@ struct TrashCollector: Sendable {
   /// Checks the trash on every `TrashPolicy.interval`, until cancelled.
   func run() async {
     var policy = TrashPolicy()
-    while (try? await Task.sleep(for: TrashPolicy.interval)) != nil { await tick(&policy) }
+    while (try? await ContinuousClock().tick(every: TrashPolicy.interval)) != nil { await tick(&policy) }
   }
 
   func tick(_ policy: inout TrashPolicy) async {

@@ -1,0 +1,23 @@
+/// The moments at which the periodic checks of this process run. Waking an idle processor costs more than most checks
+/// do, so they share their wake-ups.
+enum SharedTicks {
+  static let start = ContinuousClock.now
+  static let spacing = Duration.milliseconds(500)
+
+  /// The last shared tick within `interval` from `now`. Both times are durations since `start`.
+  static func deadline(within interval: Duration, from now: Duration) -> Duration {
+    let isWholeTicks = interval > .zero && interval.attoseconds.isMultiple(of: spacing.attoseconds)
+    guard isWholeTicks else { return now + interval }
+    return now + interval - Duration(attoseconds: now.attoseconds % spacing.attoseconds)
+  }
+}
+
+extension Clock where Duration == Swift.Duration {
+  /// The pause between two runs of a periodic check. A loop keeps the period `interval`, but a single pause can be up
+  /// to 0.5 s shorter, so do not use this for a timeout. A test's clock sleeps for exactly `interval`.
+  package func tick(every interval: Duration) async throws {
+    guard Self.self == ContinuousClock.self else { return try await sleep(for: interval) }
+    let start = SharedTicks.start
+    try await Task.sleep(until: start + SharedTicks.deadline(within: interval, from: .now - start))
+  }
+}
