@@ -8,9 +8,11 @@ SWIFT ?= scripts/swift.sh
 # One flag set for every release build: another one would compile all of it again (docs/adr/0002-binary-size.md).
 # `make build STRIP=` keeps the symbols, for a profiler, and only links again.
 STRIP := -Xlinker -s
+FRONTEND_FLAGS := -disable-concrete-type-metadata-mangled-name-accessors -function-sections -internalize-at-link
 # It has a directory of its own, because SwiftPM locks one for each build, and test-all runs both kinds at once.
 RELEASE_FLAGS := -c release --scratch-path .build-optimized --static-swift-stdlib --disable-local-rpath \
-  -debug-info-format none $(STRIP) -Xlinker --no-export-dynamic
+  -debug-info-format none $(STRIP) -Xlinker --no-export-dynamic \
+  $(foreach flag,$(FRONTEND_FLAGS),-Xswiftc -Xfrontend -Xswiftc $(flag))
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
