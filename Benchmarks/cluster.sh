@@ -6,7 +6,7 @@
 set -euo pipefail
 E2E=$(cd "$(dirname "$0")/../test/e2e" && pwd)
 WARREN=$(readlink -f "$1") BENCH=$(readlink -f "$2") DOCKERD=${3:+$(readlink -f "$3")}
-TRIALS=${TRIALS:-10} PARTS=${PARTS:-idle present absent scale stack cli kill cut term power api placement} IDLE=${IDLE:-600}
+TRIALS=${TRIALS:-10} PARTS=${PARTS:-idle present absent scale stack cli api kill cut term power placement} IDLE=${IDLE:-600}
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE
 # shellcheck source=test/e2e/machine.sh
@@ -209,7 +209,10 @@ measure_power() {
   until_servers 0
 }
 # shellcheck disable=SC2016 # awk programs
-memory() { on "$1" awk '/^VmRSS/ { printf "%.0f", $2 / 1024 }' "/proc/$("${peer}_pid" "$1")/status"; }
+memory() {
+  on "$1" awk '/^VmRSS/ { printf "%.0f", $2 / 1024 } /^RssAnon/ { printf " (%.0f anonymous)", $2 / 1024 }' \
+    "/proc/$("${peer}_pid" "$1")/status"
+}
 # shellcheck disable=SC2016
 written() { on "$1" awk '/^write_bytes/ { print $2 }' "/proc/$("${peer}_pid" "$1")/io"; }
 measure_idle() {
@@ -306,10 +309,11 @@ for peer in warren ${DOCKERD:+swarm}; do
   if wants scale; then measure_scale; fi
   if wants stack; then measure_stack; fi
   if wants cli; then measure_cli; fi
+  # Before the faults, after which Swarm may have no leader.
+  if wants api; then measure_api; fi
   if wants kill; then measure_loss kill "leader kill -9, until a service is created elsewhere"; fi
   if wants cut; then measure_loss cut "leader cut off silently, the same"; fi
   if wants power; then measure_power "worker without power, its tasks run elsewhere"; fi
-  if wants api; then measure_api; fi
   # Last: it leaves thousands of services, which Swarm would not have.
   if wants term && [ "$peer" = warren ]; then measure_term; fi
   fleet_down
