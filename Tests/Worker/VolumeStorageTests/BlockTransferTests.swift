@@ -24,6 +24,7 @@ import Testing
 
     func receive(atMost limit: Int) async throws -> [UInt8] {
       for await frame in incoming { return frame }
+      try Task.checkCancellation()
       throw WarrenError(.unavailable, "closed")
     }
   }
@@ -70,6 +71,25 @@ import Testing
     let expected = try await modificationTime(of: "source/f")
     #expect(try await modificationTime(of: "incoming/data/f") == expected)
     #expect(sender.sentBytes.withLock { $0 } < 40_000)
+  }
+
+  @Test func aFailureOfZstdIsNamed() async throws {
+    let tree = try await preparedTree()
+    // zstd's magic number, and then no valid frame.
+    sender.send([0x28, 0xb5, 0x2f, 0xfd] + [UInt8](repeating: 0xff, count: 2 << 20))
+    let error = await #expect(throws: WarrenError.self) { try await tree.receiveBlocks(over: receiver) }
+    #expect(error?.message.hasPrefix("zstd failed") == true)
+  }
+
+  @Test(.timeLimit(.minutes(2))) func zstdThatEndsWhileItsInputWaitsIsNamed() async throws {
+    let error = await #expect(throws: WarrenError.self) {
+      try await BlockTransfer.runZstd("--no-such-option") { _ in
+        _ = try await receiver.receive(atMost: 1)
+      } reading: {
+        for try await _ in $0 {}
+      }
+    }
+    #expect(error?.message.hasPrefix("zstd failed") == true)
   }
 
   @Test func holesStayHoles() async throws {

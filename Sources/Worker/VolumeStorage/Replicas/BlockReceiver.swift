@@ -16,7 +16,10 @@ struct BlockReceiver: Sendable {
   /// Nothing is written after it has returned or thrown.
   func run() async throws {
     try await withThrowingDiscardingTaskGroup { group in
-      group.addTask { try await BlockingExecutor.run(sendRequests) }
+      group.addTask {
+        // A broken connection fails `receiveRecords` too, which knows whether zstd was the cause.
+        do { try await BlockingExecutor.run(sendRequests) } catch is WarrenError {}
+      }
       group.addTask { try await BlockingExecutor.run(receiveRecords) }
     }
   }

@@ -57,12 +57,19 @@ package enum BlockTransfer {
   static func runZstd(
     _ option: String, input: @escaping ArchiveSource, reading read: (ChildCommand.Output) async throws -> Void
   ) async throws {
-    var command = ChildCommand("zstd", [option, "--quiet", "--stdout", "--single-thread"], input: .stream(input))
+    // When zstd ends early, its input is cancelled. That must not hide its exit status.
+    let source: ArchiveSource = { write in
+      do { try await input(write) } catch is CancellationError {}
+    }
+    var command = ChildCommand("zstd", [option, "--quiet", "--stdout", "--single-thread"], input: .stream(source))
     command.priority = .background
     let exit = try await command.runUntilCancelled(reading: read)
     if exit.succeeded { return }
-    let reason = exit.status == nil ? "it was killed" : Program.firstLines(of: exit.errors).clipped(toBytes: 500)
-    throw WarrenError(.unavailable, "zstd failed during a transfer (\(reason)); check the node's memory")
+    guard let status = exit.status else {
+      throw WarrenError(.unavailable, "zstd was killed during a transfer; check the node's memory")
+    }
+    let reason = exit.errors.isEmpty ? "status \(status)" : Program.firstLines(of: exit.errors).clipped(toBytes: 500)
+    throw WarrenError(.failedPrecondition, "zstd failed during a transfer (\(reason)); reinstall zstd, or remove it")
   }
 }
 
