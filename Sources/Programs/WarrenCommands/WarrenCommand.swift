@@ -12,7 +12,9 @@ struct WarrenCommand: AsyncParsableCommand {
     guard let noun = ParseScope.arguments?.first,
       let named = whole.subcommands.first(where: { $0._commandName == noun })
     else { return whole }
-    return CommandConfiguration(commandName: whole.commandName, version: version, subcommands: [named])
+    // These arguments have no --help, and the parser would use reflection to derive --help-hidden from that name.
+    return CommandConfiguration(
+      commandName: whole.commandName, version: version, subcommands: [named], helpNames: .short)
   }
 
   private static let whole = CommandConfiguration(

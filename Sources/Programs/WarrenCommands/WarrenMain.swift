@@ -54,6 +54,7 @@ package enum WarrenMain {
   /// - Returns: nil for help and errors, which need the whole tree.
   private static func parseNamedCommand(_ arguments: [String]) async -> (any AsyncParsableCommand)? {
     guard arguments.first?.hasPrefix("-") == false, !ParseScope.showsTitles else { return nil }
+    if arguments.contains(where: { $0.hasPrefix("--help") }) { return nil }
     let parsed = try? await ParseScope.$arguments.withValue(arguments) {
       try await WarrenCommand.asyncParseAsRoot(arguments) as? any AsyncParsableCommand
     }
