@@ -13,8 +13,9 @@ struct WarrenCommand: AsyncParsableCommand {
       let named = whole.subcommands.first(where: { $0._commandName == noun })
     else { return whole }
     // These arguments have no --help, and the parser would use reflection to derive --help-hidden from that name.
+    // With a super command, it does not first parse them twice as a request for a completion script.
     return CommandConfiguration(
-      commandName: whole.commandName, version: version, subcommands: [named], helpNames: .short)
+      commandName: whole.commandName, _superCommandName: "", version: version, subcommands: [named], helpNames: .short)
   }
 
   private static let whole = CommandConfiguration(
