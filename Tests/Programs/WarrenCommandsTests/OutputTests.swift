@@ -96,6 +96,11 @@ import WarrenProto
     #expect(text.hasPrefix(#"{"a":"\"a","b":"\"b","c":"#) && text.hasSuffix(#""h":"\"h"}"#), "\(text)")
   }
 
+  @Test func `Whole numbers have no fraction, and others keep theirs`() throws {
+    let json = #"{"limits":{"cpus":0.5,"huge":1e+30},"ports":[80,443],"running":2}"#
+    #expect(try Output.json(try Google_Protobuf_Struct(jsonString: json)) == json)
+  }
+
   @Test func `An empty list says so, as an array where that is asked for`() throws {
     let none: [ServiceRow] = []
     let payload: [Warren_V1_Service] = []

@@ -37,20 +37,25 @@ package enum Output {
   }
 
   package static func json(_ message: some Message) throws -> String {
-    // Its fields come in a random order otherwise.
+    // SwiftProtobuf would print the fields in a random order, and 80 as 80.0, which Go does not read as an integer.
     if let object = message as? Google_Protobuf_Struct {
-      let fields = object.fields.sorted { $0.key < $1.key }
-      return "{"
-        + (try fields.map { try json(Google_Protobuf_Value(stringValue: $0.key)) + ":" + json($0.value) }.joined(
-          separator: ","))
-        + "}"
+      let fields = try object.fields.sorted { $0.key < $1.key }.map {
+        "\(try json(Google_Protobuf_Value(stringValue: $0.key))):\(try json($0.value))"
+      }
+      return "{\(fields.joined(separator: ","))}"
+    }
+    switch (message as? Google_Protobuf_Value)?.kind {
+    case .numberValue(let number): if let whole = Int64(exactly: number) { return String(whole) }
+    case .listValue(let list): return try array(list.values)
+    case .structValue(let object): return try json(object)
+    default: break
     }
     var options = JSONEncodingOptions()
     options.useDeterministicOrdering = true
     return SafeText.escaped(try message.jsonString(options: options))
   }
 
-  static func array(_ messages: [some Message]) throws -> String {
+  package static func array(_ messages: [some Message]) throws -> String {
     "[" + (try messages.map(json).joined(separator: ",")) + "]"
   }
 

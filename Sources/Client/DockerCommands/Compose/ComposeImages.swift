@@ -62,7 +62,7 @@ struct ComposeImages: AsyncParsableCommand {
     if quiet {
       for id in Set(rows.map(\.id)).sorted() where !id.isEmpty { Terminal.line(id) }
     } else if format == .json {
-      Terminal.line(try RecordFormat.json(rows.map(\.record)))
+      Terminal.line(try Output.array(rows.map(\.record)))
     } else {
       let header = ["CONTAINER", "REPOSITORY", "TAG", "IMAGE ID", "SIZE"]
       Terminal.write(TextTable.render(header: header, rows: rows.map(\.cells)))

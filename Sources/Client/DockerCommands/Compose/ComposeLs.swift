@@ -35,7 +35,7 @@ struct ComposeLs: AsyncParsableCommand {
         records.append(.init(texts: ["Name": name, "Status": counts.sorted().joined(separator: ", ")]))
       }
     }
-    if format == .json, !quiet { return Terminal.line(try RecordFormat.json(records)) }
+    if format == .json, !quiet { return Terminal.line(try Output.array(records)) }
     Terminal.write(try RecordFormat.render(records, template: quiet ? "{{.Name}}" : "table {{.Name}}\t{{.Status}}"))
   }
 }

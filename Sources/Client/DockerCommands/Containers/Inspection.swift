@@ -31,7 +31,7 @@ struct Inspection {
       if let format, format != "json" {
         Terminal.write(try RecordFormat.render(records, template: format))
       } else {
-        Terminal.line(PrettyJSON.format(SafeText.escaped(try RecordFormat.json(records))))
+        Terminal.line(PrettyJSON.format(SafeText.escaped(try Output.array(records))))
       }
       if missing.isEmpty { return }
       let kind = kinds.count == 1 ? kinds[0].rawValue : "object"

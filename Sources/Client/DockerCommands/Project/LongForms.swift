@@ -1,4 +1,5 @@
 import ClusterModel
+import CommandKit
 import Foundation
 import Manifests
 import SwiftProtobuf
@@ -37,7 +38,7 @@ struct LongForms {
       }
       file[section] = Value(fields: entries)
     }
-    return try RecordFormat.json(Value(fields: file))
+    return try Output.json(Value(fields: file))
   }
 
   private func longForm(of stated: [String: Value], _ own: DeclaredService) -> [String: Value] {

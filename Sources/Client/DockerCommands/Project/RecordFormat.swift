@@ -21,22 +21,6 @@ enum RecordFormat {
     return TextTable.render(header: header, rows: try records.map { row in try columns.map { try expand($0, row) } })
   }
 
-  static func json(_ records: [Google_Protobuf_Struct]) throws -> String {
-    try json(Google_Protobuf_Value(listValue: .init(values: records.map { .init(structValue: $0) })))
-  }
-
-  /// Protobuf would print 80 as 80.0, which Go does not read as an integer.
-  static func json(_ value: Google_Protobuf_Value) throws -> String {
-    switch value.kind {
-    case .numberValue(let number): return "\(Int64(number))"
-    case .listValue(let list): return "[\(try list.values.map(json).joined(separator: ","))]"
-    case .structValue(let record):
-      let fields = try record.fields.sorted(on: \.key).map { "\(try json(.init($0.key))):\(try json($0.value))" }
-      return "{\(fields.joined(separator: ","))}"
-    default: return try Output.json(value)
-    }
-  }
-
   private static func expand(_ template: String, _ record: Google_Protobuf_Struct) throws -> String {
     try template.replacing(/\{\{(.*?)\}\}/) { match -> String in
       guard let action = match.1.wholeMatch(of: /\s*(json\s+)?(.*?)\s*/), let value = value(of: action.2, in: record)
@@ -44,7 +28,7 @@ enum RecordFormat {
         let fields = record.fields.keys.sorted().joined(separator: ", ")
         throw WarrenError(.invalidArgument, "--format does not support \(match.0); use {{.FIELD}} with \(fields)")
       }
-      guard action.1 == nil, case .stringValue(let text) = value.kind else { return try json(value) }
+      guard action.1 == nil, case .stringValue(let text) = value.kind else { return try Output.json(value) }
       return TextTable.singleLine(text)
     }
   }
