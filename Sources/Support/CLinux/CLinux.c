@@ -77,6 +77,12 @@ void clinux_make_thread_idle(void) {
   syscall(SYS_ioprio_set, 1, 0, 3 << 13);
 }
 
+void clinux_make_thread_background(void) {
+  // IOPRIO_CLASS_BE is 2, and 7 is its lowest level.
+  setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + 5);
+  syscall(SYS_ioprio_set, 1, 0, 2 << 13 | 7);
+}
+
 int64_t clinux_realtime(void) {
   struct timespec now;
   clock_gettime(CLOCK_REALTIME, &now);

@@ -4,10 +4,11 @@ import Foundation
 /// Swift's pool. On cancellation the caller stops waiting.
 /// - Parameter abandoned: called on that thread when the work ends after nobody waits for it any more.
 package func onOwnThread<Value: Sendable>(
-  abandoned: @escaping @Sendable () -> Void = {}, _ work: @escaping @Sendable () throws -> Value
+  priority: ThreadPriority = .normal, abandoned: @escaping @Sendable () -> Void = {},
+  _ work: @escaping @Sendable () throws -> Value
 ) async throws -> Value {
   let (results, sink) = AsyncStream.makeStream(of: Result<Value, any Error>.self)
-  Thread.detachNewThread { if case .terminated = sink.yield(Result(catching: work)) { abandoned() } }
+  Thread.detachNewThread { if case .terminated = sink.yield(Result { try priority.run(work) }) { abandoned() } }
   for await result in results { return try result.get() }
   throw CancellationError()
 }

@@ -92,3 +92,6 @@ int clinux_open_namespace_root(int pid);
 
 /// Gives the calling thread, for good, the lowest priority for the processor and the idle class for disks.
 void clinux_make_thread_idle(void);
+
+/// Gives the calling thread, for good, the priorities of `nice -n 5 ionice -c best-effort -n 7`.
+void clinux_make_thread_background(void);

@@ -126,7 +126,7 @@ package final class CopyStore: Sendable {
   func mirror(_ originals: [String: OriginalData]) async throws {
     var claims: [CopyClaim] = []
     for path in originals.keys.sorted() { claims.append(try await claim(path)) }
-    try await ThreadCancellation.run { [claims, trust] cancellation in
+    try await ThreadCancellation.run(priority: .background) { [claims, trust] cancellation in
       let members = claims.compactMap { claim in originals[claim.path].map { KeptCopy(of: $0, claim: claim) } }
       try GroupCopy(members, isOfStandby: true, cancellation).updated(trust: trust, cancellation).saveIndexes()
     }
@@ -211,7 +211,9 @@ package final class CopyStore: Sendable {
     var last: Duration?
     for _ in 0..<Self.mostLivePasses where group.wasBehind {
       let took = try await clock.measure {
-        group = try await ThreadCancellation.run { [group, trust] in try group.updated(trust: trust, $0) }
+        group = try await ThreadCancellation.run(priority: .background) { [group, trust] in
+          try group.updated(trust: trust, $0)
+        }
       }
       // The passes have stopped getting shorter, so another would not shorten the freeze.
       if let last, took > last / 2 { break }
@@ -231,7 +233,7 @@ package final class CopyStore: Sendable {
   {
     let result = Mutex(group)
     try await freeze {
-      let frozen = try await ThreadCancellation.run { try group.updated(scope, trust: .never, $0) }
+      let frozen = try await ThreadCancellation.run { try group.updated(scope, trust: .underFreeze, $0) }
       result.withLock { $0 = frozen }
     }
     return result.withLock { $0 }

@@ -6,15 +6,12 @@ import SystemPackage
 
 /// Gives a file the contents of another: by a reflink, or by writing the blocks that differ. All calls block.
 struct FileContents: Sendable {
-  // The Glibc module lacks these three.
+  // The Glibc module lacks it.
   private static let ficlone: UInt = 0x4004_9409
-  private static let seekData: Int32 = 3
-  private static let noAccessTime: Int32 = 0o1_000_000
 
   private static let blockBytes = 4096
   /// Two of them fit the processor's cache.
   private static let chunkBytes = 128 << 10
-  /// Segments are compared in parallel, on the cores that the frozen writers leave idle.
   private static let segmentBytes = 8 << 20
   private static let mostSegments = 8
 
@@ -24,7 +21,7 @@ struct FileContents: Sendable {
 
   /// Both must be regular files.
   init(of original: Inode, to copy: Inode, cancellation: ThreadCancellation) throws {
-    let reading = open(original.path, O_RDONLY | O_CLOEXEC | Self.noAccessTime)
+    let reading = open(original.path, O_RDONLY | O_CLOEXEC | Inode.noAccessTime)
     self.original = try Inode(reading < 0 && errno == EPERM ? open(original.path, O_RDONLY | O_CLOEXEC) : reading)
     self.copy = try Inode(open(copy.path, O_RDWR | O_CLOEXEC))
     self.cancellation = cancellation
@@ -38,12 +35,13 @@ struct FileContents: Sendable {
     return withExtendedLifetime(files) { ioctl(files[1].descriptor, ficlone, files[0].descriptor) == 0 }
   }
 
-  func update() throws {
+  /// - Parameter inParallel: compares several segments at once, on the cores that frozen writers leave idle.
+  func update(inParallel: Bool) throws {
     let size = try FileStamp(original).version.size
     if try FileStamp(copy).version.size != size { try Errno.check(ftruncate(copy.descriptor, size)) }
     if size == 0 || ioctl(copy.descriptor, Self.ficlone, original.descriptor) == 0 { return }
     let segments = min(size / Self.segmentBytes, Self.mostSegments)
-    if segments < 2 { return try update(0..<size) }
+    if !inParallel || segments < 2 { return try update(0..<size) }
     let length = size / segments / Self.chunkBytes * Self.chunkBytes
     let failure = Mutex<(any Error)?>(nil)
     DispatchQueue.concurrentPerform(iterations: segments) { number in
@@ -92,20 +90,14 @@ struct FileContents: Sendable {
   }
 
   private static func nextData(in file: Inode, from offset: Int) -> Int {
-    let found = lseek(file.descriptor, offset, seekData)
+    let found = lseek(file.descriptor, offset, Inode.seekData)
     if found >= 0 { return found }
     return errno == ENXIO ? .max : offset
   }
 
   /// A file that has shrunk reads as zeros. Its stamp has changed, so the next pass corrects that.
   private static func read(_ file: Inode, into buffer: UnsafeMutableRawPointer, count: Int, at offset: Int) throws {
-    var done = 0
-    while done < count {
-      let rest = UnsafeMutableRawBufferPointer(start: buffer + done, count: count - done)
-      let got = try FileDescriptor(rawValue: file.descriptor).read(fromAbsoluteOffset: Int64(offset + done), into: rest)
-      if got == 0 { break }
-      done += got
-    }
+    let done = try file.fill(UnsafeMutableRawBufferPointer(start: buffer, count: count), from: offset)
     memset(buffer + done, 0, count - done)
   }
 }

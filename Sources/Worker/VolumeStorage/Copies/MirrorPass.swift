@@ -76,7 +76,9 @@ struct MirrorPass {
     let isTrusted = try isCurrent || trust.settle(original, stamp, at: now)
     if !isTrusted || (!isCurrent && previous.versions[inode] != nil) { activeCount += 1 }
     if stamp.type == S_IFDIR { try mirrorEntries(of: original, in: copy, inode: inode, isCurrent: isCurrent) }
-    if stamp.type == S_IFREG { try FileContents(of: original, to: copy, cancellation: cancellation).update() }
+    if stamp.type == S_IFREG {
+      try FileContents(of: original, to: copy, cancellation: cancellation).update(inParallel: trust.isUnderFreeze)
+    }
     if changes != before { try FileAttributes.copy(of: original, stamp, to: copy) }
     record(stamp, at: inode, isTrusted: isTrusted)
   }

@@ -5,13 +5,15 @@ import SystemPackage
 
 /// Decides whether the next change of a file is certain to change its stamp. See docs/design/copies.md.
 struct StampTrust: Sendable {
-  /// For a pass under the freeze, which has no time to flush files.
-  static let never = StampTrust(settleTime: nil)
+  /// Trusts no stamp, because a pass under the freeze has no time to flush files.
+  static let underFreeze = StampTrust(settleTime: nil)
   /// Four times the kernel's default timeout for a SCSI or NVMe command.
   private static let longestAsynchronousWrite = Duration.seconds(120)
 
   private let settleTime: Duration?
   private var directWriters = DirectWriters()
+
+  var isUnderFreeze: Bool { settleTime == nil }
 
   /// - Parameter settleTime: how old a file's last change must be. Two changes within one tick of the file system's
   ///   clock share a ctime.

@@ -6,11 +6,11 @@ final class ThreadCancellation: Sendable {
 
   /// On cancellation it throws at once, and the work ends at its next `check`.
   static func run<Value: Sendable>(
-    _ work: @escaping @Sendable (ThreadCancellation) throws -> Value
+    priority: ThreadPriority = .normal, _ work: @escaping @Sendable (ThreadCancellation) throws -> Value
   ) async throws -> Value {
     let cancellation = ThreadCancellation()
     defer { cancellation.isCancelled.store(true, ordering: .relaxed) }
-    return try await onOwnThread { try work(cancellation) }
+    return try await onOwnThread(priority: priority) { try work(cancellation) }
   }
 
   func check() throws {

@@ -5,8 +5,6 @@ import SystemPackage
 
 /// A regular file at either end of a `BlockTransfer`. All calls block.
 struct BlockFile: Sendable {
-  /// The Glibc module lacks it.
-  private static let noAccessTime: Int32 = 0o1_000_000
   /// Fits the processor's cache.
   private static let chunkBytes = 8 * BlockTransfer.blockBytes
 
@@ -20,7 +18,7 @@ struct BlockFile: Sendable {
       throw Errno.noSuchFileOrDirectory
     }
     file = try withExtendedLifetime(entry) { try Inode(open(entry.path, access.rawValue | O_CLOEXEC)) }
-    _ = fcntl(file.descriptor, F_SETFL, Self.noAccessTime)
+    _ = fcntl(file.descriptor, F_SETFL, Inode.noAccessTime)
   }
 
   /// Passes each block of a segment to `body`, with its offset and digest. The last block is padded with zeros.
@@ -38,7 +36,8 @@ struct BlockFile: Sendable {
     for offset in stride(from: segment.lowerBound, to: segment.upperBound, by: Self.chunkBytes) {
       let count = min(Self.chunkBytes, segment.upperBound - offset)
       if count < Self.chunkBytes { buffer.initializeMemory(as: UInt8.self, repeating: 0) }
-      try read(into: buffer, count: count, at: offset)
+      let chunk = UnsafeMutableRawBufferPointer(rebasing: buffer.prefix(count))
+      if try file.fill(chunk, from: offset) < count { throw Errno.noData }
       for start in stride(from: 0, to: count, by: BlockTransfer.blockBytes) {
         let block = UnsafeRawBufferPointer(rebasing: buffer[start..<start + BlockTransfer.blockBytes])
         let tag = try ChaChaPoly.seal(Data(), using: key, nonce: nonce, authenticating: block).tag
@@ -54,14 +53,4 @@ struct BlockFile: Sendable {
   }
 
   func setModificationTime(_ time: timespec) throws { try Errno.check(futimens(file.descriptor, [time, time])) }
-
-  private func read(into buffer: UnsafeMutableRawBufferPointer, count: Int, at offset: Int) throws {
-    var done = 0
-    while done < count {
-      let rest = UnsafeMutableRawBufferPointer(rebasing: buffer[done..<count])
-      let got = try FileDescriptor(rawValue: file.descriptor).read(fromAbsoluteOffset: Int64(offset + done), into: rest)
-      if got == 0 { throw Errno.noData }
-      done += got
-    }
-  }
 }

@@ -35,9 +35,12 @@ struct BlockReceiver: Sendable {
       let request = BlockTransfer.Request(path: listed.path, size: listed.size)
       try await channel.send(Array(try JSONEncoder().encode(request)))
       for segment in request.segments {
-        var digests: [UInt8] = []
-        // A segment that this disk cannot read gets too few digests, so its other blocks are sent and written again.
-        try? file.forEachBlock(in: segment, key: request.key) { _, _, digest in digests += digest }
+        let digests = try ThreadPriority.background.run {
+          var digests: [UInt8] = []
+          // A segment that this disk cannot read gets too few digests, so its other blocks are sent and written again.
+          try? file.forEachBlock(in: segment, key: request.key) { _, _, digest in digests += digest }
+          return digests
+        }
         try await channel.send(digests)
       }
     }

@@ -60,7 +60,7 @@ package final class BlockSender: Sendable {
     for segment in request.segments {
       let digests = Data(try await channel.receive(atMost: BlockTransfer.mostFrameBytes))
       guard let file = readable else { continue }
-      let records = try await onOwnThread {
+      let records = try await onOwnThread(priority: .background) {
         try? Self.records(of: file, number: number, in: segment, key: request.key, differingFrom: digests)
       }
       guard let records else {

@@ -1,4 +1,3 @@
-import CLinux
 import ClusterModel
 import Crypto
 import FileCopy
@@ -70,9 +69,8 @@ package struct DigestRequest: Codable, Sendable {
 
   private func run<Value: Sendable>(_ work: @escaping @Sendable (EntryDigester) throws -> Value) async throws -> Value {
     guard key.count == 32 else { throw Errno.invalidArgument }
-    return try await ThreadCancellation.run { cancellation in
-      if isIdle { clinux_make_thread_idle() }
-      return try work(EntryDigester(key: SymmetricKey(data: key), readsDisk: readsDisk, cancellation: cancellation))
+    return try await ThreadCancellation.run(priority: isIdle ? .idle : .background) { cancellation in
+      try work(EntryDigester(key: SymmetricKey(data: key), readsDisk: readsDisk, cancellation: cancellation))
     }
   }
 }

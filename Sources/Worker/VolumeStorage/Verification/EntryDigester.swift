@@ -8,9 +8,7 @@ import SystemPackage
 /// Contents go through Poly1305 (RFC 8439) with a random key. It misses a difference as rarely as a cryptographic hash
 /// does, and is many times faster than SHA-256 on processors without instructions for that.
 final class EntryDigester {
-  // The Glibc module lacks these.
-  private static let seekData: Int32 = 3
-  private static let noAccessTime: Int32 = 0o1_000_000
+  // The Glibc module lacks O_DIRECT.
   #if arch(arm64)
     static let direct: Int32 = 0o200_000
   #else
@@ -66,7 +64,7 @@ final class EntryDigester {
     var offset = 0
     while offset < size {
       try cancellation.check()
-      let data = lseek(file.descriptor, offset, Self.seekData)
+      let data = lseek(file.descriptor, offset, Inode.seekData)
       if data < 0, errno == ENXIO { return }
       offset = max(offset, data / Self.chunkBytes * Self.chunkBytes)
       let chunk = UnsafeRawBufferPointer(rebasing: buffer.prefix(try read(file, at: offset, before: size)))
@@ -83,7 +81,7 @@ final class EntryDigester {
     defer { withExtendedLifetime(entry) {} }
     let file = try Inode(Glibc.open(entry.path, O_RDONLY | O_CLOEXEC))
     // Either may be refused: for the files of others on NFS, and on file systems without direct reads.
-    _ = fcntl(file.descriptor, F_SETFL, Self.noAccessTime)
+    _ = fcntl(file.descriptor, F_SETFL, Inode.noAccessTime)
     if readsDisk { _ = fcntl(file.descriptor, F_SETFL, fcntl(file.descriptor, F_GETFL) | Self.direct) }
     return file
   }

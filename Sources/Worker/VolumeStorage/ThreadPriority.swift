@@ -1,0 +1,30 @@
+import CLinux
+import Foundation
+import Synchronization
+
+/// How much processor and disk time blocking work gets when others want them too.
+package enum ThreadPriority: Sendable {
+  case normal
+  /// That of rsync and restic. The work still proceeds on a busy node.
+  case background
+  /// Only for work that nothing waits for.
+  case idle
+
+  /// Blocks until the work has ended.
+  ///
+  /// A lower priority gets a thread that does nothing else. A thread that resumes a task may start a worker of Swift's
+  /// pool, which would inherit its priority.
+  func run<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) throws -> Value {
+    if self == .normal { return try work() }
+    let outcome = Mutex<Result<Value, any Error>>(.failure(CancellationError()))
+    let ended = DispatchSemaphore(value: 0)
+    Thread.detachNewThread {
+      if self == .idle { clinux_make_thread_idle() } else { clinux_make_thread_background() }
+      let result = Result(catching: work)
+      outcome.withLock { $0 = result }
+      ended.signal()
+    }
+    ended.wait()
+    return try outcome.withLock { $0 }.get()
+  }
+}
