@@ -16,7 +16,11 @@ let settings: [SwiftSetting] =
 let small: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 // For generated messages, which check each field of their storage as they copy or write it.
 let uncheckedAccess: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
-let packedRelocations = ["-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "pack-relative-relocs"]
+let releaseLinking = [
+  "-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "pack-relative-relocs",
+  "-Xlinker", "--symbol-ordering-file=\(Context.packageDirectory)/scripts/function-order.txt",
+  "-Xlinker", "--no-warn-symbol-ordering",
+]
 let packaging = ["control", "postinst", "postrm", "prerm", "warren.service"]
 let dashboardAssets = [
   "index.html", "icon.svg", "style.css", "actions.js", "app.js", "charts.js", "dom.js", "lists.js", "logs.js",
@@ -142,7 +146,7 @@ let package = Package(
         "ClusterModel", "ClusterSecurity", "ClusterTLS", "GRPCSupport", "WarrenProto",
         .crypto, .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .nioConcurrency, .nioCore, .nioPosix,
       ]),
-    library("API/ClusterSecurity", ["ClusterModel", .asn1, .crypto, .x509]),
+    library("API/ClusterSecurity", ["ClusterModel", .asn1, .crypto, .x509], small),
     library(
       "API/ClusterTLS",
       [
@@ -188,7 +192,8 @@ let package = Package(
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "Lego", "ManagerCore", "WarrenAPI", "WarrenProto", .crypto,
         .logging, .asn1, .x509,
-      ]),
+      ],
+      small),
     library(
       "Manager/Stacks",
       [
@@ -200,21 +205,24 @@ let package = Package(
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "DataRules", "ManagerCore", "OCI", "Orchestration", "Restic",
         "Stacks", "WarrenAPI", "WarrenProto", .logging, .nioConcurrency, .protobuf,
-      ]),
+      ],
+      small),
     library(
       "Manager/NodeMembership",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "Consensus", "DataRules", "ManagerCore", "Orchestration",
         "Protection", "Raft", "RaftStorage", "RaftTransport", "WarrenAPI", "WarrenProto", .crypto, .logging,
         .nioConcurrency, .nioSSL, .lifecycle, .asn1, .protobuf, .x509,
-      ]),
+      ],
+      small),
     library(
       "Manager/Conditions",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "Consensus", "DataRules", "Ingress", "ManagerCore",
         "NodeMembership", "Orchestration", "Protection", "Raft", "Stacks", "WarrenAPI", "WarrenProto", .logging,
         .nioConcurrency, .x509,
-      ]),
+      ],
+      small),
     library(
       "Manager/Dispatching",
       [
@@ -234,7 +242,8 @@ let package = Package(
       [
         "ClusterModel", "ClusterStore", "Conditions", "Consensus", "DataRules", "Dispatching", "Ingress", "Lego",
         "ManagerCore", "NodeMembership", "Protection", "Stacks", .logging, .nioConcurrency, .lifecycle,
-      ]),
+      ],
+      small),
     library(
       "Manager/ManagerAPI",
       [
@@ -377,7 +386,7 @@ let package = Package(
     .executableTarget(
       name: "warren", dependencies: ["ClusterDNS", "Containerd", "HostNetwork", "WarrenCommands"],
       path: "Sources/Programs/warren", swiftSettings: settings,
-      linkerSettings: [.unsafeFlags(packedRelocations, .when(platforms: [.linux], configuration: .release))]),
+      linkerSettings: [.unsafeFlags(releaseLinking, .when(platforms: [.linux], configuration: .release))]),
 
     // For tests only. The simulators do without TestKit, whose dependencies take minutes to build.
     testLibrary("Support/SimulationEngine"),
