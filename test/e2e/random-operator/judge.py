@@ -44,6 +44,8 @@ class Data:
     host: str
     writers: set[Writer] = field(default_factory=set)
     trashed: bool = False
+    # The writers of each copy that the operator has replaced with another copy of the same data.
+    replaced: list[set[Writer]] = field(default_factory=list)
 
 
 def kind(key: str) -> str:
@@ -72,6 +74,14 @@ class Judge:
         """A command has made this the key's data."""
         self.data.setdefault(marker, Data(key, host))
         self.current[key] = marker
+
+    def expect_copy(self, key: str, directory: Directory) -> None:
+        """A command has named this very copy, which may be older than a move. Later writes must stay on a disk."""
+        self.expect(key, directory.marker, directory.host)
+        data = self.data[directory.marker]
+        if not data.writers <= set(directory.log):
+            data.replaced.append(data.writers)
+            data.writers = set(directory.log)
 
     def allow_sharing(self, key: str, first: str, second: str) -> None:
         self.shared.add((key, frozenset((first, second))))
@@ -102,6 +112,10 @@ class Judge:
         for directory in directories:
             copies[directory.marker].append(directory)
         for marker, data in list(self.data.items()):
+            kept = [each for each in data.replaced if any(each <= set(copy.log) for copy in copies[marker])]
+            if kept != data.replaced and marker not in self.purgeable:
+                raise Violation(f"rule 2: a replaced copy of {marker} of {data.key} is gone")
+            data.replaced = kept
             whole = [copy for copy in copies[marker] if data.writers <= set(copy.log)]
             live = [copy for copy in whole if not copy.trashed]
             if live:
@@ -122,7 +136,7 @@ class Judge:
         marker = directory.marker
         is_new = marker not in self.data
         data = self.data.setdefault(marker, Data(writer.key, directory.host))
-        if writer in data.writers:
+        if writer in data.writers or directory.trashed and any(writer in each for each in data.replaced):
             return
         got = f"rule 1: {writer.service}.{writer.slot} ({writer.task}) mounts {writer.key} and gets"
         place = f"{marker} in {directory.path}"

@@ -252,7 +252,7 @@ class Operator:
         directory, key = found
         self.judge.deletable |= self.markers(lambda other: other == key)
         self.run("volume", "undelete", directory.path.parent.name.removesuffix(".trash"), "--replace")
-        self.judge.expect(key, directory.marker, directory.host)
+        self.judge.expect_copy(key, directory)
         return True
 
     def move(self) -> bool:

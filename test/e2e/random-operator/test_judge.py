@@ -40,6 +40,14 @@ class JudgeTests(unittest.TestCase):
     def test_old_copy(self) -> None:
         self.fails("rule 1.*old copy", directory("one", OLD), directory("one", NEW))
 
+    def test_old_copy_that_was_asked_for(self) -> None:
+        old = directory("one", OLD, trashed=True)
+        self.check(old, directory("one", OLD, NEW))
+        self.judge.expect_copy(KEY, old)
+        self.check(directory("one", OLD, RENAMED), directory("one", OLD, NEW, trashed=True))
+        self.fails("rule 1", directory("one", OLD, RENAMED), directory("one", OLD, NEW))
+        self.fails("rule 2.*replaced copy", directory("one", OLD, RENAMED))
+
     def test_data_of_another_name_has_no_excuse(self) -> None:
         stranger = Writer("p4", "t4", "b_db", "1", "volume:other")
         self.fails("rule 1.*the data of volume:rows", directory("one", OLD, stranger), is_excused=True)
