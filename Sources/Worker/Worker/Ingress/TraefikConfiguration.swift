@@ -88,9 +88,12 @@ struct TraefikConfiguration {
       "entryPoints": ["web"], "rule": "Path(`\(IngressProxy.fitnessPath)`) && (\(isLocal))", "priority": ownPriority,
       "middlewares": ["warren-await-daemon"], "service": "warren-challenge",
     ]
-    let timeout = "\(AddressFitness.lifetime.components.seconds)s"
+    // Traefik retries no request that it has sent, so a daemon that ends during a poll fails that poll. With two names
+    // for the proxy itself, two polls must fail. They run one after the other, and so share the time limit.
+    let servers = ["http://127.0.0.1:80", "http://127.0.0.2:80"]
+    let timeout = "\(AddressFitness.lifetime / .seconds(servers.count))s"
     let check = ["path": IngressProxy.fitnessPath, "interval": "2s", "timeout": timeout]
-    services["warren-balancer"] = service(["http://127.0.0.1:80"], ["healthCheck": check])
+    services["warren-balancer"] = service(servers, ["healthCheck": check])
   }
 
   private func add(_ route: IngressRoute, to routers: inout Section, _ services: inout Section) {
