@@ -17,7 +17,6 @@ struct AgentFixture: Sendable {
   /// Extra reconcilers. They run after the secrets, and before the image and the network.
   var reconcilers: [any NodeReconciler] = []
   var engineLooks: (whileWell: Duration, whileIll: Duration)?
-  var reportDelay = Duration.zero
   var warnings: TaskWarnings?
   let directory = "\(NSTemporaryDirectory())/warren-worker-\(UUID().uuidString)"
 
@@ -59,7 +58,6 @@ struct AgentFixture: Sendable {
     configuration.sweepInterval = sweepInterval
     configuration.engineLooks = engineLooks
     configuration.diskInterval = nil
-    configuration.reportDelay = reportDelay
     await manager.workerRestarted()
     let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let runtime = await engine.newLife()

@@ -31,8 +31,6 @@ package actor Agent {
     package var sweepInterval: Duration? = .seconds(600)
     /// How often the free space for images is checked; nil for never.
     package var diskInterval: Duration? = .seconds(10)
-    /// How long a status may wait for the next report; see `ReportOutbox.canDefer`.
-    package var reportDelay = Duration.milliseconds(500)
 
     package init(node: ClusterNode) { self.node = node }
   }
@@ -192,7 +190,6 @@ package actor Agent {
       },
       // The session does not wait for recovery: if the engine hangs, the session is how the manager learns of it.
       { await self.keepSession(births) },
-      { await self.outbox.releaseDeferred(after: self.configuration.reportDelay, clock: self.clock) },
       { await self.watchEngine() },
       {
         // One child for both, because the reconcilers may have no background work, and a child that ends stops all.
@@ -326,8 +323,7 @@ package actor Agent {
       record, found: found,
       TaskSupervisor.Surroundings(
         runtime: runtime, lifecycle: lifecycle, journal: journal, boot: configuration.boot, clock: clock, now: now,
-        report: { [outbox] in outbox.add($0, isDeferred: ReportOutbox.canDefer($0.status, of: record.task)) },
-        logger: logger,
+        report: { [outbox] in outbox.add($0) }, logger: logger,
         awaitPredecessors: { try await self.awaitPredecessors(of: $0, progress: $1) },
         networkOwner: { await self.networkOwner(for: $0) }))
     supervisors[record.task.id] = supervisor

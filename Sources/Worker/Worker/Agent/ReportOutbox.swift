@@ -15,22 +15,6 @@ final class ReportOutbox: Sendable {
     }
   }
   private let state = NIOLockedValueBox(State())
-  private let deferrals = ChangeSignal()
-
-  /// Whether the managers can do without this status for a moment. The steps of a first start are soon superseded, and
-  /// each report is a Raft write. But a run's client waits for them, and the rules for data read them.
-  static func canDefer(_ status: TaskStatus, of task: ClusterTask) -> Bool {
-    let isFirstStart = status.attempt == 0 && (status.state == .preparing || status.state == .starting)
-    return isFirstStart && task.run == nil && task.spec.container.mounts.isEmpty
-  }
-
-  /// Signals each deferred status within `delay`, until cancelled.
-  func releaseDeferred(after delay: Duration, clock: any Clock<Duration>) async {
-    for await _ in deferrals.stream {
-      if delay > .zero { try? await clock.sleep(for: delay) }
-      signal()
-    }
-  }
 
   /// Returns a stream that yields when there is something to send. Several additions may be coalesced into one signal.
   /// The stream begins with a signal, since statuses may already be waiting.
@@ -45,13 +29,11 @@ final class ReportOutbox: Sendable {
   }
 
   /// Queues the status of a task on this node, and remembers it for later sessions.
-  /// - Parameter isDeferred: it goes with the next report, or when `releaseDeferred` signals it.
-  func add(_ update: TaskStatusUpdate, isDeferred: Bool = false) {
-    state.withLockedValue { state in
+  func add(_ update: TaskStatusUpdate) {
+    change { state in
       state.latest[update.taskID] = update.status
       state.queue(update.taskID, update.status)
     }
-    if isDeferred { deferrals.send() } else { signal() }
   }
 
   /// Queues the status of a task that this node never ran. Later sessions do not repeat it.
@@ -88,9 +70,10 @@ final class ReportOutbox: Sendable {
   }
 
   private func change(_ body: (inout State) -> Void) {
-    state.withLockedValue(body)
-    signal()
+    let signal = state.withLockedValue { state in
+      body(&state)
+      return state.signal
+    }
+    signal?.yield()
   }
-
-  private func signal() { state.withLockedValue { $0.signal }?.yield() }
 }

@@ -16,7 +16,6 @@ import Worker
     let session = try fixture.session(seeds: fixture.addresses)
     var configuration = Agent.Configuration(node: SessionFixture.node)
     (configuration.sweepInterval, configuration.engineLooks, configuration.jitter) = (nil, nil, { 1 })
-    configuration.reportDelay = .zero
     let runtime = await engine.newLife()
     let agent = Agent(
       configuration: configuration, runtime: runtime, reconcilers: runtime.reconcilers(), session: session,

@@ -73,10 +73,7 @@ struct WorkerNode: Sendable {
     configuration.sweepInterval = sweepInterval
     configuration.diskInterval = nil
     // Tests that move the clock are about the sweep.
-    if sweepInterval != nil {
-      configuration.engineLooks = nil
-      configuration.reportDelay = .zero
-    }
+    if sweepInterval != nil { configuration.engineLooks = nil }
     let agent = Agent(
       configuration: configuration, runtime: runtime,
       reconcilers: try reconcilers(volumes: volumes, copies: copies, hasUpkeep: sweepInterval == nil), session: manager,
