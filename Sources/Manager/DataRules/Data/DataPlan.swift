@@ -43,6 +43,7 @@ package struct DataPlan: Sendable {
     findings += try PathPlacement(plan: self).place(ids, in: &transaction)
     findings += try remakeMissingPaths(of: ids, in: &transaction)
     try requireOneNode(for: ids, since: repaired, in: transaction)
+    try requireOneNode(outside: Set(ids), in: transaction)
     let report = DataReport(of: ids, orphans: orphans, from: transaction.base, to: transaction.view, survey: survey)
     try report.requireOneWriter()
     findings += report.findings(except: findings)
@@ -79,30 +80,59 @@ package struct DataPlan: Sendable {
       old?.task.container.mounts.removeAll { !service.spec.task.container.mounts.contains($0) }
       guard service.spec != old || VolumeUsage.isWhole(service.id, in: earlier) else { continue }
       try VolumeUsage.checkVolumes(of: service, in: transaction.view)
-      try requireReturningPaths(besideVolumesOf: service, in: transaction)
+      try requireReturningData(besideVolumesOf: service, in: transaction)
     }
   }
 
-  /// Neither an anonymous volume nor a path that is expected on every node holds a slot, so the scheduler would have
-  /// to leave one of them, before it knows whether the image still has the `VOLUME`.
-  private func requireReturningPaths(
-    besideVolumesOf service: ClusterService, in transaction: StoreTransaction
-  ) throws(WarrenError) {
-    let view = transaction.view
-    guard let old = transaction.base.service(service.id), service.spec.mode != .global else { return }
-    let added = Set(service.spec.task.writtenPaths).subtracting(old.spec.task.writtenPaths)
-    if added.isEmpty { return }
-    let resolver = MountResolver(view)
-    for volume in resolver.data(of: service).map(\.record) where view.isReady(volume.nodeID) {
-      guard let slot = volume.owner?.slot, resolver.home(of: service, slot: slot) == .anywhere else { continue }
-      let paths = added.sorted().compactMap { resolver.bindings.entry(of: $0, for: DataSlot(service, slot))?.record }
-      guard let path = paths.first(where: { $0.hasData && $0.nodeID != volume.nodeID && view.isReady($0.nodeID) }),
-        service.spec.allows(volume.nodeID ?? "", in: view)
+  /// A relative path takes all its users to its new node, also those that the deploy does not declare. A user whose
+  /// node was removed has nothing to lose by that.
+  private func requireOneNode(outside ids: Set<ServiceID>, in transaction: StoreTransaction) throws(WarrenError) {
+    let base = transaction.base
+    for service in transaction.view.services where !ids.contains(service.id) && !service.deleting {
+      guard let old = base.service(service.id), old.spec.task.placement != service.spec.task.placement,
+        service.spec.mode.replicas != 0, MountResolver(base).home(of: old, slot: 1).node.flatMap(base.node) != nil,
+        case .conflict(let reason) = MountResolver(transaction.view).home(of: service, slot: 1)
       else { continue }
       throw WarrenError(
         .failedPrecondition,
-        "\(service.spec.name).\(slot) has had \(path.placeText), but has \(volume.placeText); nothing was changed; "
-          + "move the volume with 'warren volume move', or give the path up with 'warren volume release \(path.id)'")
+        "service \(service.spec.name) mounts a path that this deploy replaces, and could run nowhere: \(reason); "
+          + "nothing was changed; deploy it in the same file, or first stop it: "
+          + "warren service scale \(service.spec.name)=0")
+    }
+  }
+
+  /// Neither an anonymous volume nor a path that is expected on every node holds a slot. If a mount returns to such
+  /// data on another node, the scheduler would have to leave some, before it knows the `VOLUME` paths of the image.
+  private func requireReturningData(
+    besideVolumesOf service: ClusterService, in transaction: StoreTransaction
+  ) throws(WarrenError) {
+    let view = transaction.view
+    guard let old = transaction.base.service(service.id)?.spec.task, service.spec.mode != .global else { return }
+    let addedPaths = Set(service.spec.task.writtenPaths).subtracting(old.writtenPaths).sorted()
+    let addedVolumes = service.spec.task.container.mounts.filter {
+      $0.isAnonymousVolume && old.container.mount(at: $0.target)?.isAnonymousVolume != true
+    }
+    if addedPaths.isEmpty, addedVolumes.isEmpty { return }
+    let targets = addedVolumes.map(\.target.normalisedPath)
+    let resolver = MountResolver(view)
+    let records = resolver.data(of: service).map(\.record).filter {
+      view.isReady($0.nodeID) && service.spec.allows($0.nodeID ?? "", in: view)
+    }
+    for volume in records {
+      guard let slot = volume.owner?.slot, resolver.home(of: service, slot: slot) == .anywhere else { continue }
+      let returning =
+        addedPaths.compactMap { resolver.bindings.entry(of: $0, for: DataSlot(service, slot))?.record }
+        + records.filter { $0.owner?.slot == slot && targets.contains($0.owner?.target ?? "") }
+      guard let data = returning.first(where: { $0.hasData && $0.nodeID != volume.nodeID && view.isReady($0.nodeID) })
+      else { continue }
+      let giveUp =
+        data.isPath
+        ? "the path up with 'warren volume release \(data.id)'"
+        : "the earlier one up with 'warren volume release \(data.name)'"
+      throw WarrenError(
+        .failedPrecondition,
+        "\(service.spec.name).\(slot) has had \(data.placeText), but has \(volume.placeText); nothing was changed; "
+          + "move the volume with 'warren volume move', or give \(giveUp)")
     }
   }
 

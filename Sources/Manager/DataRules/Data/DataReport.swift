@@ -147,6 +147,10 @@ struct DataReport {
         stray.copy.deletedAt == nil ? .dataLeftBehind : .dataNew, "volume \(record.name) starts empty, but \(advice)")
     }
     guard let problem = problem(with: record) ?? (isExcluded ? "which its constraints exclude" : nil) else {
+      if let rival = laterVolume(apartFrom: record) {
+        let advice = "bring them together with 'warren volume move'"
+        return record.finding(.dataMissing, "\(start), but its task stays with \(rival.placeText); \(advice)")
+      }
       let isEmpty = record.isPath && survey.state(of: record.path, on: record.nodeID) == .empty
       return record.finding(.dataKept, "\(start), \(isEmpty ? "which is empty" : "with its data")")
     }
@@ -163,6 +167,18 @@ struct DataReport {
     let move = record.isPath ? "copy the files there, and run: warren volume release \(record.id)" : nil
     return record.finding(
       .dataMissing, "\(text); to run it elsewhere, \(move ?? "run: warren volume move \(record.name)")")
+  }
+
+  /// Of a slot's anonymous volumes on several nodes, the scheduler follows the one that was used last.
+  private func laterVolume(apartFrom record: ClusterVolume) -> ClusterVolume? {
+    guard let owner = record.owner, owner.slot > 0, let spec = view.service(named: owner.serviceName)?.spec else {
+      return nil
+    }
+    return after.lazy.map(\.record).first {
+      $0.owner?.serviceName == owner.serviceName && $0.owner?.slot == owner.slot && $0.nodeID != record.nodeID
+        && $0.usedAt ?? .epoch > record.usedAt ?? .epoch && view.isReady($0.nodeID)
+        && spec.allows($0.nodeID ?? "", in: view)
+    }
   }
 
   private func problem(with record: ClusterVolume) -> String? {
@@ -196,7 +212,7 @@ struct DataReport {
     let created = services.filter { base.service($0.id) == nil }.map(\.spec.name)
     let isOfCreated = { (record: ClusterVolume) in created.contains { record.hasUser($0) } }
     var candidates = before.map { (record: $0.record, mount: Optional($0.mountText)) }
-    candidates += mountedByReplacedTasks().map { ($0, nil) }
+    candidates += replacedAnonymousVolumes().map { ($0, nil) }
     candidates += dormant().filter { isAnyNew || isAnyCreated && ($0.kind == .anonymous || isOfCreated($0)) }.map {
       ($0, nil)
     }
@@ -217,13 +233,16 @@ struct DataReport {
     }
   }
 
-  /// A running task may have anonymous volumes that its template, resolved today, would no longer get.
-  private func mountedByReplacedTasks() -> [ClusterVolume] {
+  /// `before` lacks an anonymous volume while the other data of its slot is on another node. It is left behind all the
+  /// same if a running task has it, or the replaced template may mount it.
+  private func replacedAnonymousVolumes() -> [ClusterVolume] {
     let replaced = orphans + services.filter { $0.revision != base.service($0.id)?.revision }
     let tasks = replaced.flatMap { service in
       base.tasks(ofService: service.id).filter { $0.isMeantToRun && service.dataSlots.contains($0.slot) }
     }
-    let records = tasks.flatMap(\.volumeIDs).compactMap(view.volume)
+    let replicated = replaced.compactMap { base.service($0.id) }.filter { $0.spec.mode != .global }
+    let declared = replicated.flatMap(MountResolver(base).mountableAnonymousVolumes)
+    let records = (tasks.flatMap(\.volumeIDs) + declared.map(\.id)).compactMap(view.volume)
     return records.filter { $0.owner?.isCurrent == true }.sorted(on: \.name)
   }
 

@@ -39,18 +39,23 @@ package struct MountResolver {
         found.append(MountedData(service: spec.name, target: mount.target, record: record, isWritten: !mount.readOnly))
       }
     }
-    for volume in anonymousVolumes(of: service.spec.name) {
-      let tasks = view.tasks(ofService: service.id)
-      guard let owner = volume.owner, slots.contains(owner.slot), !spec.task.container.covers(owner.target) else {
-        continue
-      }
+    for volume in mountableAnonymousVolumes(of: service) {
+      guard let owner = volume.owner else { continue }
       if let home = home(of: service, slot: owner.slot).node, home != volume.nodeID, view.node(home) != nil { continue }
-      guard service.mayMount(anonymousVolume: owner.target, after: tasks) else { continue }
       found.append(MountedData(service: spec.name, target: owner.target, record: volume, isWritten: true))
     }
     guard spec.mode == .global else { return found }
     // It has no task on a node that is removed or excluded.
     return found.filter { $0.record.nodeID.map { view.node($0) != nil && spec.allows($0, in: view) } ?? true }
+  }
+
+  /// The anonymous volumes that the service's tasks may mount, if they run on the volumes' nodes.
+  func mountableAnonymousVolumes(of service: ClusterService) -> [ClusterVolume] {
+    anonymousVolumes(of: service.spec.name).filter { volume in
+      guard let owner = volume.owner, service.dataSlots.contains(owner.slot) else { return false }
+      return !service.spec.task.container.covers(owner.target)
+        && service.mayMount(anonymousVolume: owner.target, after: view.tasks(ofService: service.id))
+    }
   }
 
   /// The paths that it writes to on whichever node a task comes to: once for each node that it may run on.

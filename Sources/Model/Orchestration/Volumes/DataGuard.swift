@@ -104,7 +104,8 @@ struct DataGuard {
     let current = earlier.filter { $0.owner.map { $0.isCurrent && !task.spec.container.covers($0.target) } == true }
     demand.records = named + current.filter { $0.standby != nil || Self.lock($0) != nil }
     guard task.slot > 0 else { return demand }
-    if !task.isOneOff { demand.unpinned = current.first }
+    // A slot that has changed its node can have volumes on both. Those that this task mounts decide.
+    if !task.isOneOff { demand.unpinned = current.first { mayMount($0, task) } ?? current.first }
     if task.slot == 1, !task.isOneOff { demand.preferred = demand.preferred ?? service(task.serviceID)?.portNode }
     var anchors: [ClusterVolume] = []
     var holding = current
@@ -164,8 +165,15 @@ struct DataGuard {
   /// deleted and created again has no earlier templates to show that, so the times of last use decide.
   private func isLeft(_ volume: ClusterVolume, for path: ClusterVolume, by task: ClusterTask) -> Bool {
     guard let owner = volume.owner, task.spec.container.mount(at: owner.target) == nil else { return false }
-    return service(task.serviceID)?.mayMount(anonymousVolume: owner.target, after: tasks(task.serviceID)) == false
+    return !mayMount(volume, task)
       || owner.serviceID != task.serviceID && path.usedAt ?? .epoch > volume.usedAt ?? .epoch
+  }
+
+  /// During a rollout, the task's template may be older than its service's.
+  private func mayMount(_ volume: ClusterVolume, _ task: ClusterTask) -> Bool {
+    guard let target = volume.owner?.target, var service = service(task.serviceID) else { return true }
+    service.spec.task = task.spec
+    return service.mayMount(anonymousVolume: target, after: tasks(task.serviceID))
   }
 
   /// If no node fitted at the deploy, a stack's nested paths follow the first one that is placed.

@@ -22,6 +22,38 @@ import Testing
     #expect(try cluster.volume("/srv/db").hold == nil)
   }
 
+  @Test func aRollbackReturnsToTheAnonymousVolumeThatItMounts() throws {
+    let first = try leaveAnAnonymousVolume()
+    try perform("rollBackService shop_db; wait")
+    #expect(cluster.data(of: "shop_db") == first)
+  }
+
+  @Test(arguments: [true, false]) func anAnonymousVolumeOnAnotherNodeIsRefusedUntilItIs(moved: Bool) throws {
+    let first = try leaveAnAnonymousVolume()
+    let second = cluster.data(of: "shop_db")
+    let deploy = "deploy shop from=2:/home/a | db db:1 1 anonymous; wait"
+    #expect(try cluster.refusal { try perform(deploy) }.contains("move the volume with 'warren volume move'"))
+    try perform(moved ? "move shop_db.1:/anonymous@n1 2; wait" : "release shop_db.1:/anonymous@n1; wait")
+    try perform(deploy)
+    #expect(cluster.data(of: "shop_db").last == second.last)
+    #expect((cluster.data(of: "shop_db").first == first.first) == moved)
+  }
+
+  /// The slot leaves its `/anonymous` on n1, and gets the `VOLUME` of another image on n2.
+  /// - Returns: the data on n1.
+  private func leaveAnAnonymousVolume() throws -> [Marker] {
+    try perform("deploy shop from=2:/home/a | db app:1 1 anonymous; wait")
+    try #require(cluster.nodes(of: "shop_db") == ["n1"])
+    let data = cluster.data(of: "shop_db")
+    try perform("deploy shop only=2 from=2:/home/a | db db:1 1; wait")
+    try #require(cluster.nodes(of: "shop_db") == ["n2"])
+    return data
+  }
+
+  private func perform(_ trace: String) throws {
+    for step in try DataStep.parse(trace: trace) { try step.perform(on: cluster) }
+  }
+
   @Test func anAdoptedDirectoryFollowsItsMachineThoughAnotherWasMountedLater() throws {
     let file = DataFile(DataService("db", .volume("data")), machine: 1)
     try cluster.up(file)
