@@ -13,6 +13,11 @@ package enum NodeRemoval {
       if task.isDone, budget.take(task) {
         task.nodeID = nil
         try transaction.put(task)
+      } else if isOutnumbered(task, in: transaction.view), budget.take(task) {
+        task.desiredState = .shutdown
+        task.status.state = .orphaned
+        task.status.message = "node \(node.id) was removed"
+        try transaction.put(task)
       } else {
         try transaction.remove(task)
       }
@@ -21,5 +26,15 @@ package enum NodeRemoval {
     guard var cluster = transaction.view.cluster, !node.keys.isEmpty else { return }
     cluster.remember(removed: node.keys)
     try transaction.put(cluster)
+  }
+
+  /// Whether a scale-down has yet to remove a higher slot. The planner knows a slot only by its tasks, so without this
+  /// one it would keep the higher slot, and that slot's data, instead.
+  private static func isOutnumbered(_ task: ClusterTask, in view: StoreView) -> Bool {
+    guard task.desiredState != .remove, task.run == nil,
+      let replicas = view.service(task.serviceID)?.spec.mode.replicas,
+      task.slot <= replicas
+    else { return false }
+    return Set(view.tasks(ofService: task.serviceID).filter { $0.desiredState != .remove }.map(\.slot)).count > replicas
   }
 }
