@@ -25,15 +25,32 @@ struct NoteMerge {
     let unmerged = survey.copies { _ in true }.filter {
       !recovery.awaited.isEmpty || !recovery.answered.contains($0.node)
     }
+    let bindings = DataBindings(view)
     let all = unmerged.flatMap { found -> [Candidate] in
       let copy = found.copy
       guard copy.path.isEmpty || copy.notes.isEmpty else {
-        return copy.notes.map { Candidate(key: $0.key, counter: $0.counter, found: found, note: $0) }
+        let notes = copy.notes.flatMap { innerNotes(impliedBy: $0, in: bindings) + [$0] }
+        return notes.map { Candidate(key: $0.key, counter: $0.counter, found: found, note: $0) }
       }
       return [Candidate(key: key(of: found, in: view), counter: found.usedAt, found: found, note: copy.notes.last)]
     }
     let isOver = recovery.awaited.isEmpty && view.cluster?.verifiesData != true
     return (isOver ? filling(all, in: view) : all).sorted { $0.counter > $1.counter }
+  }
+
+  /// If the backup knows `./data/db` but not `./data`, and a later task has mounted the first as a part of the second,
+  /// then the backup's entry had ended by then. The note counts for that entry too.
+  private func innerNotes(impliedBy note: KeyNote, in bindings: DataBindings) -> [KeyNote] {
+    guard var origin = note.key.origin, bindings[note.key] == nil, note.counter > recovery.since else { return [] }
+    var below = note.subpath.split(separator: "/")
+    var notes: [KeyNote] = []
+    while !below.isEmpty {
+      origin = ClusterVolume.Origin(project: origin.project, path: "\(origin.path)/\(below.removeFirst())")
+      var inner = KeyNote(.path(origin), counter: note.counter, user: note.user)
+      inner.subpath = below.joined(separator: "/")
+      if bindings[inner.key] != nil { notes.append(inner) }
+    }
+    return notes
   }
 
   /// A node that was not awaited may come years later, or from another cluster. It takes no key from data in use.

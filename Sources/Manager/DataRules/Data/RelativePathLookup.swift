@@ -32,9 +32,15 @@ struct RelativePathLookup {
       record.origin?.path.subpath(to: use.origin.path).map { (record: record, subpath: $0) }
     }
     let nearest = above.min { $0.subpath.count < $1.subpath.count }
+    let named = view.volume(named: use.origin.name)
+    guard let nearest, nearest.record.isPath else {
+      return (lookalike(of: use, in: view) ?? named).map { ($0, "") } ?? nearest
+    }
+    // A copy that 0.2.0 made is known only by its name. It counts until the path has been mounted from the directory.
+    let inner = view.pathRecord("\(nearest.record.path)/\(nearest.subpath)", on: nearest.record.nodeID ?? "")
+    if let named, !named.isPath, named.hasData, !inner.hasData { return (named, "") }
     // 0.2.0 has a record of each mounted directory, but the outermost one stands for all that is in it.
-    if let nearest, nearest.record.isPath { return nearest }
-    return (lookalike(of: use, in: view) ?? view.volume(named: use.origin.name)).map { ($0, "") } ?? nearest
+    return nearest
   }
 
   /// 0.2.0 did not record relative paths, and the way to one outside the project's directory differs between checkouts.

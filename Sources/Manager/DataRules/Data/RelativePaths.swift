@@ -58,6 +58,7 @@ package struct RelativePaths {
         continue
       }
       let spec = specs[use.service]
+      if use.mount.usesLocal { try separateFromOuterPath(use, in: &transaction) }
       let (record, subpath) = try record(for: use, of: spec, in: &transaction)
       if record.isPath, let node = record.nodeID, !use.spec.allows(node, in: transaction.view) {
         throw WarrenError(
@@ -73,6 +74,20 @@ package struct RelativePaths {
       }
       if record.labels[Self.nestsLabel] != nil { nest(in: use, of: &specs[use.service], transaction.view) }
     }
+  }
+
+  /// `--use-local` replaces whole entries. If the file mounts `./data/db` but no longer `./data`, the inner path gets
+  /// an entry of its own first, so that the rest of `./data` stays where it is.
+  private func separateFromOuterPath(_ use: Use, in transaction: inout StoreTransaction) throws {
+    guard let (outer, subpath) = lookup.find(for: use, in: transaction.view), outer.isPath, !subpath.isEmpty,
+      let node = outer.nodeID, !uses.contains(where: { $0.origin == outer.origin })
+    else { return }
+    var inner = transaction.view.pathRecord("\(outer.path)/\(subpath)", on: node)
+    guard inner.ownKey == nil, node != plan.localNode || inner.path != use.source else { return }
+    inner.name = use.origin.name
+    inner.origin = use.origin
+    inner.hasData = inner.hasData || outer.hasData
+    try transaction.put(inner)
   }
 
   private mutating func record(

@@ -61,7 +61,7 @@ struct RelativeTemplates {
     for (index, mount) in task.container.mounts.enumerated() {
       let roots = staying.filter { mount.dataPath?.isWithin($0.path) == true }
       let isForeignWriter = old.isPath && old.id != new.id && spec.project != old.origin?.project && !mount.readOnly
-      guard let subpath = subpath(of: mount), !isForeignWriter, !roots.contains(where: { $0.isInside(old) }) else {
+      guard let subpath = subpath(of: mount), !isForeignWriter, !roots.contains(where: isSeparate) else {
         isHeld = isHeld || !roots.isEmpty
         continue
       }
@@ -71,6 +71,12 @@ struct RelativeTemplates {
     guard isChanged else { return }
     if old.isPath, !isHeld { task.placement.constraints.removeAll { $0 == old.nodeConstraint } }
     if new.isPath, !task.placement.names(new.nodeID) { task.placement.constraints.append(new.nodeConstraint) }
+  }
+
+  /// Whether the record is another relative path inside the old directory. 0.2.0 has a record without a key for each
+  /// mounted subdirectory, which is only a part of its project's outer path.
+  private func isSeparate(_ root: ClusterVolume) -> Bool {
+    root.isInside(old) && (root.ownKey != nil || root.origin?.project != old.origin?.project)
   }
 
   /// Nil if the mount is not of the old directory.
