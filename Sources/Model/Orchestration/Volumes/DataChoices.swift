@@ -44,7 +44,7 @@ package enum DataChoices {
   static func holding(_ records: [ClusterVolume], _ slot: DataSlot, in bindings: DataBindings) -> [Finding] {
     records.flatMap { record -> [Finding] in
       guard record.hold != .lost, let node = record.nodeID.flatMap({ bindings.nodes[$0] }), node.state == .ready else {
-        return [givingUp(record, in: bindings)]
+        return [givingUp(record, for: slot, in: bindings)]
       }
       let other = records.compactMap(\.nodeID).first { $0 != node.id }
       let choices = other.map { joining(record, to: $0, slot, in: bindings) } ?? allowing(record, on: node, slot)
@@ -76,7 +76,7 @@ package enum DataChoices {
     }
   }
 
-  private static func givingUp(_ record: ClusterVolume, in bindings: DataBindings) -> Finding {
+  private static func givingUp(_ record: ClusterVolume, for slot: DataSlot, in bindings: DataBindings) -> Finding {
     let outer = bindings.paths.outermost(record)
     let start = "to start without \(record.placeText)"
     if outer.standby != nil, record.hold == nil {
@@ -87,8 +87,10 @@ package enum DataChoices {
     guard outer.isPath, let origin = outer.origin, record.hold == nil else {
       return record.choice(.release, "\(start): warren volume release \(record.argument)")
     }
-    return record.choice(
-      .useLocal, "\(start), deploy with --use-local \(origin.path.isEmpty ? "PATH" : origin.path.shellWord)")
+    // A shared volume can tie the slot to a path of another project, which only that project's file can replace.
+    let deploy = origin.project == slot.project ? "deploy" : "deploy project \(origin.project)"
+    let path = origin.path.isEmpty ? "PATH" : origin.path.shellWord
+    return record.choice(.useLocal, "\(start), \(deploy) with --use-local \(path)")
   }
 
   private static func keeping(_ record: ClusterVolume) -> Finding {

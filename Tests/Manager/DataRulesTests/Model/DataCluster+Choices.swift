@@ -86,7 +86,9 @@ extension DataCluster {
     case (.release, let record?) where view.failoverAdvice(for: record) != nil: try removeStandby(of: record)
     case (.release, let record?): try release(record)
     case (.removeStandby, let record?): try removeStandby(of: record)
-    case (.useLocal, _): try useLocal(for: task)
+    case (.useLocal, _):
+      let named = words.firstIndex(of: "project").map { words[$0 + 1] }
+      try useLocal(choice.path, of: named, for: task)
     default: throw DataViolation(.wayOut, "\(task.displayName) offers no command: \(choice.text)")
     }
     if [.adopt, .create].contains(choice.remedy) {
@@ -117,16 +119,24 @@ extension DataCluster {
     try update { _ = try StandbyPolicies.removeStandby(of: record.id.rawValue, force: true, in: &$0) }
   }
 
-  /// Deploys the task's service as it is stored, from the first machine on which that is accepted.
-  private func useLocal(for task: ClusterTask) throws {
-    let file = DataFile(of: try find(task.serviceName).spec)
+  /// Deploys a service that mounts the path, as it is stored, from the first machine on which that is accepted.
+  /// - Parameter project: nil for that of the task.
+  private func useLocal(_ path: String, of project: String?, for task: ClusterTask) throws {
+    let own = try find(task.serviceName).spec
+    let user = ([own] + view.services.filter { !$0.deleting }.map(\.spec).sorted(on: \.name)).first { spec in
+      spec.project == project ?? own.project
+        && spec.task.container.mounts.contains { $0.dataPath?.overlaps(path: path) == true }
+    }
+    let file = DataFile(of: user ?? own)
     var refusal = Self.unreachable
     let clients = machines.filter(\.isConnected).map { DataClient.on($0.number, "/home/fresh") }
-    for client in clients {
-      do {
-        _ = try deploy(file, from: client, usesLocal: true)
-        return
-      } catch let error as WarrenError { refusal = error }
+    for prunes in [false, true] where !prunes || refusal.message.contains("deploy with --prune") {
+      for client in clients {
+        do {
+          _ = try deploy(file, from: client, prunes: prunes, usesLocal: true)
+          return
+        } catch let error as WarrenError { refusal = error }
+      }
     }
     throw refusal
   }
