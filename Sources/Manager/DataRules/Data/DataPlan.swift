@@ -96,8 +96,8 @@ package struct DataPlan: Sendable {
       throw WarrenError(
         .failedPrecondition,
         "service \(service.spec.name) mounts a path that this deploy replaces, and could run nowhere: \(reason); "
-          + "nothing was changed; deploy it in the same file, or first stop it: "
-          + "warren service scale \(service.spec.name)=0")
+          + "nothing was changed; stop it with 'warren service scale \(service.spec.name)=0', deploy again, "
+          + "and bring its volumes along with 'warren volume move VOLUME --to \(localNode ?? "NODE")'")
     }
   }
 
@@ -107,32 +107,27 @@ package struct DataPlan: Sendable {
     besideVolumesOf service: ClusterService, in transaction: StoreTransaction
   ) throws(WarrenError) {
     let view = transaction.view
-    guard let old = transaction.base.service(service.id)?.spec.task, service.spec.mode != .global else { return }
-    let addedPaths = Set(service.spec.task.writtenPaths).subtracting(old.writtenPaths).sorted()
-    let addedVolumes = service.spec.task.container.mounts.filter {
-      $0.isAnonymousVolume && old.container.mount(at: $0.target)?.isAnonymousVolume != true
-    }
-    if addedPaths.isEmpty, addedVolumes.isEmpty { return }
-    let targets = addedVolumes.map(\.target.normalisedPath)
+    guard let old = transaction.base.service(service.id), service.spec.mode != .global else { return }
     let resolver = MountResolver(view)
-    let records = resolver.data(of: service).map(\.record).filter {
+    let volumes = resolver.mountableAnonymousVolumes(of: service).filter {
       view.isReady($0.nodeID) && service.spec.allows($0.nodeID ?? "", in: view)
     }
-    for volume in records {
+    if volumes.isEmpty { return }
+    let addedPaths = Set(service.spec.task.writtenPaths).subtracting(old.spec.task.writtenPaths).sorted()
+    let mounted = Set(MountResolver(transaction.base).data(of: old).map(\.record.id))
+    for volume in volumes.sorted(by: { $0.usedAt ?? .epoch > $1.usedAt ?? .epoch }) {
       guard let slot = volume.owner?.slot, resolver.home(of: service, slot: slot) == .anywhere else { continue }
       let returning =
         addedPaths.compactMap { resolver.bindings.entry(of: $0, for: DataSlot(service, slot))?.record }
-        + records.filter { $0.owner?.slot == slot && targets.contains($0.owner?.target ?? "") }
+        + volumes.filter { $0.owner?.slot == slot && !mounted.contains($0.id) }
       guard let data = returning.first(where: { $0.hasData && $0.nodeID != volume.nodeID && view.isReady($0.nodeID) })
       else { continue }
-      let giveUp =
-        data.isPath
-        ? "the path up with 'warren volume release \(data.id)'"
-        : "the earlier one up with 'warren volume release \(data.name)'"
+      let (moved, target) = data.isPath ? (volume, data) : (data, volume)
       throw WarrenError(
         .failedPrecondition,
         "\(service.spec.name).\(slot) has had \(data.placeText), but has \(volume.placeText); nothing was changed; "
-          + "move the volume with 'warren volume move', or give \(giveUp)")
+          + "bring them together with 'warren volume move \(moved.name) --to \(target.nodeID ?? "")', "
+          + "or give the first one up with 'warren volume release \(data.argument)'")
     }
   }
 

@@ -147,10 +147,6 @@ struct DataReport {
         stray.copy.deletedAt == nil ? .dataLeftBehind : .dataNew, "volume \(record.name) starts empty, but \(advice)")
     }
     guard let problem = problem(with: record) ?? (isExcluded ? "which its constraints exclude" : nil) else {
-      if let rival = laterVolume(apartFrom: record) {
-        let advice = "bring them together with 'warren volume move'"
-        return record.finding(.dataMissing, "\(start), but its task stays with \(rival.placeText); \(advice)")
-      }
       let isEmpty = record.isPath && survey.state(of: record.path, on: record.nodeID) == .empty
       return record.finding(.dataKept, "\(start), \(isEmpty ? "which is empty" : "with its data")")
     }
@@ -167,18 +163,6 @@ struct DataReport {
     let move = record.isPath ? "copy the files there, and run: warren volume release \(record.id)" : nil
     return record.finding(
       .dataMissing, "\(text); to run it elsewhere, \(move ?? "run: warren volume move \(record.name)")")
-  }
-
-  /// Of a slot's anonymous volumes on several nodes, the scheduler follows the one that was used last.
-  private func laterVolume(apartFrom record: ClusterVolume) -> ClusterVolume? {
-    guard let owner = record.owner, owner.slot > 0, let spec = view.service(named: owner.serviceName)?.spec else {
-      return nil
-    }
-    return after.lazy.map(\.record).first {
-      $0.owner?.serviceName == owner.serviceName && $0.owner?.slot == owner.slot && $0.nodeID != record.nodeID
-        && $0.usedAt ?? .epoch > record.usedAt ?? .epoch && view.isReady($0.nodeID)
-        && spec.allows($0.nodeID ?? "", in: view)
-    }
   }
 
   private func problem(with record: ClusterVolume) -> String? {

@@ -32,11 +32,21 @@ import Testing
     let first = try leaveAnAnonymousVolume()
     let second = cluster.data(of: "shop_db")
     let deploy = "deploy shop from=2:/home/a | db db:1 1 anonymous; wait"
-    #expect(try cluster.refusal { try perform(deploy) }.contains("move the volume with 'warren volume move'"))
+    let earlier = try #require(cluster.records.first { $0.nodeID == "n1" }).name
+    #expect(try cluster.refusal { try perform(deploy) }.contains("'warren volume move \(earlier) --to n2'"))
     try perform(moved ? "move shop_db.1:/anonymous@n1 2; wait" : "release shop_db.1:/anonymous@n1; wait")
     try perform(deploy)
     #expect(cluster.data(of: "shop_db").last == second.last)
     #expect((cluster.data(of: "shop_db").first == first.first) == moved)
+  }
+
+  @Test func anImageThatReturnsToItsVolumeOnAnotherNodeIsRefused() throws {
+    _ = try leaveAnAnonymousVolume()
+    try perform("rollBackService shop_db; wait")
+    let unused = try #require(cluster.records.first { $0.nodeID == "n2" }).name
+    let refusal = try cluster.refusal { try perform("deploy shop from=2:/home/a | db db:1 1 anonymous") }
+    #expect(refusal.contains("'warren volume move \(unused) --to n1'"))
+    #expect(refusal.contains("'warren volume release \(unused)'"))
   }
 
   /// The slot leaves its `/anonymous` on n1, and gets the `VOLUME` of another image on n2.
