@@ -181,10 +181,11 @@ struct ServiceConditions {
     // A note that names the task's own node is about a changed mount, not about a failover.
     let moved = tasks.filter { task in
       guard let node = task.nodeID, !task.volumeNote.isEmpty, !task.status.state.isTerminal else { return false }
-      return !task.volumeNote.hasSuffix("on node \(node)")
+      let left = task.dataFindings.filter { $0.kind == .dataLeftBehind }
+      return !task.volumeNote.hasSuffix("on node \(node)") && (left.isEmpty || left.contains { needs(task, $0) })
     }
     guard let task = moved.first else { return nil }
-    let left = task.dataFindings.filter { $0.kind == .dataLeftBehind && $0.path.isEmpty }
+    let left = task.dataFindings.filter { $0.kind == .dataLeftBehind && $0.path.isEmpty && needs(task, $0) }
     let commands = left.map { "warren volume adopt \($0.object.name)" }.joined(separator: " && ")
     let way =
       left.first?.node.map { "to get it back once node \($0) is up: \(commands)" }
@@ -196,6 +197,12 @@ struct ServiceConditions {
       incident: nil)
     found.detail = task.volumeNote
     return found
+  }
+
+  /// False for an anonymous volume of an earlier image or template, for which the task has turned out to have no mount.
+  private func needs(_ task: ClusterTask, _ left: Finding) -> Bool {
+    guard task.status.hasMountedVolumes, let owner = view.volume(named: left.object.name)?.owner else { return true }
+    return task.status.anonymousVolumes.contains(owner.target)
   }
 
   /// A container that lacks, crashes and is unhealthy in turns is one incident.
