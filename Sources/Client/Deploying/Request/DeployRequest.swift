@@ -36,8 +36,11 @@ package struct DeployRequest {
     self.intent = intent
   }
 
-  private func source(named text: String) throws(WarrenError) -> String {
-    if let source = documents.source(named: text) { return source }
+  private func sources(named text: String) throws(WarrenError) -> [String] {
+    if let source = documents.source(named: text) { return [source] }
+    // The managers' advice names the recorded directory, of which the file may mount only parts by now.
+    let parts = documents.relativePaths.filter { text.contains("/") && $0.origin.path.hasPrefix("\(text)/") }
+    if !parts.isEmpty { return parts.map(\.mount.source) }
     let paths = Set(documents.relativePaths.map(\.origin.path)).sorted()
     throw WarrenError(
       .invalidArgument,
@@ -48,7 +51,7 @@ package struct DeployRequest {
   /// Reports what can be found without a cluster.
   /// - Throws: `invalidArgument` when something would be lost.
   package func check() throws {
-    _ = try useLocal.map(source(named:))
+    _ = try useLocal.map(sources(named:))
     Self.print(documents.notes, as: "note: ")
     Self.print(documents.warnings, as: "warning: ")
     Self.print(documents.unsupported, as: ignoresUnsupported ? "warning: left out: " : "")
@@ -86,7 +89,7 @@ package struct DeployRequest {
         $0.builtImage = images[service.spec.name] ?? ""
       }
     }
-    let forced = try useLocal.map(source(named:))
+    let forced = try useLocal.flatMap(sources(named:))
     for path in paths {
       request.intent.services[path.service].relativeMounts.append(
         .with {

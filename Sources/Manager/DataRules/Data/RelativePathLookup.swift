@@ -114,6 +114,19 @@ struct RelativePathLookup {
     return inner.sorted(on: \.below)
   }
 
+  /// Warns of each inner path that has its data elsewhere, so that this directory shows outdated files or none for it.
+  func separatePaths(inside use: Use, in view: StoreView) -> [Finding] {
+    guard let outer = find(for: use, in: view)?.record, outer.isPath else { return [] }
+    return view.volumes.sorted(on: \.name).compactMap { inner in
+      guard let origin = inner.origin, origin.project == use.origin.project, !inner.isInside(outer),
+        use.origin.path.subpath(to: origin.path) != nil
+      else { return nil }
+      let isMounted = uses.contains { $0.service == use.service && $0.origin == origin }
+      let text = "\(use.text) does not show the current \(origin.path), which is \(inner.placeText)"
+      return isMounted ? nil : inner.finding(.dataLeftBehind, "\(text); to use that, mount \(origin.path) itself")
+    }
+  }
+
   /// Where `./data` is, if `./data/db` is a directory on a node.
   func parentOfRecord(_ use: Use, in view: StoreView) -> (path: String, node: NodeID)? {
     for record in view.volumes.sorted(on: \.name) where record.isPath {

@@ -74,6 +74,7 @@ package struct RelativePaths {
       }
       if record.labels[Self.nestsLabel] != nil { nest(in: use, of: &specs[use.service], transaction.view) }
     }
+    findings += uses.flatMap { [lookup] in lookup.separatePaths(inside: $0, in: transaction.view) }
   }
 
   /// `--use-local` replaces whole entries. If the file mounts `./data/db` but no longer `./data`, the inner path gets
