@@ -147,6 +147,8 @@ import WarrenProto
         }
         try await fixture.until { fixture.node.isFollowed("t1") }
         fixture.node.append(to: "t1", Self.line(2, "c"))
+        // Each task has its own stream, so new lines of two tasks can overtake each other.
+        try await fixture.until { texts.withLockedValue { $0.count } >= 3 }
         fixture.node.setLog(of: "t2", [Self.line(4, "d")])
         try await fixture.change("t2") { $0.status.state = .running }
         try await fixture.until { fixture.node.isFollowed("t2") }
