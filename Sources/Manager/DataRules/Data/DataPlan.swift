@@ -122,7 +122,8 @@ package struct DataPlan: Sendable {
         + volumes.filter { $0.owner?.slot == slot && !mounted.contains($0.id) }
       guard let data = returning.first(where: { $0.hasData && $0.nodeID != volume.nodeID && view.isReady($0.nodeID) })
       else { continue }
-      let (moved, target) = data.isPath ? (volume, data) : (data, volume)
+      let moved = data.isPath ? volume : data
+      let target = data.isPath ? data : volume
       throw WarrenError(
         .failedPrecondition,
         "\(service.spec.name).\(slot) has had \(data.placeText), but has \(volume.placeText); nothing was changed; "

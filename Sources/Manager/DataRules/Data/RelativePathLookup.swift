@@ -117,10 +117,9 @@ struct RelativePathLookup {
   /// Warns of each inner path that has its data elsewhere, so that this directory shows outdated files or none for it.
   func separatePaths(inside use: Use, in view: StoreView) -> [Finding] {
     guard let outer = find(for: use, in: view)?.record, outer.isPath else { return [] }
-    return view.volumes.sorted(on: \.name).compactMap { inner in
-      guard let origin = inner.origin, origin.project == use.origin.project, !inner.isInside(outer),
-        use.origin.path.subpath(to: origin.path) != nil
-      else { return nil }
+    let separate = view.volumes.filter { $0.origin?.project == use.origin.project && !$0.isInside(outer) }
+    return separate.sorted(on: \.name).compactMap { inner in
+      guard let origin = inner.origin, use.origin.path.subpath(to: origin.path) != nil else { return nil }
       let isMounted = uses.contains { $0.service == use.service && $0.origin == origin }
       let text = "\(use.text) does not show the current \(origin.path), which is \(inner.placeText)"
       return isMounted ? nil : inner.finding(.dataLeftBehind, "\(text); to use that, mount \(origin.path) itself")
