@@ -64,11 +64,19 @@ check "an update of the proxy" api service update warren-ingress_proxy --force
 check "loses no request" stop_requests
 
 echo "  -- power cuts"
+# The proxy keeps an idle connection for 1 s, and cannot repeat a request that it has sent on one.
+check "the proxy has a connection to h1" fetch ca h2 files.example.com
 fleet_cut h1
+fetch ca h2 files.example.com / -m 60 >"$log/reused" 2>&1 &
+reused=$!
 fleet_power_off h1
+start_requests ca h2 label.example.com
+sleep 1
 start_all
 sleep 15
 check "no new request fails when the manager and a task lose power" stop_requests
+wait $reused || true
+check "a request on the dead connection gets an error, and does not hang" grep 'returned error: 50[24]' "$log/reused"
 fleet_power_off h2
 fleet_boot h2
 launches h2 start
