@@ -11,7 +11,7 @@ extension PathPlacement {
       guard let volume = view.volume(named: mount.source), volume.nodeID == nil, let path = volume.hostPath else {
         continue
       }
-      let chosen = DataBindings(view).entry(of: path, for: DataSlot(service, 1))?.record
+      let chosen = entry(ofDevice: path, of: volume, for: service, in: view)
       guard let node = try chosen?.nodeID ?? node(ofDevice: path, of: volume, for: service, in: transaction) else {
         continue
       }
@@ -21,6 +21,19 @@ extension PathPlacement {
       }
       try rebinding.repoint(volume, to: volume.dataID, on: node, hasData: false, in: &transaction)
     }
+  }
+
+  /// After a restore, the volume's directory may be known only as a path of its stack (`NoteMerge`). Unlike a path, a
+  /// volume keeps its directory when a constraint excludes the node.
+  private func entry(
+    ofDevice path: String, of volume: ClusterVolume, for service: ClusterService, in view: StoreView
+  ) -> ClusterVolume? {
+    let bindings = DataBindings(view)
+    if let entry = bindings.entry(of: path, for: DataSlot(service, 1)) { return entry.record }
+    guard let stack = service.spec.stack, let record = bindings[.path(path, ofStack: stack)],
+      view.cluster?.discardedVolumes[volume.name.lowercased()] == nil
+    else { return nil }
+    return survey.copy(of: record)?.name == volume.name ? record : nil
   }
 
   private func node(
