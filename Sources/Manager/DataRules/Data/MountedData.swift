@@ -92,6 +92,11 @@ package struct MountResolver {
     return VolumeHome(of: slot.task, volumes: volumes + guarded, paths: bindings.anchors(of: slot), pin: pin)
   }
 
+  /// Whether the data of each slot holds it on a node that was removed.
+  func isStranded(_ service: ClusterService) -> Bool {
+    service.slots.allSatisfy { slot in home(of: slot).node.map { view.node($0) == nil } == true }
+  }
+
   /// Where the slot has anonymous volumes.
   func anonymousNode(of service: ClusterService, slot: Int) -> NodeID? {
     anonymousVolumes(of: service.spec.name).first { $0.owner?.slot == slot }?.nodeID

@@ -180,7 +180,12 @@ package struct Rebinding {
   private func requireWholeSlots(since before: StoreView, in view: StoreView) throws(WarrenError) {
     if cause == .copy, view.volumes.contains(where: { $0.transfer != nil }) { return }
     let whole = view.services.filter { !$0.deleting && VolumeUsage.isWhole($0.id, in: before) }
-    for service in whole.sorted(on: \.spec.name) { try VolumeUsage.checkVolumes(of: service, in: view) }
+    let resolver = MountResolver(before)
+    for service in whole.sorted(on: \.spec.name) {
+      // The deploy that takes a service off a removed node may ask for a choice first.
+      if cause == .choice, resolver.isStranded(service) { continue }
+      try VolumeUsage.checkVolumes(of: service, in: view)
+    }
   }
 }
 
