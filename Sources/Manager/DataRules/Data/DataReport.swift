@@ -261,11 +261,12 @@ struct DataReport {
   }
 
   /// The writes whose sharing is not new. An entry that no task has used does not count: it may be from `volume adopt`,
-  /// which warns of nothing.
+  /// which warns of nothing, or have followed a machine in the deploy of another service.
   private func earlierWrites() -> [MountedData] {
     let bound = before.filter { data in
       let tasks = base.service(named: data.service).map { base.tasks(ofService: $0.id) } ?? []
-      return data.isWritten && (!data.record.isPath || tasks.contains { $0.volumeIDs.contains(data.record.id) })
+      let isUsed = tasks.contains { $0.volumeIDs.contains(data.record.id) }
+      return data.isWritten && (data.record.hostPath == nil || isUsed)
     }
     // A further replica may come to a node that no earlier one could, and so may one that waited for a removed node.
     let waiting = before.filter { $0.record.nodeID.map { base.node($0) == nil } == true }.map(\.service)
