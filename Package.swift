@@ -221,8 +221,7 @@ let package = Package(
         "ClusterModel", "ClusterSecurity", "ClusterStore", "Consensus", "DataRules", "Ingress", "ManagerCore",
         "NodeMembership", "Orchestration", "Protection", "Raft", "Stacks", "WarrenAPI", "WarrenProto", .logging,
         .nioConcurrency, .x509,
-      ],
-      small),
+      ]),
     library(
       "Manager/Dispatching",
       [
