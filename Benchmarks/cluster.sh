@@ -309,11 +309,11 @@ for peer in warren ${DOCKERD:+swarm}; do
   if wants scale; then measure_scale; fi
   if wants stack; then measure_stack; fi
   if wants cli; then measure_cli; fi
-  # Before the faults, after which Swarm may have no leader.
+  # Before the leader's faults, after which Swarm may have no leader.
+  if wants power; then measure_power "worker without power, its tasks run elsewhere"; fi
   if wants api; then measure_api; fi
   if wants kill; then measure_loss kill "leader kill -9, until a service is created elsewhere"; fi
   if wants cut; then measure_loss cut "leader cut off silently, the same"; fi
-  if wants power; then measure_power "worker without power, its tasks run elsewhere"; fi
   # Last: it leaves thousands of services, which Swarm would not have.
   if wants term && [ "$peer" = warren ]; then measure_term; fi
   fleet_down
