@@ -3,6 +3,8 @@
 # Sources/ they reach, those of the daemons and commands of the end-to-end tests included: .build/coverage/lcov.info and summary.txt. As root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+# shellcheck source=scripts/cgroups.sh
+source scripts/cgroups.sh
 scripts/dependencies.sh build run test
 if [ "$(id -u)" != 0 ]; then
   echo "error: the tests run containers and make network namespaces; run them as root" >&2
@@ -23,6 +25,7 @@ mkdir -p "$out/profiles"
 export LLVM_PROFILE_FILE=$out/profiles/%c%4m.profraw SWIFT_BACKTRACE="${SWIFT_BACKTRACE:-enable=no}"
 "$tests" --testing-library swift-testing --skip 'IntegrationTests|WorkerTests'
 "$tests" --testing-library swift-testing --filter WorkerTests
+cgroup_claim_until_exit
 "$tests" --testing-library swift-testing --filter IntegrationTests --no-parallel
 test/e2e/run.sh "$bin/warren" "${SEED:-1}" "$@"
 

@@ -1,8 +1,11 @@
 #!/usr/bin/env bash
 # demo.sh up|down: runs Warren on this machine, with its state in a directory of its own, and deploys examples/counter on images made
 # here. `up` may be run again at any time; `down` removes everything `up` made.
+# WARREN_DEMO_BINARY names a binary to run instead of building one.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+# shellcheck source=scripts/cgroups.sh
+source scripts/cgroups.sh
 
 state=${WARREN_DEMO_STATE:-/var/lib/warren-demo}
 run=${WARREN_DEMO_RUN:-/run/warren-demo}
@@ -11,7 +14,7 @@ bridge=warrendemo0
 subnet=10.87.0.0/16
 namespace="warren-demo"
 # A copy, because each new container runs this file, also while a later build replaces the original.
-warren=$PWD/.build/demo/warren
+warren=${WARREN_DEMO_BINARY:-$PWD/.build/demo/warren}
 export WARREN_SOCKET=$run/warren.sock
 
 say() { if [ -t 1 ]; then printf '\n\033[1m%s\033[0m\n' "$*"; else printf '\n%s\n' "$*"; fi; }
@@ -28,7 +31,7 @@ daemon_pid() {
 }
 
 build() {
-  scripts/dependencies.sh build run images
+  scripts/dependencies.sh build
   if [ -x "$warren" ] && [ -z "$(find Sources Package.swift -newer "$warren" -print -quit)" ]; then return; fi
   say "Building a debug binary (the first time takes about 15 minutes on two cores)"
   # "make test" reuses only a strict build. A later compiler may have new warnings, which must not stop the demo.
@@ -40,11 +43,12 @@ build() {
 start_daemon() {
   if daemon_pid >/dev/null; then return; fi
   mkdir -p "$run"
+  cgroup_claim "$namespace"
   say "Starting a cluster of one machine (log: $run/warren.log)"
   setsid "$warren" cluster init --data-dir "$state" --socket "$WARREN_SOCKET" --containerd-namespace "$namespace" --bridge "$bridge" \
     --cni-subnet "$subnet" --metrics-addr 127.0.0.1:9098 </dev/null >"$run/out" 2>>"$run/warren.log" &
   echo $! >"$run/pid"
-  for _ in $(seq 300); do
+  for _ in $(seq $((300 * ${TEST_TIME_FACTOR:-1}))); do
     if grep -q 'Cluster initialized successfully' "$run/out"; then
       cat "$run/out"
       return
@@ -68,7 +72,9 @@ deploy() { REDIS_PASSWORD=$(cat "$state/redis-password") PORT=$port show "$warre
 
 up() {
   [ "$(id -u)" = 0 ] || fail "containers need root; run this as root"
-  build
+  scripts/dependencies.sh run
+  [ -f .build/images/redis.tar ] || scripts/dependencies.sh images
+  [ -n "${WARREN_DEMO_BINARY:-}" ] || build
   start_daemon
 
   say "Making a web image and a Redis image from Debian's packages, and loading them"
@@ -126,7 +132,8 @@ down() {
   ip link delete "$bridge" 2>/dev/null || true
   # Only where the firewall drops forwarded packets by default.
   { iptables -S FORWARD 2>/dev/null || true; } | sed -n "s/^-A \\(.* \"warren $bridge\" .*\\)/-D \\1/p" | xargs -r -L1 iptables -w
-  rmdir "/sys/fs/cgroup/$namespace" /sys/fs/cgroup/*/"$namespace" 2>/dev/null || true
+  rmdir /sys/fs/cgroup/*/"$namespace" 2>/dev/null || true
+  cgroup_release "$namespace"
   rm -rf "$state" "$run" "/run/warren/$bridge".{lock,json,names,docker}
   echo "The demo is gone."
 }

@@ -4,9 +4,11 @@
 #
 #   unit         those that need no privileges; root runs them as the user nobody, so that this stays true
 #   root         those that mount file systems, change owners or make namespaces
-#   integration  those with a real containerd
+#   integration  those with a real containerd; an option --filter replaces this choice
 set -euo pipefail
 cd "$(dirname "$0")/.."
+# shellcheck source=scripts/cgroups.sh
+source scripts/cgroups.sh
 
 needs_root=(
   'VolumeStorageTests\.'
@@ -35,8 +37,13 @@ case ${1:-} in
     )
     ;;
   root) tests+=(--filter "$root_tests") ;;
-  # One at a time, because each starts its own containerd.
-  integration) tests+=(--filter IntegrationTests --no-parallel) ;;
+  integration)
+    cgroup_claim_until_exit
+    # One at a time, because each starts its own containerd.
+    tests+=(--no-parallel)
+    # Swift Testing runs what matches any filter, so this one would undo the caller's.
+    [[ " ${*:2} " == *" --filter "* ]] || tests+=(--filter IntegrationTests)
+    ;;
   *)
     echo "error: there is no set of tests '${1:-}'; choose from: unit root integration" >&2
     exit 2

@@ -5,6 +5,8 @@
 # (swift build --build-tests). Ends with the number of the names that failed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+# shellcheck source=scripts/cgroups.sh
+source scripts/cgroups.sh
 
 tests='IntegrationTests'
 if [ "${1:-}" = --smoke ]; then
@@ -27,6 +29,7 @@ run() {
   ' run "$1" "$tests"
 }
 
+cgroup_claim_until_exit
 failed=0
 for name in "$@"; do
   unset WARREN_TEST_CONTAINERD WARREN_TEST_RUNTIME

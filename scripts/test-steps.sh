@@ -14,6 +14,8 @@ export WARREN_STRICT=1 LIMACTL=$PWD/test/lima/standin/limactl
 # Swift's crash reporter can hang on a closed pipe.
 export SWIFT_BACKTRACE="${SWIFT_BACKTRACE:-enable=no}"
 unset PARTS
+# shellcheck source=scripts/cgroups.sh
+source scripts/cgroups.sh
 
 products=$PWD/.build/debug
 # A copy of the debug binary, which a build in the background cannot replace while a test runs it.
@@ -35,6 +37,8 @@ begin() {
   mkdir -p "$logs"
   trap finish EXIT
   trap 'exit 130' INT
+  # For the Lima stand-in, which needs controllers in the root cgroup and makes no claim of its own.
+  cgroup_claim "warren-run-$$"
 }
 
 # counts LOG: prints "PASSED FAILED" from a log's last "N passed, N failed" line, or else from Swift Testing's lines.
@@ -125,6 +129,7 @@ finish() {
   local session name
   # By session, because SwiftPM gives each compiler its own process group.
   for session in $(jobs -rp); do pkill -s "$session" || true; done
+  cgroup_release "warren-run-$$"
   for name in "${failed_steps[@]}"; do
     printf '\n== %s failed; from %s:\n' "$name" "$logs/$name.log"
     # A crash shows its innermost frames.

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # What the README's first command promises: it works from nothing, may be repeated, takes up what a killed daemon left, and goes without a
 # trace; and the release build installs. Needs root.
+# With WARREN_DEMO_BINARY it tests only the demo, with that binary, and builds nothing.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 scratch=$(mktemp -d)
@@ -55,12 +56,16 @@ check "make demo after kill -9 counts on" counts "$scratch/second" "5 6 7"
 scripts/demo.sh down >"$scratch/down"
 check "make demo-down leaves nothing" test -z "$(traces)"
 
-make --no-print-directory install DESTDIR="$scratch/root" PREFIX=/usr >"$scratch/install"
-root=$scratch/root
-check "make install: the binary runs" "$root/usr/bin/warren" version
-check "make install: completions are a bash script" bash -n "$root/usr/share/bash-completion/completions/warren"
-check "make install: the manual names the commands" grep -q '^\.SS warren service create' "$root/usr/share/man/man1/warren.1"
-check "make install: the unit starts that binary" grep -qx 'ExecStart=/usr/bin/warren start' "$root/etc/systemd/system/warren.service"
+if [ -z "${WARREN_DEMO_BINARY:-}" ]; then
+  make --no-print-directory install DESTDIR="$scratch/root" PREFIX=/usr >"$scratch/install"
+  root=$scratch/root
+  check "make install: the binary runs" "$root/usr/bin/warren" version
+  check "make install: completions are a bash script" bash -n "$root/usr/share/bash-completion/completions/warren"
+  check "make install: the manual names the commands" \
+    grep -q '^\.SS warren service create' "$root/usr/share/man/man1/warren.1"
+  check "make install: the unit starts that binary" \
+    grep -qx 'ExecStart=/usr/bin/warren start' "$root/etc/systemd/system/warren.service"
+fi
 
 printf '\n%s passed, %s failed\n' "$passed" "$failed"
 [ "$failed" = 0 ]

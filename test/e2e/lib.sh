@@ -25,10 +25,11 @@ check() {
 
 # eventually SECONDS COMMAND...: true as soon as the command is; at the end its last output is printed.
 # After 2 s it pauses for twice as long as a try takes, from 0.1 to 0.5 s, so that waiting leaves the CPU to others.
+# TEST_TIME_FACTOR multiplies the seconds, for an emulated machine.
 eventually() {
   local poll_began try_began try_ended pause_ms
   poll_began=$(now_ms)
-  local deadline=$((poll_began + $1 * 1000))
+  local deadline=$((poll_began + $1 * 1000 * ${TEST_TIME_FACTOR:-1}))
   shift
   while try_began=$(now_ms) && ! "$@" >"$MACHINE/eventually.out" 2>&1; do
     try_ended=$(now_ms)

@@ -17,7 +17,16 @@ else
   mkdir /sys/fs/cgroup/systemd
   mount -t cgroup -o none,name=systemd cgroup /sys/fs/cgroup/systemd
 fi
+# With systemd-resolved the file is a link into /run, and scenarios cannot mount over a link that leads nowhere.
+resolver_file=$(realpath -m /etc/resolv.conf)
+resolver_settings=$(cat /etc/resolv.conf 2>/dev/null || true)
 mount -t tmpfs -o mode=755 tmpfs /run
+if [[ $resolver_file == /run/* ]]; then
+  mkdir -p "${resolver_file%/*}"
+  echo "$resolver_settings" >"$resolver_file"
+fi
+# Commands inherit this variable from a login session of systemd, and ctr fails without the directory.
+[[ ${XDG_RUNTIME_DIR:-} != /run/* ]] || install -d -m 0700 "$XDG_RUNTIME_DIR"
 mkdir -p /var/lib/warren /var/lib/containerd /var/lib/cni
 for name in warren containerd cni; do mount --bind "$MACHINE/disk/$name" "/var/lib/$name"; done
 hostname machine

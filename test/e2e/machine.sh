@@ -4,8 +4,10 @@
 #
 # Used by run.sh after setting MACHINE (a scratch directory).
 
+# shellcheck source=scripts/cgroups.sh
+source "$E2E/../../scripts/cgroups.sh"
+
 cgroup_controllers() { awk '!/^#/ && $4 == 1 { print $1 }' /proc/cgroups; }
-cgroup_is_v2() { [ "$(stat -fc %T /sys/fs/cgroup)" = cgroup2fs ]; }
 # The cgroups that the machine's first process is put into before it makes them the root of its view.
 machine_cgroups() {
   if cgroup_is_v2; then
@@ -21,12 +23,14 @@ machine_boot() {
   CGROUP=$(basename "$MACHINE")
   export MACHINE CGROUP
   machine_remove_cgroups
+  cgroup_claim "$CGROUP" || return
   rm -f "$MACHINE/booted"
   (
     for group in $(machine_cgroups); do
       mkdir -p "$group"
+      # A cpuset of v1 takes no process before it has processors and memory.
       for file in cpuset.cpus cpuset.mems; do
-        [ ! -e "$group/$file" ] || cat "$(dirname "$group")/$file" >"$group/$file"
+        cgroup_is_v2 || [ ! -e "$group/$file" ] || cat "$(dirname "$group")/$file" >"$group/$file"
       done
       echo "$BASHPID" >"$group/cgroup.procs"
     done
@@ -35,22 +39,29 @@ machine_boot() {
   ) &
   MACHINE_OUTER=$!
   disown "$MACHINE_OUTER"
-  for _ in $(seq 500); do
+  for _ in $(seq $((500 * ${TEST_TIME_FACTOR:-1}))); do
     [ ! -e "$MACHINE/booted" ] || break
     sleep 0.01
   done
   [ -e "$MACHINE/booted" ] || { cat "$MACHINE/init.log" >&2; kill -9 "$MACHINE_OUTER"; return 1; }
   MACHINE_PID=$(tr -d " " <"/proc/$MACHINE_OUTER/task/$MACHINE_OUTER/children")
+  # Not earlier: the first process had to be in this cgroup to make it the root of its view.
+  if cgroup_is_v2; then cgroup_enable_controllers "$cgroup_root/$CGROUP"; fi
 }
 
 # in_machine COMMAND...: runs it there; its working directory is /.
-in_machine() { nsenter --target "$MACHINE_PID" --all "$@"; }
+in_machine() (
+  # nsenter changes no cgroup. With systemd's mount option nsdelegate, runc cannot move a process that is outside the
+  # machine's cgroup namespace into a container's cgroup.
+  if cgroup_is_v2; then echo "$BASHPID" >"$cgroup_root/$CGROUP/$cgroup_leaf/cgroup.procs" || exit; fi
+  exec nsenter --target "$MACHINE_PID" --all "$@"
+)
 
 machine_power_off() {
   [ -n "${MACHINE_PID:-}" ] || return 0
   kill -9 "$MACHINE_OUTER" "$MACHINE_PID" 2>/dev/null || true
   # A namespace's processes are gone when its first process has been reaped.
-  for _ in $(seq 1000); do
+  for _ in $(seq $((1000 * ${TEST_TIME_FACTOR:-1}))); do
     # Gone, or a zombie that only waits to be reaped.
     if [ ! -d "/proc/$MACHINE_PID" ] || grep -q '^State:.Z' "/proc/$MACHINE_PID/status" 2>/dev/null; then break; fi
     sleep 0.01
@@ -70,7 +81,8 @@ machine_remove_cgroups() {
       find "$group" -name freezer.state -exec sh -c 'for state; do echo THAWED >"$state"; done' sh {} + 2>/dev/null || true
       find "$group" -depth -type d -exec rmdir {} + 2>/dev/null || true
     done
-    machine_cgroups | while read -r group; do [ ! -d "$group" ] || exit 1; done && return 0
+    machine_cgroups | while read -r group; do [ ! -d "$group" ] || exit 1; done && break
     sleep 0.1
   done
+  cgroup_release "$CGROUP"
 }
