@@ -24,8 +24,10 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package static let verification = FeatureLevel(rawValue: 11)
   /// Warren 0.5.0.
   package static let resilience = FeatureLevel(rawValue: 12)
+  /// Warren 0.6.0.
+  package static let operability = FeatureLevel(rawValue: 13)
   /// The level of this version.
-  package static let current = resilience
+  package static let current = operability
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
@@ -44,6 +46,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
     case .availability: "standbys, the ingress and certificates"
     case .verification: "the features of Warren 0.4.0"
     case .resilience: "the features of Warren 0.5.0"
+    case .operability: "the features of Warren 0.6.0"
     default: "the features of level \(rawValue)"
     }
   }
