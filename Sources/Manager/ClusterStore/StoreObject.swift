@@ -57,7 +57,8 @@ package protocol StoreObject: Hashable, Sendable, Identifiable where ID == Ident
   /// The keys that must be unique among the objects of this kind. The first is the name, if the kind has names.
   var uniqueKeys: [String] { get }
 
-  /// The feature level that every manager must support before the object can be stored.
+  /// The feature level that every manager must support before the object can be stored. An object that has several
+  /// parts builds it with `HighestLevel`.
   var requiredFeatureLevel: FeatureLevel { get }
   /// Updates the kind's secondary indexes after an object was added (`old` nil), changed or removed (`new` nil).
   static func reindex(_ view: inout StoreView, old: Self?, new: Self?)
@@ -113,10 +114,11 @@ extension ClusterService: StoreObject {
   }
   static func key(of virtualIP: IPv4Address) -> String { "address/\(virtualIP)" }
   static func key(of meshPort: PublishedPort) -> String { "port/\(meshPort.hostPort)/\(meshPort.transport.rawValue)" }
-  package var requiredFeatureLevel: FeatureLevel {
-    if spec.requiredFeatureLevel > .commands { return spec.requiredFeatureLevel }
-    if control != ServiceControl() || !pulledDigest.isEmpty || rollout?.isRebalance == true { return .commands }
-    return max(spec.requiredFeatureLevel, awaitedJobs.isEmpty ? .base : .operations)
+  @HighestLevel package var requiredFeatureLevel: FeatureLevel {
+    spec.requiredFeatureLevel
+    for revision in revisions { revision.task.requiredFeatureLevel }
+    if !awaitedJobs.isEmpty { .operations }
+    if control != ServiceControl() || !pulledDigest.isEmpty || rollout?.isRebalance == true { .commands }
   }
 }
 
@@ -161,11 +163,12 @@ extension StandbyGroup: StoreObject {
 extension ClusterVolume: StoreObject {
   package static let storeCases = StoreCases(kind: .volume, change: StoreChange.volume) { .volume($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.volumes }
-  package var requiredFeatureLevel: FeatureLevel {
-    if standby?.bandwidth != nil || declaredStandby?.bandwidth != nil { return .verification }
-    if standby != nil || declaredStandby != nil || superseded != nil { return .availability }
-    if backup != nil || inheritedBackup != nil { return .safeguards }
-    return isPath || origin != nil || disposal != nil || !options.sealed.isEmpty ? .dataRecords : .volumes
+  @HighestLevel package var requiredFeatureLevel: FeatureLevel {
+    FeatureLevel.volumes
+    if isPath || origin != nil || disposal != nil || !options.sealed.isEmpty { .dataRecords }
+    if backup != nil || inheritedBackup != nil { .safeguards }
+    if standby != nil || declaredStandby != nil || superseded != nil { .availability }
+    if standby?.bandwidth != nil || declaredStandby?.bandwidth != nil { .verification }
   }
   package var uniqueKeys: [String] { name == path ? ["\(nodeID?.rawValue ?? ""):\(path)"] : [name.lowercased()] }
 }
@@ -184,9 +187,10 @@ extension BackupDestination: StoreObject {
   }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.backupDestinations }
   package var uniqueKeys: [String] { [name.lowercased(), "repository/\(repository)"] }
-  package var requiredFeatureLevel: FeatureLevel {
-    let hasDefaults = verifyEvery == Self.defaultVerifyEvery && drillSchedule.isEmpty && bandwidth == 0
-    return hasDefaults && isPrunedAutomatically ? .safeguards : .verification
+  @HighestLevel package var requiredFeatureLevel: FeatureLevel {
+    FeatureLevel.safeguards
+    if verifyEvery != Self.defaultVerifyEvery || !drillSchedule.isEmpty { .verification }
+    if bandwidth != 0 || !isPrunedAutomatically { .verification }
   }
 }
 
@@ -238,7 +242,10 @@ extension StackDeploy: StoreObject {
     .stackDeploy($0.wire)
   }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.stackDeploys }
-  package var requiredFeatureLevel: FeatureLevel { .operations }
+  @HighestLevel package var requiredFeatureLevel: FeatureLevel {
+    FeatureLevel.operations
+    for service in services { service.requiredFeatureLevel }
+  }
 }
 
 extension ClusterOperation: StoreObject {

@@ -63,47 +63,6 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   }
 }
 
-extension TaskSpec {
-  /// The level that a node needs to store or to run this template.
-  package var requiredFeatureLevel: FeatureLevel {
-    if container.devices.contains(where: CDIName.isValid) { return .resilience }
-    if network != .host, ports.contains(where: \.isIPv6Only) { return .verification }
-    if container.options.logDriver == .journald || container.options.readsDockerLogs { return .verification }
-    if hasProxySettings { return .availability }
-    // Options that an unchanged 0.2.0 file now sets, such as `keepsFiles`, must not need a newer level: that file has
-    // to stay deployable during an upgrade.
-    let hasHooks = !container.options.postStart.isEmpty || !container.options.preStop.isEmpty
-    if hasHooks || imageCheckTimings != nil || networks.contains(where: { $0.address != nil }) { return .compose }
-    // An older node would take minutes to write the firewall rules for this many ports.
-    if ports.count > 256 { return .compose }
-    if container.mounts.contains(where: { !$0.recursive.isEmpty }) { return .dataRecords }
-    if container.options != ContainerOptions() || isRoundRobin || !networkOf.isEmpty || !placement.spread.isEmpty
-      || ports.contains(where: \.isAssigned) || container.hostname.contains("{")
-      || container.mounts.contains(where: { !$0.subpath.isEmpty || !$0.tmpfsOptions.isEmpty })
-    {
-      return .stacks
-    }
-    if pin || container.mounts.contains(where: { $0.kind == .volume || $0.createsSource || !$0.propagation.isEmpty }) {
-      return .volumes
-    }
-    return needsClusterNetwork || network == .none ? .networks : container.usesSecrets ? .secrets : .base
-  }
-}
-
-extension ServiceSpec {
-  package var requiredFeatureLevel: FeatureLevel {
-    if imageUpdates != nil || task.container.devices.contains(where: CDIName.isValid) { return .resilience }
-    if standbys.values.contains(where: { $0.bandwidth != nil }) { return .verification }
-    if backups.values.contains(where: { !$0.verify.isEmpty }) { return .verification }
-    if !http.isEmpty || usesGRPC || https.contains(where: { !$0.host.contains(".") }) { return .verification }
-    if !https.isEmpty { return .availability }
-    if !standbys.isEmpty { return .availability }
-    if !backups.isEmpty { return .safeguards }
-    if schedule != nil { return .commands }
-    return max(task.requiredFeatureLevel, startsAfterCompletion.isEmpty ? .base : .stacks)
-  }
-}
-
 extension ClusterNode {
   /// Whether the node receives the Raft log. A manager that is being demoted still does.
   package var holdsLog: Bool { memberID != 0 || isManager }

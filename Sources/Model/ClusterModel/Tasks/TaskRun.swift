@@ -20,7 +20,10 @@ extension ClusterTask {
   package var isOneOff: Bool { run?.isJob == false }
 
   /// The level that a node needs to store or to run this task.
-  package var requiredFeatureLevel: FeatureLevel { run == nil ? spec.requiredFeatureLevel : .commands }
+  @HighestLevel package var requiredFeatureLevel: FeatureLevel {
+    spec.requiredFeatureLevel
+    if run != nil { .commands }
+  }
 
   /// The name that owns the task's anonymous volumes. As in Compose, a one-off command has its own volumes, so that a
   /// second database server never opens the files of the first.
