@@ -22,6 +22,17 @@ reference_is_current() {
   return 1
 }
 
+# Package.resolved lists every package of the build, also the indirect ones.
+packages_are_pinned() {
+  local url version status=0
+  while read -r url version; do
+    grep -qiE "\"${url%.git}(\.git)?\", exact: \"$version\"" Package.swift && continue
+    echo "error: Package.swift does not pin $url to $version; see CONTRIBUTING.md" >&2
+    status=1
+  done < <(jq -r '.pins[] | "\(.location) \(.state.version)"' Package.resolved)
+  return $status
+}
+
 build_simulators() {
   local product
   for product in raft-sim rollout-sim; do scripts/debug-build.sh --product $product; done
@@ -43,6 +54,7 @@ if wants lima; then step lima lima_with_debug_binary --only cluster; fi
 if wants compatibility; then
   step compatibility test/compatibility/run.sh "$staged/warren"
   step reference reference_is_current
+  step pins packages_are_pinned
 fi
 # The Swift tests that often wait run beside the scenarios.
 if wants e2e; then start e2e test/e2e/run.sh "$staged/warren"; fi
