@@ -85,6 +85,7 @@ coverage: ## which lines the unit, integration and end-to-end tests reach: .buil
 ifeq ($(filter-out $(shell dpkg --print-architecture 2>/dev/null),$(ARCH)),)
 package: build ## a .deb and a tarball with their checksums, in dist/
 	@command -v python3 >/dev/null || scripts/dependencies.sh node
+	@scripts/library-floor.sh bin/warren
 	@scripts/package.sh bin/warren dist
 else ifeq ($(ARCH),arm64)
 package: deps

@@ -17,9 +17,12 @@ let small: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .rele
 // For generated messages, which check each field of their storage as they copy or write it.
 let uncheckedAccess: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 let releaseLinking = [
-  "-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "pack-relative-relocs",
+  "-use-ld=lld",
   "-Xlinker", "--symbol-ordering-file=\(Context.packageDirectory)/scripts/function-order.txt",
   "-Xlinker", "--no-warn-symbol-ordering",
+  // Sources/Support/CLinux/OldSymbols.c
+  "-Xlinker", "--wrap=hypot", "-Xlinker", "--wrap=hypotf",
+  "-Xlinker", "--wrap=_ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE",
 ]
 let packaging = ["control", "postinst", "postrm", "prerm", "warren.service"]
 let dashboardAssets = [

@@ -11,8 +11,8 @@ esac
 export RUNNABLE=$binary
 [ "$architecture" = "$(dpkg --print-architecture)" ] || RUNNABLE=${binary%/*}/emulated
 version=$("$RUNNABLE" --version | cut -d' ' -f2)
-# The newest version of glibc that the program refers to. Its packed relocations need 2.36 in any case.
-libc=$({ readelf --version-info "$binary" | grep -oP 'GLIBC_\K[0-9.]+' && echo 2.36; } | sort -V | tail -n 1)
+# The newest version of glibc that the program refers to.
+libc=$(readelf --version-info "$binary" | grep -oP 'GLIBC_\K[0-9.]+' | sort -V | tail -n 1)
 maintainer=${MAINTAINER:-$(git log -1 --format='%an <%ae>')}
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH

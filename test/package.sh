@@ -10,6 +10,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 scripts/dependencies.sh package
 
+scripts/library-floor.sh "$binary"
 scripts/package.sh "$binary" "$work"
 (cd "$work" && sha256sum --check ./*.sha256)
 lintian --fail-on error "$work"/*.deb
@@ -23,3 +24,4 @@ grep -oh 'examples/[a-z]*/compose.yaml' docs/guides/{own-traefik,high-availabili
 done
 for name in keepalived lego restic rsync; do dpkg-deb --field "$work"/*.deb Recommends | grep -w "$name"; done
 "$(program actionlint)"
+[ "$(uname -m)" != x86_64 ] || test/old-libraries.sh "$work/deb/usr/bin/warren"

@@ -79,11 +79,11 @@ package struct Machine: Sendable {
 
   package func requireSupported() throws(WarrenError) {
     let systems = facts["system"]?.split(separator: " ") ?? []
-    let isRecent = facts["glibc"]?.compare("2.36", options: .numeric) != .orderedAscending
+    let isRecent = facts["glibc"]?.compare("2.34", options: .numeric) != .orderedAscending
     if systems.contains("debian") || systems.contains("ubuntu"), facts["unit"] != nil, isRecent { return }
     throw WarrenError(
       .failedPrecondition,
-      "\(destination) does not run Debian 12, Ubuntu 24.04 or later with systemd; nothing was changed; "
+      "\(destination) does not run Debian 12, Ubuntu 22.04 or later with systemd; nothing was changed; "
         + "see what an installation by hand needs")
   }
 

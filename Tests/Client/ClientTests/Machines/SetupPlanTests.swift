@@ -39,9 +39,13 @@ import Testing
     #expect(try plan(machines).map(\.package) == [package, nil, package])
   }
 
+  @Test func ubuntu2204IsAccepted() throws {
+    #expect(try plan([machine(1, "glibc=2.35")]).map(\.id) == ["host1"])
+  }
+
   @Test(arguments: [
     ("boot=1", "are one machine"), ("state=yes", "another cluster"), ("architecture=arm64", "--package"),
-    ("system=fedora", "Debian 12"), ("glibc=2.35", "Ubuntu 24.04"),
+    ("system=fedora", "Debian 12"), ("glibc=2.31", "Ubuntu 22.04"),
     ("addresses=203.0.113.1", "would both be 203.0.113.1"),
   ])
   func oneUnsuitableMachineStopsAll(fact: String, words: String) throws {
