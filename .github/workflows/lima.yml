@@ -19,7 +19,7 @@ jobs:
     runs-on: ubuntu-24.04
     # Its C library is older than that of the VMs.
     container: swift:6.3-bookworm
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
     - uses: actions/checkout@v4
     - run: apt-get update && apt-get install -y --no-install-recommends make && git config --global --add safe.directory "$GITHUB_WORKSPACE"
