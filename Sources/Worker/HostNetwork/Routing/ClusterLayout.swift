@@ -49,7 +49,7 @@ struct ClusterLayout {
     return """
       table ip \(name) {
         map services { type ipv4_addr : verdict; }
-        map backends { typeof ip daddr . numgen random mod 2 : ip daddr; }
+        map backends { type ipv4_addr . classid : ipv4_addr; }
         map senders { type ipv4_addr : verdict; }
         map receivers { type ipv4_addr : verdict; }
         set blocks { type ipv4_addr; }

@@ -162,11 +162,14 @@ struct ClusterRules {
   }
 
   /// `pickN` chooses one of N backends. A packet that meets a change of N may miss in the map, and takes the first.
+  ///
+  /// The random number passes through the packet's priority, because nftables 1.0.2 cannot concatenate an untyped
+  /// integer. Only a connection's first packet is affected, and the kernel sets its priority again when it forwards it.
   private mutating func takePickers() -> String {
     let counts = exchange(&missingPickers, with: []).subtracting(pickers).filter { $0 > 0 }.sorted()
     pickers.formUnion(counts)
     return counts.map { count in
-      let rule = "dnat to ip daddr . numgen random mod \(count) map @backends"
+      let rule = "meta priority set numgen random mod \(count) dnat to ip daddr . meta priority map @backends"
       return "table ip \(table) { chain pick\(count) { \(rule); \(count > 1 ? "goto pick1; " : "")}; }\n"
     }.joined()
   }
