@@ -29,13 +29,21 @@ package struct LANInterface: Equatable, Sendable {
     try await Tool.check("ip", ["neigh", "flush", "to", "\(ip)", "dev", name])
     // Only a permanent entry survives the flush, and it must not be replaced.
     if let permanent = neighbour(ip) { return permanent }
-    try await Tool.check("ip", ["neigh", "replace", "\(ip)", "dev", name, "use", "nud", "none"])
+    try solicit(ip)
     // The kernel asks three times, a second apart.
     for _ in 0..<25 {
       try await clock.sleep(for: .milliseconds(100))
       if let answer = neighbour(ip) { return answer }
     }
     return nil
+  }
+
+  private func solicit(_ ip: IPv4Address) throws {
+    let socket = try RoutingSocket()
+    guard let link = socket.index(of: name) else {
+      throw WarrenError(.failedPrecondition, "the link \(name) is gone; check the node's network")
+    }
+    try socket.solicitNeighbour(ip, link: link)
   }
 
   private func neighbour(_ ip: IPv4Address) -> String? {

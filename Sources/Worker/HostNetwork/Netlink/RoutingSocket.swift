@@ -190,6 +190,13 @@ struct RoutingSocket {
       header + Attribute.bytes(1, address.bytes) + Attribute.bytes(2, hardwareAddress))
   }
 
+  /// Makes the kernel look for this neighbour, as if it had a packet for it.
+  func solicitNeighbour(_ address: IPv4Address, link: Int32) throws(SystemError) {
+    // struct ndmsg with NUD_NONE and NTF_USE, then NDA_DST. `ip neigh` can set that flag only from iproute2 5.16 on.
+    let header: [UInt8] = [UInt8(AF_INET), 0, 0, 0] + link.nativeBytes + UInt16(0).nativeBytes + [1, 0]
+    try socket.request(Request.newNeighbour, [.create, .replace], header + Attribute.bytes(1, address.bytes))
+  }
+
   /// - Parameter code: the error which means that the kernel has the wanted state already.
   private func request(
     _ type: UInt16, _ flags: NetlinkSocket.Flags, _ payload: [UInt8], ignoring code: Int32
