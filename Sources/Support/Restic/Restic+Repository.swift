@@ -51,6 +51,7 @@ extension Restic {
   /// - Parameter creating: false makes a missing repository an error.
   /// - Returns: the nodes' password.
   package static func prepare(_ owner: BackupAccess, creating: Bool) async throws -> String {
+    try await requireSupportedVersion()
     let cluster = Restic(owner, .cluster)
     let volumes = Restic(owner, .volumes)
     // The volumes come first: a wrong password must not create the other repository beside them.

@@ -107,6 +107,9 @@ struct ResticMessages {
     if let line = line(with: "no space left", "quota exceeded", "insufficient storage", "minimum free") {
       return WarrenError(.resourceExhausted, "a disk is full while using \(repository) (\(line)); free some space")
     }
+    if line(with: "unsupported repository version") != nil {
+      return failure("this node's restic is too old for \(repository); \(Restic.upgradeAdvice)")
+    }
     if line(with: "host key verification failed") != nil {
       return failure(
         "the host key of \(repository) is unknown or has changed; verify it and give it with --known-hosts")

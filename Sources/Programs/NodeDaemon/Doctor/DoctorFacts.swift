@@ -110,4 +110,6 @@ struct DoctorFacts: Sendable, Equatable {
   var vrrpFilter: VRRPFilter?
   /// Nil outside a user namespace.
   var guest: Guest?
+  /// The version of restic, if it is too old for backups.
+  var outdatedRestic: String?
 }

@@ -4,6 +4,7 @@ import ClusterModel
 import Containerd
 import Foundation
 import HostNetwork
+import Restic
 
 /// Looks at this machine. It changes nothing: what has to be tried out is tried in namespaces that end with the trial.
 struct DoctorProbe: Sendable {
@@ -62,7 +63,7 @@ struct DoctorProbe: Sendable {
       probeFilter: await probeFilter, ipv4OnlyFilter: await ipv4OnlyFilter, kernelWireGuard: await wireGuard,
       network: report, routes: HostRoutes.occupied(beside: network), yieldedPorts: yieldedPorts,
       secondPortFilters: isRoot ? await secondPortFilters() : [:], vrrp: vrrp, vrrpFilter: await vrrpFilter,
-      guest: await guest(isRoot))
+      guest: await guest(isRoot), outdatedRestic: await Restic.outdatedVersion())
   }
 
   private func guest(_ isRoot: Bool) async -> DoctorFacts.Guest? {

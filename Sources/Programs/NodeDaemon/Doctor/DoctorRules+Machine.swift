@@ -1,4 +1,5 @@
 import ClusterModel
+import Restic
 
 extension DoctorRules {
   /// Less than this and images cannot be unpacked, nor the log compacted.
@@ -42,6 +43,10 @@ extension DoctorRules {
   static func backups(_ facts: DoctorFacts) -> DoctorCheck {
     guard facts.tools.contains("restic") else {
       return program("restic", for: "backups", otherwise: "this node cannot make backups", facts)
+    }
+    if let version = facts.outdatedRestic {
+      return .warning(
+        "backups", "restic \(version) is too old; this node cannot make backups", fix: Restic.upgradeAdvice)
     }
     return .ok("backups", facts.tools.contains("ssh") ? "restic, ssh" : "restic; SFTP would also need openssh-client")
   }

@@ -105,7 +105,10 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
     }
   }
 
-  package func probeRepository(_ access: BackupAccess) async throws { try await Restic(access, .volumes).probe() }
+  package func probeRepository(_ access: BackupAccess) async throws {
+    try await Restic.requireSupportedVersion()
+    try await Restic(access, .volumes).probe()
+  }
 
   package func runBackup(_ plan: BackupPlan) throws -> AsyncThrowingStream<BackupProgress, any Error> {
     guard requests.count < Self.mostRequests else {

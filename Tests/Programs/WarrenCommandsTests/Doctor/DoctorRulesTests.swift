@@ -107,6 +107,7 @@ import Testing
     },
     Case("programs", .failure, "apt-get install iproute2 nftables") { $0.tools.subtract(["ip", "nft"]) },
     Case("programs", .warning, "apt-get install conntrack") { $0.tools.subtract(["iptables", "conntrack"]) },
+    Case("backups", .warning, "restic 0.14 or later") { $0.outdatedRestic = "0.12.1" },
     Case("forwarding", .failure, "ip_forward=1") { $0.forwards = false },
     Case("forwarding", .ok, "") {
       $0.forwards = false

@@ -1,0 +1,29 @@
+import ChildProcess
+import ClusterModel
+import Foundation
+
+extension Restic {
+  /// Older versions cannot open repositories of format 2.
+  package static let oldestVersion = "0.14"
+  package static let upgradeAdvice =
+    "install restic \(oldestVersion) or later in /usr/local/bin, from https://github.com/restic/restic/releases"
+
+  /// The version of the installed restic if it is too old. Nil also if restic is missing, or prints no version.
+  package static func outdatedVersion() async -> String? {
+    guard let program = SearchPath().find("restic") else { return nil }
+    let exit = try? await ChildCommand(program, ["version"]).text(timeout: shortTimeout, limit: 4096)
+    return exit.flatMap { outdatedVersion(in: $0.output) }
+  }
+
+  /// - Parameter output: such as `restic 0.12.1 compiled with go1.18.1 on linux/amd64`.
+  static func outdatedVersion(in output: String) -> String? {
+    guard let version = output.prefixMatch(of: /restic ([0-9.]+)/)?.1 else { return nil }
+    return version.compare(oldestVersion, options: .numeric) == .orderedAscending ? String(version) : nil
+  }
+
+  /// - Throws: `failedPrecondition` if the installed restic is too old.
+  package static func requireSupportedVersion() async throws {
+    guard let version = await outdatedVersion() else { return }
+    throw WarrenError(.failedPrecondition, "restic \(version) is too old for backups; \(upgradeAdvice)")
+  }
+}
