@@ -38,7 +38,8 @@ package final class ContainerdClient: Sendable {
         config.channelDebuggingCallbacks.onCreateHTTP2Stream = ClosedStreamGuard.install
         config.channelDebuggingCallbacks.onCreateTCPConnection = { channel in
           channel.eventLoop.makeCompletedFuture {
-            try channel.pipeline.syncOperations.addHandler(PingShield(), position: .first)
+            // Each container holds a call to Wait for as long as it runs.
+            try channel.pipeline.syncOperations.addHandlers([UnlimitedStreams(), PingShield()], position: .first)
           }
         }
       })

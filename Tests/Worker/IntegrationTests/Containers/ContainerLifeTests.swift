@@ -40,6 +40,18 @@ import Testing
     }
   }
 
+  @Test func hundredsOfWaitsDelayNoOtherCall() async throws {
+    try await TemporaryContainerd.with { box in
+      try await box.start("sleeper", "sleep 1000")
+      let waits = (0..<300).map { _ in Task { try await box.containers.wait("sleeper").code } }
+      defer { for wait in waits { wait.cancel() } }
+      #expect(try await box.run("other", "exit 3").exit.code == 3)
+      let exec = try await box.containers.exec(
+        in: "sleeper", ExecCommand(arguments: ["/bin/sh", "-c", "exit 4"]), input: AsyncStream { $0.finish() })
+      #expect(try await collect(exec).code == 4)
+    }
+  }
+
   /// containerd goes on with what a caller who was cancelled had asked for: what is removed at once must be made by
   /// then.
   @Test func aCancelledCreationIsOverWhenItReturns() async throws {
