@@ -46,8 +46,9 @@ package final class ManagerReach: Sendable {
   ) throws -> HTTP2ClientTransport.Posix {
     var registry = NameResolverRegistry()
     registry.registerFactory(ReachResolver())
+    let turn = HandshakeTurn(to: addresses)
     return try HTTP2ClientTransport.Posix(
-      target: ReachTarget(reach: self), transportSecurity: .customSecure,
+      target: ReachTarget(reach: self, turn: turn), transportSecurity: .customSecure,
       config: .defaults { config in
         config.http2.authority = "manager.warren"
         config.http2.targetWindowSize = Self.windowSize
@@ -62,7 +63,7 @@ package final class ManagerReach: Sendable {
         config.channelDebuggingCallbacks.onCreateTCPConnection = { [fallback, failures, traffic] channel in
           channel.eventLoop.makeCompletedFuture {
             let handler = PortFallback.Handler(fallback, failures: failures)
-            try channel.pipeline.syncOperations.addHandler(handler, position: .first)
+            try channel.pipeline.syncOperations.addHandlers([handler, HandshakeTurn.Handler(turn)], position: .first)
             try tls.secure(channel, failures: failures)
             try channel.pipeline.syncOperations.addHandler(StallWatch(), position: .first)
             try traffic.observe(channel)
@@ -154,24 +155,26 @@ private struct Known: Resolver {
 
 private struct ReachTarget: ResolvableTarget {
   let reach: ManagerReach
+  let turn: HandshakeTurn
 }
 
 private struct ReachResolver: NameResolverFactory {
   func resolver(for target: ReachTarget) -> NameResolver {
     NameResolver(
-      names: RPCAsyncSequence(wrapping: Lookups(reach: target.reach)), updateMode: .pull, authority: "manager.warren")
+      names: RPCAsyncSequence(wrapping: Lookups(target: target)), updateMode: .pull, authority: "manager.warren")
   }
 
   struct Lookups: AsyncSequence, AsyncIteratorProtocol, Sendable {
     typealias Element = NameResolutionResult
-    let reach: ManagerReach
+    let target: ReachTarget
 
     func makeAsyncIterator() -> Lookups { self }
 
     func next() async throws -> NameResolutionResult? { try await next(isolation: nil) }
 
     func next(isolation actor: isolated (any Actor)?) async throws(any Error) -> NameResolutionResult? {
-      let addresses = try await reach.resolve().compactMap { address -> GRPCNIOTransportCore.SocketAddress? in
+      try await target.turn.beforeAttempt()
+      let addresses = try await target.reach.resolve().compactMap { address -> GRPCNIOTransportCore.SocketAddress? in
         guard let ip = address.ipAddress, let port = address.port else { return nil }
         return ip.contains(":") ? .ipv6(host: ip, port: port) : .ipv4(host: ip, port: port)
       }

@@ -1,4 +1,4 @@
-import Containerd
+import ClusterModel
 
 /// Limits how many containers are created concurrently. The limit covers the later reconcilers and the runtime.
 struct CreationLimit: NodeReconciler {

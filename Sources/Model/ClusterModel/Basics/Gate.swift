@@ -1,4 +1,4 @@
-import NIOConcurrencyHelpers
+import Synchronization
 
 /// Lets a limited number in at a time, in the order they came; a waiter that is cancelled leaves the queue.
 package final class Gate: Sendable {
@@ -7,19 +7,19 @@ package final class Gate: Sendable {
     var waiters: [(id: UInt64, continuation: CheckedContinuation<Void, any Error>)] = []
     var nextID: UInt64 = 0
   }
-  private let state: NIOLockedValueBox<State>
+  private let state: Mutex<State>
 
-  package init(limit: Int) { state = NIOLockedValueBox(State(free: limit)) }
+  package init(limit: Int) { state = Mutex(State(free: limit)) }
 
   /// - Throws: `CancellationError`; then nobody was let in.
   package func enter() async throws {
-    let id = state.withLockedValue { state in
+    let id = state.withLock { state in
       state.nextID += 1
       return state.nextID
     }
     try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { continuation in
-        let entered: Bool? = state.withLockedValue { state in
+        let entered: Bool? = state.withLock { state in
           if Task.isCancelled { return nil }
           if state.free > 0 {
             state.free -= 1
@@ -35,7 +35,7 @@ package final class Gate: Sendable {
         }
       }
     } onCancel: {
-      let waiter = state.withLockedValue { state in
+      let waiter = state.withLock { state in
         state.waiters.firstIndex { $0.id == id }.map { state.waiters.remove(at: $0).continuation }
       }
       waiter?.resume(throwing: CancellationError())
@@ -43,7 +43,7 @@ package final class Gate: Sendable {
   }
 
   package func leave() {
-    let next = state.withLockedValue { state in
+    let next = state.withLock { state in
       if state.waiters.isEmpty {
         state.free += 1
         return nil as CheckedContinuation<Void, any Error>?

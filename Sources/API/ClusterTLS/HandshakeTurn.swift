@@ -1,0 +1,61 @@
+import ClusterModel
+import NIOConcurrencyHelpers
+import NIOCore
+
+/// One transport's place among the handshakes that this process has under way with the same managers.
+///
+/// A manager cuts the oldest connection of a source that has too many unfinished handshakes (`ConnectionGate.Limits`).
+/// A client that follows the logs of a large stack opens more than that at once, and so does a follower that forwards
+/// those calls.
+final class HandshakeTurn: Sendable {
+  /// Half of what a manager allows, because other processes may have the same address.
+  private static let mostHandshakes = ConnectionGate.Limits().mostStrangersOfOneSource / 2
+  private static let gates = NIOLockedValueBox<[[HostPort]: Gate]>([:])
+
+  private enum State { case unused, held, over }
+
+  private let gate: Gate
+  private let state = NIOLockedValueBox(State.unused)
+
+  init(to managers: [HostPort]) {
+    gate = Self.gates.withLockedValue { gates in
+      let gate = gates[managers] ?? Gate(limit: Self.mostHandshakes)
+      gates[managers] = gate
+      return gate
+    }
+  }
+
+  deinit { end() }
+
+  /// Call it before each attempt to connect. The first waits for its turn. A second means that the first has failed, so
+  /// it ends the turn; gRPC spreads further attempts out by itself.
+  func beforeAttempt() async throws {
+    guard state.withLockedValue({ $0 == .unused }) else { return end() }
+    try await gate.enter()
+    state.withLockedValue { $0 = .held }
+  }
+
+  private func end() {
+    let wasHeld = state.withLockedValue { state in
+      guard state == .held else { return false }
+      state = .over
+      return true
+    }
+    if wasHeld { gate.leave() }
+  }
+
+  /// Ends the turn when the manager sends data, which it does once it has accepted the handshake. Behind the TLS
+  /// handler.
+  final class Handler: ChannelInboundHandler {
+    typealias InboundIn = ByteBuffer
+
+    private var turn: HandshakeTurn?
+
+    init(_ turn: HandshakeTurn) { self.turn = turn }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+      turn.take()?.end()
+      context.fireChannelRead(data)
+    }
+  }
+}
