@@ -6,6 +6,7 @@ import GRPCNIOTransportHTTP2Posix
 import GRPCSupport
 package import Listeners
 package import Logging
+import ManagerCore
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
@@ -40,6 +41,10 @@ package struct APIServer: Service {
   /// for each part of a call. Calls that may take long run elsewhere (`CallObserver`), so that none holds up the
   /// others.
   private static let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+
+  /// A worker's connection never runs out of streams: there is one for each operation that it may have, and more for its
+  /// session.
+  static let mostStreams = OperationKind.allCases.map(\.limit).reduce(16, +)
 
   /// For a call that was cancelled to end.
   private static let timeToEnd = Duration.seconds(2)
@@ -165,7 +170,7 @@ package struct APIServer: Service {
       config: .defaults { config in
         // The stream of a larger one is closed without a status: our clients do not send any.
         config.rpc.maxRequestPayloadSize = RequestLimit.mostBytes
-        config.http2.maxConcurrentStreams = 1024
+        config.http2.maxConcurrentStreams = mostStreams
         // Only authenticated peers can fill it: `ConnectionGate` limits the bytes that others may send.
         config.http2.targetWindowSize = ManagerReach.windowSize
         config.connection.flushCoalescing = nil

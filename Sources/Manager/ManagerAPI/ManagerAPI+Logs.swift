@@ -46,8 +46,8 @@ extension ManagerAPI {
     }
   }
 
-  /// A node does no more than `ConnectedWorkers.mostOperations` things at once, and all logs are read side by side:
-  /// those of tasks that ended there long ago are left out when there are too many.
+  /// All logs are read side by side, and a node limits how many. Beyond that limit, the logs of the tasks that ended
+  /// there longest ago are left out.
   private static func readable(_ tasks: [ClusterTask]) -> [ClusterTask] {
     var places: [NodeID: Int] = [:]
     return tasks.filter(\.mayHaveLogs).sorted { left, right in
@@ -56,7 +56,7 @@ extension ManagerAPI {
     }.filter { task in
       guard let node = task.nodeID else { return false }
       places[node, default: 0] += 1
-      return places[node, default: 0] <= ConnectedWorkers.mostOperations * 3 / 4
+      return places[node, default: 0] <= OperationKind.log.limit
     }
   }
 

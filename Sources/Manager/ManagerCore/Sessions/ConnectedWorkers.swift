@@ -8,9 +8,6 @@ package import WarrenProto
 package final class ConnectedWorkers: Sendable {
   package typealias Messages = AsyncStream<Warren_V1_ManagerMessage>
 
-  /// Operations that one node may have under way.
-  package static let mostOperations = 256
-
   private let table = NIOLockedValueBox(OperationTable())
 
   package init() {}

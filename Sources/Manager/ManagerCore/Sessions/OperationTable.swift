@@ -18,7 +18,7 @@ package struct OperationTable {
   private struct Session {
     var number: UInt64
     var sink: ConnectedWorkers.Messages.Continuation
-    var operations: Set<UInt64> = []
+    var operations: [UInt64: OperationKind] = [:]
   }
 
   private var sessions: [NodeID: Session] = [:]
@@ -49,18 +49,19 @@ package struct OperationTable {
   }
 
   private mutating func removeWaiting(of session: Session) -> [Continuation] {
-    session.operations.compactMap { waiting.removeValue(forKey: $0)?.continuation }
+    session.operations.keys.compactMap { waiting.removeValue(forKey: $0)?.continuation }
   }
 
   /// Returns why the operation cannot begin.
   mutating func begin(_ start: Warren_V1_OperationStart, on node: NodeID, _ operation: Waiting) -> WarrenError? {
     guard let session = sessions[node] else { return ConnectedWorkers.lost(node) }
-    if session.operations.count >= ConnectedWorkers.mostOperations {
+    let kind = OperationKind(start.request)
+    if session.operations.values.count(where: { $0 == kind }) >= kind.limit {
       return WarrenError(
         .resourceExhausted,
-        "node \(node) already runs \(session.operations.count) requests, which is its limit; try again later")
+        "node \(node) already has \(kind.limit) \(kind.plural), which is its limit; end some, or try again later")
     }
-    sessions[node]?.operations.insert(start.number)
+    sessions[node]?.operations[start.number] = kind
     waiting[start.number] = operation
     session.sink.yield(.with { $0.operation = start })
     return nil
@@ -73,7 +74,7 @@ package struct OperationTable {
   }
 
   mutating func ended(_ number: UInt64, on node: NodeID) {
-    guard sessions[node]?.operations.remove(number) != nil else { return }
+    guard sessions[node]?.operations.removeValue(forKey: number) != nil else { return }
     sessions[node]?.sink.yield(.with { $0.over.number = number })
   }
 }

@@ -5,6 +5,10 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   /// Whether the scheduler may place tasks on the node. `drain` also moves its running tasks away.
   package enum Availability: UInt8, Sendable { case active = 1, drain }
 
+  /// The most tasks that the scheduler places on one node. A bridge takes 1,023 ports, and by default the kernel keeps
+  /// 1,024 neighbours.
+  package static let mostTasks = 1000
+
   package var id: NodeID
   package var meta = Meta()
   package var roles: Set<Role>

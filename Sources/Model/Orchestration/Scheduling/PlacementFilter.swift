@@ -54,6 +54,11 @@ struct ResourceFilter: PlacementFilter {
   }
 }
 
+/// Requires that the node has fewer than `ClusterNode.mostTasks`.
+struct TaskLimitFilter: PlacementFilter {
+  func check(_ load: NodeLoad) -> Unfit? { load.taskCount >= ClusterNode.mostTasks ? .taskLimit : nil }
+}
+
 /// Requires that the task's host ports are free on the node, or are shared with its own service.
 struct HostPortFilter: PlacementFilter {
   let ports: PortIndex

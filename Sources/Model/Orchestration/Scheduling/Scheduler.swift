@@ -211,6 +211,7 @@ package enum Scheduler {
     }
     let mismatches = load.mismatches(of: task)
     if !mismatches.isEmpty { filters.append(PlatformFilter(image: spec.container.image, mismatches: mismatches)) }
+    filters.append(TaskLimitFilter())
     return filters
   }
 

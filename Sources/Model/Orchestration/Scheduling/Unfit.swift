@@ -13,6 +13,7 @@ enum Unfit: Hashable {
   case cpus(need: Int64, free: Int64)
   case port(PublishedPort, holder: String)
   case maxPerNode(Int)
+  case taskLimit
   case platform(image: String, String)
   case outdated([NodeID], FeatureLevel)
   case device(String)
@@ -51,6 +52,7 @@ enum Unfit: Hashable {
     case .port(let port, let holder): "host port \(port.displayText) is taken by \(holder)"
     case .device(let name): "no device \(name) (see 'warren node inspect')"
     case .maxPerNode(let limit): "already has \(limit) of the service (max per node)"
+    case .taskLimit: "already has \(ClusterNode.mostTasks) tasks, the limit of a node"
     case .platform(let image, let platform): "image \(image) is not for \(platform)"
     case .outdated(let nodes, let level):
       "version too old for \(level.features) (upgrade \(nodes.sorted().prefix(10).map(\.rawValue).joined(separator: ", ")))"

@@ -124,8 +124,9 @@ final class ManagerLink: Sendable {
     _ start: Warren_V1_OperationStart, over: AsyncStream<Never>, _ stub: Stub, _ dial: NetworkSession.Dial
   ) async throws {
     switch start.request {
-    case .importVolume, .loadImages, .syncFiles, .copyTo, .exportVolume, .exportImage, .copyFrom:
-      // Archives get their own connection. On a slow link they would delay the session's heartbeats for too long.
+    case .importVolume, .loadImages, .syncFiles, .copyTo, .exportVolume, .exportImage, .copyFrom, .exec:
+      // Archives and commands get their own connection. On a slow link they would delay the session's heartbeats for
+      // too long, and their calls may end with a reset.
       let client = GRPCClient(transport: try dial(address, .call).transport)
       try await client.whileConnected { try await operations.perform(start, over: over, Stub(wrapping: client)) }
     default: try await operations.perform(start, over: over, stub)

@@ -18,23 +18,25 @@ struct OperationServer: Sendable {
   let logger: Logger
 
   /// Performs one operation, and streams its output to the manager.
+  ///
+  /// Unless the operation reads input, both sides finish the call, also when the manager ends it early. A call that is
+  /// cancelled resets its stream, and swift-nio-http2 closes a connection after 200 resets in 30 s. That would end the
+  /// session whenever a client stops following the logs of many tasks.
   /// - Parameter over: finishes when the manager needs nothing more.
   /// - Throws: when the session's certificate is no longer accepted. That ends the session, and the next one uses the
   ///   current certificate.
   func perform(_ start: Warren_V1_OperationStart, over: AsyncStream<Never>, _ stub: ManagerLink.Stub) async throws {
     let (inputs, arrival) = AsyncStream<Inputs>.makeStream()
+    let (stopped, stop) = AsyncStream<Never>.makeStream()
+    let (written, writing) = AsyncStream<Never>.makeStream()
     // The manager is waiting for this call, so keep trying to connect for as long as the session lasts.
     var options = CallOptions.defaults
     options.waitForReady = true
     do {
       try await stub.operate(options: options) { writer in
+        defer { writing.finish() }
         try await writer.write(.with { $0.number = start.number })
-        do {
-          try await run(start, inputs, writer)
-          try await writer.write(.with { $0.end = true })
-        } catch {
-          try await writer.write(.with { $0.failure = Warren_V1_SessionError(error) })
-        }
+        try await firstToEnd({ for await _ in stopped {} }, { try await report(start, inputs, writer) })
       } onResponse: { response in
         // Check for a refusal here, because otherwise only an operation that reads input would notice it.
         if case .failure(let refusal) = response.accepted { throw refusal }
@@ -42,12 +44,25 @@ struct OperationServer: Sendable {
         arrival.finish()
         // Returning ends the call, so wait until the manager has read all that it wants.
         for await _ in over {}
+        stop.finish()
+        for await _ in written {}
+        for await unread in inputs { while try await unread.next() != nil {} }
       }
     } catch let error as RPCError where error.code == .unauthenticated {
       throw WarrenError(error)
     } catch {
       // Usually the manager is gone or has cancelled the operation, so it needs no report.
       logger.debug("operation.cut-off", metadata: ["operation": "\(start.number)", "error": "\(error)"])
+    }
+  }
+
+  /// Runs the operation, and writes how it ended.
+  private func report(_ start: Warren_V1_OperationStart, _ inputs: AsyncStream<Inputs>, _ writer: Writer) async throws {
+    do {
+      try await run(start, inputs, writer)
+      try await writer.write(.with { $0.end = true })
+    } catch {
+      try await writer.write(.with { $0.failure = Warren_V1_SessionError(error) })
     }
   }
 

@@ -181,16 +181,31 @@ import Worker
     let messages = table.connect("n1", session: table.newSession())
     let asking = Task {
       await withDiscardingTaskGroup { group in
-        for _ in 0..<ConnectedWorkers.mostOperations {
+        for _ in 0..<OperationKind.other.limit {
           group.addTask { _ = try? await table.begin(.listImages(.init()), on: "n1") }
         }
       }
     }
     var iterator = messages.makeAsyncIterator()
-    for _ in 0..<ConnectedWorkers.mostOperations { _ = await iterator.next() }
+    for _ in 0..<OperationKind.other.limit { _ = await iterator.next() }
     #expect(await failure { _ = try await table.begin(.listImages(.init()), on: "n1") }?.code == .resourceExhausted)
     asking.cancel()
     await asking.value
+  }
+
+  @Test func hundredsOfFollowedLogsDelayNoOtherOperationAndEndWithoutHarm() async throws {
+    let node = EndlessNode()
+    try await Self.run(on: node) { _, remote in
+      var logs: [AsyncThrowingStream<LogLine, any Error>] = []
+      for _ in 0..<300 { logs.append(try await remote.logs(of: Self.task, LogQuery(follow: true))) }
+      #expect(try await remote.listImages().isEmpty)
+      logs.append(try await remote.logs(of: Self.task, LogQuery()))
+
+      logs.removeLast(logs.count - 1)
+      try await eventually("the node has ended the other readers") { node.readers <= 1 }
+      #expect(try await remote.listImages().isEmpty)
+      withExtendedLifetime(logs) { #expect(node.readers == 1, "the session has survived") }
+    }
   }
 
   /// The whole path: a client calls a manager about a task on another node.

@@ -42,6 +42,7 @@ final class TestManager: Sendable {
       address: .ipv4(host: "127.0.0.1", port: 0), transportSecurity: .plaintext,
       config: .defaults { [connections] config in
         config.rpc.maxRequestPayloadSize = RequestLimit.mostBytes
+        config.http2.maxConcurrentStreams = APIServer.mostStreams
         config.connection.flushCoalescing = nil
         config.channelDebuggingCallbacks.onAcceptTCPConnection = { channel in
           channel.eventLoop.makeCompletedFuture {

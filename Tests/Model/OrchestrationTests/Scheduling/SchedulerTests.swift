@@ -42,6 +42,13 @@ import Testing
     #expect(Self.schedule(tasks, in: cluster).map(\.nodeID) == ["n2", "n2"])
   }
 
+  @Test func aTaskBeyondTheLimitOfItsNodeWaitsWithThatReason() {
+    let cluster = PlanFixture(nodes: 1)
+    let tasks = Self.schedule(Self.pending(ClusterNode.mostTasks + 1, in: cluster), in: cluster)
+    let waiting = tasks.filter { $0.status.state == .pending }
+    #expect(waiting.map(\.status.message) == ["1 node: already has 1000 tasks, the limit of a node"])
+  }
+
   @Test func aTaskAvoidsANodeForWhichItsImageDoesNotExist() {
     var cluster = PlanFixture(nodes: 2)
     cluster.nodes[0].imageSupport[cluster.service.spec.task.container.image] = false
