@@ -27,6 +27,7 @@ package enum Daemon {
   package static func run(_ command: Command, _ invocation: DaemonInvocation, logger: Logger) async throws {
     if invocation.detaches { return try await detach(command, invocation, logger: logger) }
     Memory.prepare()
+    OpenFiles.raiseLimit()
     SystemdNotifier.prepare()
     // systemd sets none, and credential helpers keep their state there.
     if let user = getpwuid(geteuid()) { setenv("HOME", user.pointee.pw_dir, 0) }

@@ -22,7 +22,7 @@ struct PortReservations {
     sockets = sockets.filter { wanted.contains($0.key) }
     failures = [:]
     if wanted.count == sockets.count { return }
-    let capacity = Self.makeRoom(for: wanted.count)
+    let capacity = Self.capacity
     for port in wanted where sockets[port] == nil {
       do throws(SystemError) {
         guard sockets.count < capacity else { throw SystemError(EMFILE) }
@@ -31,16 +31,10 @@ struct PortReservations {
     }
   }
 
-  /// Raises the limit of open files if that is needed: a shell's is 1,024. A quarter is left for the daemon's work.
-  /// - Returns: how many sockets may be open.
-  private static func makeRoom(for count: Int) -> Int {
-    let resource = Int32(RLIMIT_NOFILE.rawValue)
+  /// How many sockets may be open. A quarter of the limit of open files is left for the daemon's work.
+  private static var capacity: Int {
     var limit = rlimit()
-    getrlimit(resource, &limit)
-    if count > limit.rlim_cur / 8 {
-      limit.rlim_cur = limit.rlim_max
-      setrlimit(resource, &limit)
-    }
+    getrlimit(Int32(RLIMIT_NOFILE.rawValue), &limit)
     return Int(clamping: limit.rlim_cur / 4 * 3)
   }
 
