@@ -112,4 +112,5 @@ struct DoctorFacts: Sendable, Equatable {
   var guest: Guest?
   /// The version of restic, if it is too old for backups.
   var outdatedRestic: String?
+  var kernelLimits: [KernelLimit] = []
 }

@@ -63,7 +63,7 @@ struct DoctorProbe: Sendable {
       probeFilter: await probeFilter, ipv4OnlyFilter: await ipv4OnlyFilter, kernelWireGuard: await wireGuard,
       network: report, routes: HostRoutes.occupied(beside: network), yieldedPorts: yieldedPorts,
       secondPortFilters: isRoot ? await secondPortFilters() : [:], vrrp: vrrp, vrrpFilter: await vrrpFilter,
-      guest: await guest(isRoot), outdatedRestic: await Restic.outdatedVersion())
+      guest: await guest(isRoot), outdatedRestic: await Restic.outdatedVersion(), kernelLimits: KernelLimit.all())
   }
 
   private func guest(_ isRoot: Bool) async -> DoctorFacts.Guest? {

@@ -2,7 +2,7 @@ extension DoctorRules {
   /// The checks as they apply to an unprivileged guest of LXC or Incus, where only the host can change the kernel and
   /// the clock.
   static func checks(_ checks: [DoctorCheck], inGuest guest: DoctorFacts.Guest, _ facts: DoctorFacts) -> [DoctorCheck] {
-    let ofHost = ["overlayfs", "namespaces", "bridge and veth", "seccomp", "cgroups", "time"]
+    let ofHost = ["overlayfs", "namespaces", "bridge and veth", "seccomp", "cgroups", "kernel limits", "time"]
     let nesting = nesting(guest)
     let adapted = checks.map { check in
       if check.name == "WireGuard" { return wireGuard(inGuest: guest, facts) ?? check }

@@ -17,6 +17,20 @@ extension DoctorRules {
       name, "used by \(holder) (\(port.use))", fix: "stop that program, or choose another address with --metrics-addr")
   }
 
+  static func kernelLimits(_ facts: DoctorFacts) -> DoctorCheck {
+    let name = "kernel limits"
+    let near = facts.kernelLimits.filter(\.isNear)
+    if near.isEmpty { return .ok(name, "none is near") }
+    let uses = near.map { "\($0.used) of \($0.limit) \($0.subject)" }
+    let fixes = near.map { limit in
+      guard let setting = limit.setting else {
+        return "start the daemon with a higher 'ulimit -n', or with LimitNOFILE=1048576 in its systemd unit"
+      }
+      return "echo \(setting)=\(limit.limit * 4) >>/etc/sysctl.d/90-warren.conf && sysctl --system"
+    }
+    return .warning(name, "in use: \(uses.joined(separator: ", "))", fix: fixes.joined(separator: "; "))
+  }
+
   static func disk(_ facts: DoctorFacts) -> DoctorCheck {
     guard let disk = facts.disk else {
       return .failure(

@@ -20,7 +20,7 @@ enum DoctorRules {
       program("rsync", for: "standbys", otherwise: "this node cannot send or keep standby copies", facts),
       program("lego", for: "certificates", otherwise: "a manager needs it to order HTTPS certificates", facts),
       floatingAddress(facts),
-    ] + facts.ports.map(port) + [disk(facts), clock(facts)]
+    ] + facts.ports.map(port) + [kernelLimits(facts), disk(facts), clock(facts)]
   }
 
   private static func trial(_ name: String, _ trial: DoctorFacts.Trial, fix: String) -> DoctorCheck {

@@ -108,6 +108,15 @@ import Testing
     Case("programs", .failure, "apt-get install iproute2 nftables") { $0.tools.subtract(["ip", "nft"]) },
     Case("programs", .warning, "apt-get install conntrack") { $0.tools.subtract(["iptables", "conntrack"]) },
     Case("backups", .warning, "restic 0.14 or later") { $0.outdatedRestic = "0.12.1" },
+    Case("kernel limits", .ok, "") { $0.kernelLimits = [KernelLimit(subject: "neighbours", used: 800, limit: 1024)] },
+    Case("kernel limits", .warning, "fs.inotify.max_user_instances=512") {
+      $0.kernelLimits = [
+        KernelLimit(subject: "inotify instances", used: 110, limit: 128, setting: "fs.inotify.max_user_instances")
+      ]
+    },
+    Case("kernel limits", .warning, "ulimit -n") {
+      $0.kernelLimits = [KernelLimit(subject: "open files of warren", used: 1000, limit: 1024)]
+    },
     Case("forwarding", .failure, "ip_forward=1") { $0.forwards = false },
     Case("forwarding", .ok, "") {
       $0.forwards = false

@@ -11,6 +11,12 @@ import Testing
   ])
   func refusesRepository(text: String) { #expect(throws: WarrenError.self) { try RepositoryLocation(text) } }
 
+  @Test func onlyAVersionBeforeTheOldestIsOutdated() {
+    let versions = ["0.9.6", "0.12.1", "0.14.0", "0.18.1-dev", "1.0.0", "dev"]
+    let outdated = versions.compactMap { Restic.outdatedVersion(in: "restic \($0) compiled with go1.18.1") }
+    #expect(outdated == ["0.9.6", "0.12.1"])
+  }
+
   @Test(arguments: ["RESTIC_PASSWORD_COMMAND", "LD_PRELOAD", "PATH", "AWS_CONFIG_FILE", "RESTIC_REPOSITORY"])
   func refusesVariable(name: String) {
     var access = BackupAccess(repository: "/b", password: "p")
