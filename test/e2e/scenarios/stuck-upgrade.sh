@@ -1,0 +1,34 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+# suite: test-all
+# time limit: 3600
+# A node of 0.5.0 stops working at about 100 containers, and recovers by the upgrade. The first run builds that release.
+machine_power_off
+for library in fleet probes; do
+  # shellcheck source=/dev/null
+  source "$E2E/$library.sh"
+done
+fleet_up h1
+API=h1
+current=$WARREN
+WARREN=$("$E2E/../compatibility/released-binary.sh" 0.5.0)
+runs_at_least() { [ "$(runs h1 | wc -l)" -ge "$1" ]; }
+# still_has CONTAINERS: each runs, with the same process.
+still_has() { equal "$(comm -23 <(echo "$1") <(runs h1))" ''; }
+
+check "a cluster of 0.5.0" starts h1 cluster init --node-id h1
+check "with an image" load_image h1
+check "gets 120 replicas" service many --replicas 120 --detach
+check "of which about 100 start" eventually 600 runs_at_least 99
+is_stuck() { exits_with '1|5|6|124' on h1 timeout 20 "$WARREN" service exec many -- echo </dev/null; }
+check "then it enters no container" eventually 120 is_stuck
+before=$(runs h1)
+
+signals TERM h1
+check "its daemon stops" eventually 120 is_off h1
+WARREN=$current
+check "the new one starts" starts h1 start
+check "all replicas run" eventually 600 replicas_are h1 many 120/120
+check "those that ran were not touched" still_has "$before"
+check "a container is entered" prints many 'echo entered' entered
+check "and the service scales down" api service scale many --replicas 1
+check "to one container" eventually 300 runs_containers h1 1
