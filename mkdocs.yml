@@ -85,6 +85,7 @@ nav:
       - reference/nodes.md
       - reference/access.md
       - reference/files.md
+      - reference/limits.md
   - Design:
       - design/consensus.md
       - design/worker-sessions.md
