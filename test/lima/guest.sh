@@ -11,6 +11,8 @@ LOG=/tmp/warren-$NAME.log
 # Lost at a power cut, as the daemon is; data under DATA stays.
 STATE=/run/warren-test
 DATA=/var/lib/warren
+# Multiplies deadlines; lib.sh passes it.
+SLOWDOWN=${SLOWDOWN:-1}
 # HOME is the client's: contexts are kept there.
 export HOME=/root
 mkdir -p $STATE
@@ -22,11 +24,16 @@ fail() {
   printf 'error: %s\n' "$*" >&2
   exit 1
 }
-now_ms() { date +%s%3N; }
+# Milliseconds since boot, in steps of 10. Lima sets the time of day whenever it seems 100 ms off, also backwards.
+now_ms() {
+  local seconds
+  read -r seconds _ </proc/uptime
+  say "$((10#${seconds/./} * 10))"
+}
 
 # await SECONDS COMMAND...: until it succeeds; else prints what it said last.
 await() {
-  local deadline=$(($(now_ms) + $1 * 1000)) out
+  local deadline=$(($(now_ms) + $1 * SLOWDOWN * 1000)) out
   shift
   until out=$("$@" 2>&1); do
     if [ "$(now_ms)" -ge $deadline ]; then
@@ -88,7 +95,7 @@ join() {
 refused() {
   local pattern=$1 out code=0
   shift
-  out=$(timeout 30 "$WARREN" "$@" --token-file - 2>&1) || code=$?
+  out=$(timeout $((30 * SLOWDOWN)) "$WARREN" "$@" --token-file - 2>&1) || code=$?
   if [ $code = 0 ] || [ $code = 124 ]; then say "it was not refused (exit code $code): $out" && return 1; fi
   grep -q "^error: .*$pattern" <<<"$out" || { say "another error: $out" && return 1; }
 }
@@ -127,7 +134,7 @@ evidence() {
     "ps -eo pid,stat,etimes,rss,args" "ip -br address" "iptables-save" "dmesg"; do
     say "--- $line"
     # shellcheck disable=SC2086 # words
-    timeout 5 $line 2>&1 | tail -200 || true
+    timeout $((5 * SLOWDOWN)) $line 2>&1 | tail -200 || true
   done
 }
 # Everything of Warren's goes: its daemon, containers, network, data and logs.
@@ -171,7 +178,7 @@ image() {
 # crash: the first container's process.
 crash() { kill -9 "$(tasks_list | awk 'NR == 1 { print $2 }')"; }
 # http URL PATTERN
-http() { curl -fsS --max-time 2 "$1" | grep "$2"; }
+http() { curl -fsS --max-time $((2 * SLOWDOWN)) "$1" | grep "$2"; }
 # answering URL COUNT: so many different replicas do.
 answering() { equal "$(for _ in 1 2 3 4 5 6 7 8; do curl -fsS --max-time 2 "$1/cgi-bin/whoami" || true; done | sort -u | grep -c .)" "$2"; }
 
@@ -189,7 +196,7 @@ is_direct() { w network peers --node "$1" | awk -v peer="$2" '$2 == peer && $3 =
 # What this manager says. "local_" is what it knows itself, without asking the leader.
 w() { "$WARREN" "$@"; }
 leader() { w cluster info | awk '/Leader ID:/ { print $3 }' | grep .; }
-local_leader() { timeout 2 "$WARREN" cluster info --stale | awk '/Leader ID:/ { print $3 }' | grep .; }
+local_leader() { timeout $((2 * SLOWDOWN)) "$WARREN" cluster info --stale | awk '/Leader ID:/ { print $3 }' | grep .; }
 another_leads() { local now && now=$(local_leader) && [ "$now" != "$1" ] && say "$now"; }
 # formed COUNT: so many voters, no other manager, all heard of, and one that leads.
 formed() {
@@ -207,7 +214,10 @@ settled() { equal "$(w service list | awk 'NR > 1 { split($2, n, "/"); if (n[1] 
 # Running tasks, by containerd's names for them.
 placed() { w task list | awk '$4 == "running" { print $1 }' | sort; }
 # What there is, without what the manager asked says of the managers: the same everywhere when logs are.
-state_hash() { for what in service task; do timeout 5 "$WARREN" "$what" list --stale -o json || return; done | sha256sum | cut -d' ' -f1; }
+state_hash() {
+  for what in service task; do timeout $((5 * SLOWDOWN)) "$WARREN" "$what" list --stale -o json || return; done |
+    sha256sum | cut -d' ' -f1
+}
 # delete_services [PREFIX]: all at once; without --detach they would be waited for one after the other.
 named() { w service list | awk -v prefix="$1" 'NR > 1 && index($1, prefix) == 1 { print $1 }'; }
 delete_services() {
@@ -215,7 +225,8 @@ delete_services() {
   names=$(named "${1:-}")
   [ -n "$names" ] || return 0
   # shellcheck disable=SC2086 # names
-  w service delete --detach --timeout 60s $names >$STATE/delete.out 2>&1 || fail "services are not deleted: $(grep '^error' $STATE/delete.out)"
+  w service delete --detach --timeout $((60 * SLOWDOWN))s $names >$STATE/delete.out 2>&1 ||
+    fail "services are not deleted: $(grep '^error' $STATE/delete.out)"
   await 300 none_named "${1:-}"
 }
 none_named() { equal "$(named "$1")" ""; }
@@ -231,10 +242,12 @@ write_on() {
     n=$((n + 1)) attempts=0 began=$(now_ms)
     while :; do
       attempts=$((attempts + 1)) code=0
-      timeout 12 "$WARREN" service create "$prefix-$n" --image web:demo --replicas 0 --detach --timeout 10s "$@" >$STATE/write.out 2>&1 || code=$?
+      timeout $((12 * SLOWDOWN)) "$WARREN" service create "$prefix-$n" --image web:demo --replicas 0 --detach \
+        --timeout $((10 * SLOWDOWN))s "$@" >$STATE/write.out 2>&1 || code=$?
       # 4: it is there.
       if [ $code = 0 ] || { [ $code = 4 ] && [ $attempts -gt 1 ]; }; then break; fi
-      say "$(now_ms) $prefix-$n attempt $attempts, code $code: $(tail -1 $STATE/write.out)" >>"$STATE/errors-$prefix"
+      say "$(date -u +%T.%3N) $prefix-$n attempt $attempts, code $code: $(tail -1 $STATE/write.out)" \
+        >>"$STATE/errors-$prefix"
       [ ! -e "$STATE/stop-$prefix" ] || return 0
       sleep 0.02
     done
@@ -330,12 +343,12 @@ import_context() {
 
 # percentiles: the median, the 95th and the 99th of the numbers on standard input.
 percentiles() { sort -n | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)], v[int(NR * 0.95 + 0.5)], v[int(NR * 0.99 + 0.5)] }'; }
-# measure COMMAND...: ms.
+# measure COMMAND...: ms, by the time of day, because now_ms is too coarse for one command.
 measure() {
   local began
-  began=$(now_ms)
+  began=$(date +%s%3N)
   "$@" >/dev/null || return
-  say $(($(now_ms) - began))
+  say $(($(date +%s%3N) - began))
 }
 # make_services PREFIX COUNT EVERY EACH: one in EVERY has EACH replicas, the others none.
 make_services() {

@@ -12,6 +12,8 @@ LIMACTL=${LIMACTL:-limactl}
 # A path is one from here, whatever directory it is used in.
 case $LIMACTL in */*) LIMACTL=$(cd "$(dirname "$LIMACTL")" && pwd)/$(basename "$LIMACTL") ;; esac
 RUN=$(printf '%x' "$(date +%s)")
+# Multiplies deadlines, for VMs whose processor is emulated.
+SLOWDOWN=${SLOWDOWN:-1}
 
 say() { printf '%s\n' "$*"; }
 fail() {
@@ -30,6 +32,9 @@ number() {
 help() { awk 'NR > 1 && !/^#/ { exit } NR > 1 { sub(/^# ?/, ""); print }' "$0"; }
 
 need_limactl() {
+  number SLOWDOWN "$SLOWDOWN"
+  # Lima powers a VM off that has asked for no address within this many minutes, whatever the timeout of "start" is.
+  export LIMA_USERNET_RESOLVE_IP_ADDRESS_TIMEOUT=${LIMA_USERNET_RESOLVE_IP_ADDRESS_TIMEOUT:-$((10 * SLOWDOWN))}
   command -v "$LIMACTL" >/dev/null || fail "there is no $LIMACTL; install Lima, or name the program with LIMACTL; see docs/testing/lima-setup.md"
   LIMACTL_VERSION=$("$LIMACTL" --version)
   case $LIMACTL_VERSION in
@@ -53,6 +58,7 @@ backend() {
 }
 header() {
   printf '\n== %s\nbackend: %s (%s)\n' "$1" "$(backend)" "$LIMACTL_VERSION"
+  [ "$SLOWDOWN" = 1 ] || say "deadlines are $SLOWDOWN times as long (SLOWDOWN)"
 }
 
 # VMs that there are, from VMS once it is known; with "running", those that run now.
@@ -83,11 +89,17 @@ in_vm() {
 guest() {
   local vm=$1
   shift
-  in_vm "$vm" sudo bash /mnt/warren/test/lima/guest.sh "$@"
+  in_vm "$vm" sudo env SLOWDOWN="$SLOWDOWN" bash /mnt/warren/test/lima/guest.sh "$@"
+}
+# refresh_workspace VM: under QEMU the mount is 9p with a cache that never notices a change on the host, such as a new
+# bin/warren. This drops the cache, except for files that a process holds open.
+refresh_workspace() {
+  in_vm "$1" sudo sh -c '! grep -q " /mnt/warren 9p " /proc/mounts || echo 2 >/proc/sys/vm/drop_caches'
 }
 vm_of() { say "warren-$1"; }
+boot() { "$LIMACTL" start --tty=false --timeout "$((10 * SLOWDOWN))m" "$1"; }
 # Started VMs are ready, or this fails. Both streams go elsewhere: what Lima leaves running would keep ours open.
-start_vm() { "$LIMACTL" start --tty=false "$1" >"$REPORT/start-$1.log" 2>&1 || { tail -3 "$REPORT/start-$1.log" && return 1; }; }
+start_vm() { boot "$1" >"$REPORT/start-$1.log" 2>&1 || { tail -3 "$REPORT/start-$1.log" && return 1; }; }
 power_cut() {
   keep_log "$1"
   "$LIMACTL" stop -f "$1" >/dev/null 2>&1
@@ -190,8 +202,8 @@ apis() {
 node_name() { say "${1#warren-}"; }
 # manager_options VM: how it is told where it is.
 manager_options() {
-  say "--node-id $(node_name "$1") --bind-addr $(address "$1"):$((7945 + ${1##*-})) --api-addr $(api "$1") --manager-only --node-down 6s" \
-    "--raft-profile ${RAFT_PROFILE:-lan}"
+  say "--node-id $(node_name "$1") --bind-addr $(address "$1"):$((7945 + ${1##*-})) --api-addr $(api "$1")" \
+    "--manager-only --node-down $((6 * SLOWDOWN))s --raft-profile ${RAFT_PROFILE:-lan}"
 }
 # shellcheck disable=SC2046 # words of a command
 init_manager() { guest "$1" start cluster init $(manager_options "$1"); }
@@ -227,7 +239,7 @@ workload() {
 # forget_all: as if no cluster had ever been there.
 forget_all() {
   local vm
-  for vm in $(vms); do guest "$vm" forget >/dev/null || return; done
+  for vm in $(vms); do guest "$vm" forget >/dev/null && refresh_workspace "$vm" || return; done
 }
 # form_cluster: the one that scenarios need, without looking much at how it comes to be; that is what "cluster" is for.
 form_cluster() {

@@ -12,6 +12,7 @@
 #   --memory GiB   of each VM that is made; 2 by default, 1.5 is enough for the small tests
 #
 # Needs Lima 1.0 or later (LIMACTL names another program, such as test/lima/standin/limactl).
+# SLOWDOWN=N in the environment makes deadlines N times as long, for emulated VMs.
 set -euo pipefail
 # shellcheck source=test/lima/lib.sh
 . "$(cd "$(dirname "$0")" && pwd)/lib.sh"
@@ -59,7 +60,7 @@ trap 'exit 130' INT TERM
 settings=".cpus = $cpus | .memory = \"${memory}GiB\" | .mounts[0].location = \"$WORKSPACE\""
 first='' pair=''
 start() {
-  "$LIMACTL" start --tty=false "$1" >"$work/$1" 2>&1 || touch "$work/$1.failed"
+  boot "$1" >"$work/$1" 2>&1 || touch "$work/$1.failed"
 }
 for vm in $wanted; do
   case $(status_of "$vm") in
@@ -89,6 +90,7 @@ say "$(vms running | wc -l | tr -d ' ') VMs run, after $((SECONDS - began)) s"
 if [ -n "$build" ]; then
   builder=warren-manager-1 directory=/var/cache/warren-build
   say "Building bin/warren in $builder. The first build downloads the Swift image and compiles all dependencies."
+  refresh_workspace $builder
   in_vm $builder sudo bash /mnt/warren/test/lima/build.sh $directory || fail "the build in $builder failed; see above"
   "$LIMACTL" copy "$builder:$directory/bin/warren" "$work/warren" || fail "cannot copy the binary from $builder"
   chmod 0755 "$work/warren"
@@ -98,6 +100,7 @@ fi
 
 # shellcheck disable=SC2086 # words
 for vm in $wanted; do
+  refresh_workspace "$vm"
   guest "$vm" resolves $wanted
   guest "$vm" fits || fail "bin/warren does not run in $vm (see above); build it there with: test/lima/setup.sh --build"
 done

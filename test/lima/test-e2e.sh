@@ -19,6 +19,7 @@
 #   --rtt LIST       multi-dc: ms from manager 1 (a) to 2 (b), and so on: a-b:20,b-c:80 (the default)
 #
 # LIMACTL names another program than limactl, such as test/lima/standin/limactl.
+# SLOWDOWN=N makes deadlines N times as long, for emulated VMs.
 set -euo pipefail
 # shellcheck source=test/lima/lib.sh
 . "$(cd "$(dirname "$0")" && pwd)/lib.sh"
@@ -73,9 +74,10 @@ finish() {
   trap '' INT TERM
   set +e
   if [ -z "$ended" ]; then result fail "the run got to its end" $((SECONDS - began)) "it was interrupted, with exit code $code"; fi
-  printf '{"run":"%s","backend":"%s","limactl":%s,"warren":%s,"commit":"%s","seed":%s,"seconds":%s}\n' "$RUN" "$(backend)" \
+  printf '{"run":"%s","backend":"%s","limactl":%s,"warren":%s,"commit":"%s","seed":%s,"slowdown":%s,"seconds":%s}\n' \
+    "$RUN" "$(backend)" \
     "$(json "$LIMACTL_VERSION")" "$(json "${WARREN_VERSION:-}")" "$(git -C "$WORKSPACE" rev-parse --short HEAD 2>/dev/null)" "$SEED" \
-    $((SECONDS - began)) >>"$RESULTS"
+    "$SLOWDOWN" $((SECONDS - began)) >>"$RESULTS"
   collect_logs
   if [ -n "$cleanup" ] && ! "$LIMA/cleanup.sh" --force ${keep:+--keep-vms}; then
     result fail "the VMs are cleaned up" 0 "see above"

@@ -39,13 +39,13 @@ check "all nodes are ready" guest "$last" await 20 ready "$(vms | wc -l | tr -d 
 
 replicas=$(workers | wc -l | tr -d ' ')
 check "a service with $replicas replicas" guest "$last" w service create "$service" --image web:demo --replicas "$replicas" --publish 8088:80 \
-  --stop-timeout 1s --timeout 120s
+  --stop-timeout 1s --timeout $((120 * SLOWDOWN))s
 for vm in $(workers); do
   check "containerd runs one of them on $(node_name "$vm")" guest "$vm" await 5 running 1
   check "which answers HTTP, asked by another machine" guest "$first" await 10 http "http://$(address "$vm"):8088/" "Hello from Warren"
 done
 for vm in $(managers); do check "all of it runs, as $(node_name "$vm") sees it" guest "$vm" await 5 service_is "$service" "$replicas/$replicas"; done
-check "it is deleted" guest "$second" w service delete "$service" --timeout 60s
+check "it is deleted" guest "$second" w service delete "$service" --timeout $((60 * SLOWDOWN))s
 for vm in $(workers); do check "containerd runs nothing on $(node_name "$vm")" guest "$vm" await 10 running 0; done
 
 on_cgroup_v2() { in_vm "$first" test -f /sys/fs/cgroup/cgroup.controllers; }

@@ -4,7 +4,8 @@
 need_cluster
 first=$(managers | sed -n 1p)
 voters=$(managers | wc -l | tr -d ' ')
-need "a service runs" guest "$first" w service create "nginx-$RUN" --image web:demo --replicas 4 --stop-timeout 1s --timeout 120s
+need "a service runs" guest "$first" w service create "nginx-$RUN" --image web:demo --replicas 4 \
+  --stop-timeout 1s --timeout $((120 * SLOWDOWN))s
 before=$(workload)
 untouched() { equal "$(workload)" "$before"; }
 # One manager leads in a term, as all of them logged it.
@@ -50,14 +51,18 @@ for round in $(seq "$RUNS"); do
     check "the leader, $(node_name "$old"), is $what" lose $how "$old"
     if ! figures=$(guest "$survivor" failover "$prefix" 2>&1); then
       check "another one leads and takes writes" say_and_fail "$figures"
-      figures="none 99999 99999"
+      figures="none $((99999 * SLOWDOWN)) $((99999 * SLOWDOWN))"
     fi
     read -r _ new_ms write_ms <<END
 $figures
 END
-    figure "$what: another one leads" "$new_ms" 10000
-    figure "$what: no write was acknowledged for" "$write_ms" 10000
-    real_only "that is within 2,000 ms" test "$write_ms" -le 2000
+    figure "$what: another one leads" "$new_ms" $((10000 * SLOWDOWN))
+    figure "$what: no write was acknowledged for" "$write_ms" $((10000 * SLOWDOWN))
+    if [ "$SLOWDOWN" = 1 ]; then
+      real_only "that is within 2,000 ms" test "$write_ms" -le 2000
+    else
+      skip "that is within 2,000 ms" "the VMs are slowed down"
+    fi
     note_acknowledged "$survivor" "$prefix"
     for vm in $(others "$old"); do
       check "$(wc -l <"$REPORT/acknowledged-$prefix" | tr -d ' ') acknowledged writes are read from $(node_name "$vm")" kept_on "$vm" "$prefix"
@@ -76,4 +81,4 @@ END
 done
 check "one leader in each term" one_leader_per_term
 check "containers were left alone" untouched
-check "the service is deleted" guest "$first" w service delete "nginx-$RUN" --timeout 60s
+check "the service is deleted" guest "$first" w service delete "nginx-$RUN" --timeout $((60 * SLOWDOWN))s
