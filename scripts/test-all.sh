@@ -118,6 +118,7 @@ for part in $all; do
       ;;
     vm)
       need_release
+      need_tests
       start vm test/vm/run.sh bin
       ;;
   esac

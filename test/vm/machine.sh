@@ -26,6 +26,8 @@ vm_create() {
 vm_boot() {
   local machine=(qemu-system-x86_64) tty=ttyS0
   if [ "${architecture:-}" = arm64 ]; then machine=(qemu-system-aarch64 -M virt -cpu cortex-a76) tty=ttyAMA0; fi
+  # With counted_time, a busy VM's clock advances by 2 ns for each instruction, however long the host takes for it.
+  [ -z "${counted_time:-}" ] || machine+=(-icount 'shift=1,sleep=on')
   # The parent-death signal ends QEMU even if this script is killed.
   setpriv --pdeathsig KILL "${machine[@]}" -accel tcg -m 2048 -nodefaults -display none \
     -chardev "file,id=console,path=$work/console.log,append=on" -serial chardev:console \

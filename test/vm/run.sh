@@ -2,6 +2,7 @@
 # run.sh [--system SYSTEM] BINARY_DIR [STEP...]: packages BINARY_DIR/warren, installs that in a VM with systemd and
 # cgroup v2, and runs these steps, or all that the system has. SYSTEM is debian-12 (the default),
 # debian-12-minimal, debian-13, debian-13-arm64 or debian-unstable. For arm64 it packages BINARY_DIR/arm64/warren.
+# The step cgroup-v2 also runs warrenPackageTests.xctest, from BINARY_DIR or else from .build/debug.
 # See docs/testing/gate.md.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -21,7 +22,7 @@ case $system in
   debian-12)
     on_node="install limits apparmor signals restart reboot power-cut volumes fence second-node firewall package"
     on_node+=" ssh-cluster"
-    on_fresh_disk=tutorial
+    on_fresh_disk="tutorial cgroup-v2"
     ;;
   debian-12-minimal)
     on_node=
@@ -57,6 +58,9 @@ for step in "${steps[@]}"; do
   [[ " $all " == *" $step "* ]] || refuse "$system has no step '$step'; choose from: $all"
   if [[ " $on_node " == *" $step "* ]]; then node_steps+=("$step"); else fresh_steps+=("$step"); fi
 done
+tests=$1/warrenPackageTests.xctest
+[ -x "$tests" ] || tests=$root/.build/debug/warrenPackageTests.xctest
+[[ ${steps[*]} != *cgroup-v2* || -x $tests ]] || refuse "the step cgroup-v2 needs $tests; run: scripts/build-tests.sh"
 [ "$(id -u)" = 0 ] || refuse "the test makes a network namespace; run it as root"
 [ "$(uname -m)" = x86_64 ] || refuse "the test needs an x86_64 host"
 
@@ -69,6 +73,7 @@ if [ -z "${VM_IN_NAMESPACE:-}" ]; then
   flock --nonblock 9 || refuse "another run uses $dir; wait for it, or set VM_DIR"
   "$here/base-disk.sh" "$system" "$dir/base"
   if [[ ${fresh_steps[*]} =~ tutorial|unprivileged ]]; then "$here/tutorial-images.sh" "$dir/images"; fi
+  if [[ ${steps[*]} == *cgroup-v2* ]]; then "$here/cgroup-v2-files.sh" "$packaged" "$tests" "$dir/cgroup-v2"; fi
   # The namespace has no route out, and disappears with its last process.
   VM_IN_NAMESPACE=yes exec unshare --net bash "$here/run.sh" --system "$system" "$@"
 fi
@@ -126,7 +131,9 @@ exec 3>&1
 trap finish EXIT
 trap 'exit 130' INT TERM HUP
 
-"$root/scripts/package.sh" "$packaged" "$work/files" >/dev/null
+# That step installs no package, so alone it also takes a debug binary.
+[ "${steps[*]}" = cgroup-v2 ] || "$root/scripts/package.sh" "$packaged" "$work/files" >/dev/null
+if [[ ${steps[*]} == *cgroup-v2* ]]; then mv "$dir/cgroup-v2" "$work/files"; fi
 cp -R "$here/guest" "$work/files/test"
 cp "$root/test/e2e/assertions.sh" "$work/files/test/guest"
 if [ $architecture = arm64 ]; then

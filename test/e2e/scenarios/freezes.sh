@@ -16,7 +16,9 @@ load_image h1 >/dev/null
 check "a service writes to two files in turn" service db --mount data:/data \
   --liveness 'exec:busybox sleep 0.5' --liveness-interval 100ms --liveness-timeout 4s --liveness-retries 1 \
   -- /bin/sh -c 'while :; do echo >>/data/first; echo >>/data/second; busybox usleep 10000; done'
-on h1 sh -c "yes | head -c 200M >$volumes/$(volume data .dataId)/data/large"
+# On a slower machine, less data makes a freeze of the same length.
+large_mib=$((200 / ${TEST_TIME_FACTOR:-1}))
+on h1 sh -c "yes | head -c ${large_mib}M >$volumes/$(volume data .dataId)/data/large"
 container=$(running db '.[0].status.containerId')
 if cgroup_is_v2; then
   control=/sys/fs/cgroup/warren/$container/cgroup.freeze frozen=1 thawed=0
@@ -63,7 +65,7 @@ on h1 sh -c "echo $frozen >$control"
 check "a daemon that starts thaws what is frozen" comes_back
 check "and removes the unfinished copy" eventually 60 no_copy_is_left
 
-on h1 mount -o remount,size=300m $volumes
+on h1 mount -o remount,size=$((large_mib * 3 / 2))m $volumes
 check "without room for a copy an export succeeds" exports
 check "with a warning" grep 'may have written.*no room' "$log/export.err"
 check "no health check has counted a freeze" equal "$(running db '.[0].status.containerId')" "$container"

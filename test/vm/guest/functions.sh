@@ -203,7 +203,7 @@ doctor_says() {
   return 1
 }
 
-for topic in signals takeover tutorial unprivileged; do
+for topic in cgroup-v2 signals takeover tutorial unprivileged; do
   # shellcheck source=/dev/null
   source "$(dirname "$0")/$topic/functions.sh"
 done
