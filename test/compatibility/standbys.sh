@@ -58,7 +58,8 @@ is_partly_copied() {
   local tables=("$(original_of "$1")/table" "$(replica_of "$1")/table")
   cmp -n 4096 "${tables[@]}" && ! cmp "${tables[@]}" && ! replica_is_whole "$1"
 }
-is_in_transfer() { is_partly_copied "$1" && on "$(host_of "${standby_of[$1]}")" pgrep -x rsync; }
+# From 0.5.0 on, the changed blocks of a large file pass through zstd before rsync starts.
+is_in_transfer() { is_partly_copied "$1" && on "$(host_of "${standby_of[$1]}")" pgrep -x 'rsync|zstd'; }
 
 # shape_mesh VOLUME add|del QDISC...: on the primary. Sessions and Raft do not use the mesh, so they keep their speed.
 shape_mesh() { on "$(host_of "${primary_of[$1]}")" tc qdisc "$2" dev warren-mesh root "${@:3}"; }
