@@ -57,6 +57,13 @@ view_manager() {
 view_cluster() { warren_on "$1" cluster info -o json | jq 'del(.commitIndex, .version)'; }
 view_contexts() { warren_on "$1" context list -o json; }
 
+# view_conditions HOST KINDS: the conditions whose kind matches that pattern, without their texts.
+# `status` exits with 1 while there is a condition.
+view_conditions() {
+  { warren_on "$1" status -o json || [ $? = 1 ]; } |
+    jq --arg kinds "^($2)$" '[.conditions[]? | select(.kind | test($kinds)) | {kind, severity, subject}] | sort'
+}
+
 # view_file HOST FILE: the specs that `apply` reads from the file.
 view_file() { warren_on "$1" apply -f "$2" --dry-run -o json | jq 'map(.spec) | INDEX(.name)'; }
 

@@ -38,7 +38,7 @@ has_files() {
 start_site() {
   local n
   site_up
-  hide_name_servers h1 h2 h3
+  hide_machine h1 h2 h3
   # Pebble dates its certificates by the real clock.
   set_clock "$(date +%s)"
   require "the manager starts" starts h1 cluster init --node-id m1 --manager-only --node-down 10s
@@ -64,7 +64,7 @@ create_site_data() {
   require "w3 is down" eventually 60 node_is w3 DOWN
   require "ledger fails over" m1 volume failover ledger --yes --timeout 2m
   fleet_boot h3
-  hide_name_servers h3
+  hide_machine h3
   mount_repository h3
   require "containerd starts again" start_containerd h3
   require "w3 returns" starts h3 start

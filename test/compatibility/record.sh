@@ -19,16 +19,27 @@ source "$COMPATIBILITY/takeover.sh"
 source "$COMPATIBILITY/site.sh"
 # shellcheck source=test/compatibility/record-site.sh
 source "$COMPATIBILITY/record-site.sh"
+# shellcheck source=test/compatibility/server.sh
+source "$COMPATIBILITY/server.sh"
+# shellcheck source=test/compatibility/record-server.sh
+source "$COMPATIBILITY/record-server.sh"
+# shellcheck source=test/compatibility/restored.sh
+source "$COMPATIBILITY/restored.sh"
 
 out=$MACHINE/recorded
 mkdir -p "$out"/{fixtures,expected,surface}
 save() { "${@:2}" >"$out/$1"; }
 
-# hide_name_servers HOST...: a node stores the addresses of its DNS servers, which differ from machine to machine.
-hide_name_servers() {
+# hide_machine HOST...: a node stores its DNS servers and its devices, which differ from machine to machine.
+hide_machine() {
   local host
   echo 'nameserver 10.250.0.11' >"$MACHINE/resolv.conf"
-  for host in "$@"; do on "$host" mount --bind "$MACHINE/resolv.conf" /etc/resolv.conf; done
+  for host in "$@"; do
+    on "$host" mount --bind "$MACHINE/resolv.conf" /etc/resolv.conf
+    on "$host" bash -ec 'mkdir /run/dev; mount -t tmpfs -o mode=755 tmpfs /run/dev; mkdir /run/dev/{pts,shm}; cd /dev
+      cp -a --parents null zero full random urandom tty ptmx net/tun fd std{in,out,err} /run/dev
+      mount --bind pts /run/dev/pts; mount --move /run/dev /dev'
+  done
 }
 
 # The API can set container labels, but no command or file can.
@@ -78,7 +89,7 @@ fields_of() {
 }
 uses_every_spec_field() {
   lacks_nothing <(fields_of warren.v1.ServiceSpec) \
-    <(jq -r '.[].spec | paths | last' "$out"/expected/{services,site/specs}.json)
+    <(jq -r '.[].spec | paths | last' "$out"/expected/{services,site/specs,server/specs}.json)
 }
 has_snapshot_and_entries() {
   cp -r "$(data_directory h1)/raft" "$MACHINE/raft"
@@ -97,7 +108,7 @@ require "API" save surface/api.txt "$COMPATIBILITY/surface.py" api "$MACHINE/api
 
 section "a cluster with state"
 fleet_up h1 h2 h3
-hide_name_servers h1 h2 h3
+hide_machine h1 h2 h3
 for host in h1 h2; do mount_srv "$host" && copy_projects "$(srv_directory "$host")"; done
 # One year back, so that the certificates have expired and run.sh depends on its clock from the first day.
 set_clock $(($(date +%s) - 366 * 86400))
@@ -168,6 +179,8 @@ echo $(($(date +%s) + clock_shift + 60)) >"$out/fixtures/time"
 fleet_down
 
 record_site
+record_server
+record_restored
 require "every field of the spec is in use" uses_every_spec_field
 
 rm -rf "$release"/{fixtures,expected,surface}

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # run.sh BINARY [VERSION]: checks that BINARY opens what each release wrote and offers what each release offered.
-# Without a VERSION it opens the site of the newest release only. Uses only the files in releases/. Needs root.
+# Without a VERSION it opens the further clusters of the newest release only, and leaves out their slow checks.
+# Uses only the files in releases/. Needs root.
 set -euo pipefail
 COMPATIBILITY=$(cd "$(dirname "$0")" && pwd)
 WARREN=$(readlink -f "${1:?usage: run.sh BINARY [VERSION]}")
@@ -18,6 +19,12 @@ source "$COMPATIBILITY/takeover.sh"
 source "$COMPATIBILITY/site.sh"
 # shellcheck source=test/compatibility/check-site.sh
 source "$COMPATIBILITY/check-site.sh"
+# shellcheck source=test/compatibility/server.sh
+source "$COMPATIBILITY/server.sh"
+# shellcheck source=test/compatibility/check-server.sh
+source "$COMPATIBILITY/check-server.sh"
+# shellcheck source=test/compatibility/restored.sh
+source "$COMPATIBILITY/restored.sh"
 
 # still_offers NAME COMMAND...: it prints each line of surface/NAME.txt, except those in removed.txt.
 still_offers() {
@@ -249,6 +256,8 @@ check_tokens_and_metrics() {
   check "every metric exists, with its type and labels" eventually 20 still_offers metrics metric_names h1 9191
 }
 
+checks_all=false
+[ -z "${2:-}" ] || checks_all=true
 # shellcheck disable=SC2206 # a pattern
 releases=("$COMPATIBILITY"/releases/${2:-*})
 for release in "${releases[@]}"; do
@@ -285,5 +294,8 @@ for release in "${releases[@]}"; do
   fi
   check_tokens_and_metrics
   fleet_down
-  if has_site && [ "$release" = "${releases[-1]}" ]; then check_site; fi
+  [ "$release" = "${releases[-1]}" ] || continue
+  if has_site; then check_site; fi
+  if has_server; then check_server; fi
+  if has_restored && $checks_all; then check_restored; fi
 done

@@ -19,6 +19,9 @@ in_container() {
   c h2 tasks exec --exec-id "script-$RANDOM" "$(container_of "$1")" sh -ec "$2" </dev/null
 }
 
+# volume_has HOST VOLUME FILE TEXT
+volume_has() { equal "$(warren_on "$1" volume export "$2" - | tar -xO "./$3")" "$4"; }
+
 reaches_db_by_name() {
   equal "$(in_container shop_web 'busybox timeout 2 wget -qO- store/cgi-bin/whoami')" database
 }

@@ -7,16 +7,20 @@ has_takeover() { [ -d "$release/files/stacks/wiki" ]; }
 
 wiki_up=(compose -f /srv/wiki/compose.yaml up -d)
 
-# with_docker COMMAND...: Debian's Docker comes first in the path, and Warren's client has the context `shop`.
-with_docker() { PATH=$docker_programs/bin:$docker_programs/sbin:$PATH WARREN_CONTEXT=shop "$@"; }
+# with_docker COMMAND...: Debian's Docker comes first in the path.
+with_docker() { PATH=$docker_programs/bin:$docker_programs/sbin:$PATH "$@"; }
+# with_docker_and_context COMMAND...: the same, and Warren's client has the context `shop`.
+with_docker_and_context() { WARREN_CONTEXT=shop with_docker "$@"; }
 dock() { with_docker on h2 docker --host unix:///run/docker.sock "$@"; }
 
+# start_docker [DATA_ROOT]
 # It uses the host's containerd, and leaves the network alone. By default it would write its key to the real /etc.
 start_docker() {
+  local root=${1:-$(data_directory h2)/../docker}
   docker_programs=$(program docker) || return 1
   docker_programs=${docker_programs%/bin/docker}
   jq -n --arg key "$MACHINE/docker-key.json" '{"deprecated-key-path": $key}' >"$MACHINE/docker.json"
-  with_docker on h2 setsid dockerd --config-file "$MACHINE/docker.json" --data-root "$(data_directory h2)/../docker" \
+  with_docker on h2 setsid dockerd --config-file "$MACHINE/docker.json" --data-root "$root" \
     --storage-driver vfs --bridge none --iptables=false --ip-forward=false </dev/null >>"$log/docker.out" 2>&1 &
   disown
   eventually 60 dock version
@@ -36,8 +40,8 @@ run_wiki_in_docker() {
 # The deploy waits for some seconds to see that the task stays up, and the record is removed only after that.
 kill_takeover() {
   # shellcheck disable=SC2016,SC2046 # the inner shell expands it; words
-  with_docker on h2 sh -c 'echo $$ >"$0"; exec "$@"' "$MACHINE/takeover.pid" $(program_on h2) "${wiki_up[@]}" \
-    --from-docker --ignore-unsupported >"$log/takeover.log" 2>&1 &
+  with_docker_and_context on h2 sh -c 'echo $$ >"$0"; exec "$@"' "$MACHINE/takeover.pid" $(program_on h2) \
+    "${wiki_up[@]}" --from-docker --ignore-unsupported >"$log/takeover.log" 2>&1 &
   eventually 120 m1 service inspect wiki_app && on h2 kill -KILL "$(<"$MACHINE/takeover.pid")" &&
     exits_with 137 wait $! &&
     jq -e '.stage == "deploying" and (.renamedImages | length) == 1' "$(data_directory h2)/takeovers/wiki.json"
@@ -58,11 +62,11 @@ import_wiki_image() {
 }
 
 refuses_plain_deploy() {
-  refuses 1 'takeover of wiki from Docker has not finished' with_docker warren_on h2 "${wiki_up[@]}"
+  refuses 1 'takeover of wiki from Docker has not finished' with_docker_and_context warren_on h2 "${wiki_up[@]}"
 }
 resumes_takeover() {
-  with_docker warren_on h2 "${wiki_up[@]}" --from-docker --wait-timeout 120 2>&1 | tee "$log/takeover.log" &&
-    grep 'resumes it' "$log/takeover.log"
+  with_docker_and_context warren_on h2 "${wiki_up[@]}" --from-docker --wait-timeout 120 2>&1 |
+    tee "$log/takeover.log" && grep 'resumes it' "$log/takeover.log"
 }
 
 check_takeover() {
