@@ -61,7 +61,7 @@ machine_power_off() {
   [ -n "${MACHINE_PID:-}" ] || return 0
   kill -9 "$MACHINE_OUTER" "$MACHINE_PID" 2>/dev/null || true
   # A namespace's processes are gone when its first process has been reaped.
-  for _ in $(seq $((1000 * ${TEST_TIME_FACTOR:-1}))); do
+  for _ in $(seq 1000); do
     # Gone, or a zombie that only waits to be reaped.
     if [ ! -d "/proc/$MACHINE_PID" ] || grep -q '^State:.Z' "/proc/$MACHINE_PID/status" 2>/dev/null; then break; fi
     sleep 0.01
