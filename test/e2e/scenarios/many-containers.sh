@@ -43,7 +43,8 @@ all_answer() {
 is_usable() {
   prints many_checked 'echo entered' entered && service extra && api service delete extra && api status
 }
-has_usage_of_all() { equal "$(api stats -o json | jq 'map(select(.memoryBytes)) | length')" "$count"; }
+# has_usage_of_each SERVICE
+has_usage_of_each() { equal "$(api stats "$1" -o json | jq 'map(select(.memoryBytes)) | length')" "$half"; }
 logs_all() { equal "$(compose logs --no-log-prefix | sort -u | wc -l)" "$count"; }
 containerd_pid() { on h1 pgrep -x containerd; }
 has_new_containerd() { [ "$(containerd_pid)" != "$1" ] && runs_containers h1 "$count"; }
@@ -56,7 +57,7 @@ check "with an image" load_image h1
 check "$count containers start" compose up -d --wait --wait-timeout "$seconds"
 check "each answers" all_answer
 check "the node enters, starts and removes containers" is_usable
-check "stats has each" has_usage_of_all
+for name in plain checked; do check "stats has each container of $name" has_usage_of_each many_$name; done
 check "and so have the logs" logs_all
 before=$(runs h1)
 check "doctor finds no limit of open files near" lacks 'open files' doctor_check h1 'kernel limits' .detail
