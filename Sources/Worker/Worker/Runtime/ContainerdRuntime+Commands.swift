@@ -14,7 +14,7 @@ extension ContainerdRuntime {
   /// Runs a command in the container, and keeps only the beginning of its output.
   /// - Throws: when containerd is unreachable, which says nothing about the container.
   func run(
-    _ command: ExecCommand, in container: TaskContainer, isPrivileged: Bool = false
+    _ command: ExecCommand, in container: TaskContainer, isPrivileged: Bool = false, started: () -> Void = {}
   ) async throws -> ProbeOutcome {
     let program = command.arguments.first ?? ""
     var output: [UInt8] = []
@@ -22,6 +22,7 @@ extension ContainerdRuntime {
       let parts = try await containerStore.exec(
         in: container.id, command, input: AsyncStream { $0.finish() }, leavesNoZombies: true,
         isPrivileged: isPrivileged)
+      started()
       for try await part in parts {
         switch part {
         case .stdout(let bytes), .stderr(let bytes): output += bytes.prefix(ProbeOutcome.longestOutput - output.count)

@@ -2,6 +2,7 @@ package import ClusterModel
 import Containerd
 import HealthProbes
 import HostNetwork
+import NIOConcurrencyHelpers
 import OCI
 
 extension ContainerdRuntime {
@@ -39,8 +40,17 @@ extension ContainerdRuntime {
   private func probe(_ container: TaskContainer, _ command: [String], within limit: Duration) async throws
     -> ProbeOutcome
   {
+    try await checkStarts.enter()
+    // The place is given back as soon as the command runs, so that a slow check delays no other.
+    let holdsPlace = NIOLockedValueBox(true)
+    let leave: @Sendable () -> Void = {
+      if holdsPlace.withLockedValue({ exchange(&$0, with: false) }) { checkStarts.leave() }
+    }
+    defer { leave() }
     do {
-      return try await withDeadline(limit) { try await run(ExecCommand(arguments: command), in: container) }
+      return try await withDeadline(limit) {
+        try await run(ExecCommand(arguments: command), in: container, started: leave)
+      }
     } catch is DeadlineExceeded {
       // If containerd itself hangs, this throws, so that the timeout does not count against the container.
       _ = try await client.version(timeout: .seconds(2))

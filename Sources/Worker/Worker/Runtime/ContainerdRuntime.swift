@@ -38,6 +38,9 @@ package struct ContainerdRuntime: ContainerRuntime {
   let network: NodeNetwork
   let logs: DirectoryEntries
   let attachments = Attachments()
+  /// Limits how many commands of health checks are being started. Each start runs runc. Hundreds at once would starve
+  /// containerd, and would use up their own timeouts while they compete.
+  let checkStarts = Gate(limit: 4)
   let logger: Logger
 
   package init(
