@@ -2,35 +2,41 @@ import Testing
 
 @testable import HostNetwork
 
-/// Rules of iptables 1.8.7 as nftables 1.0.2 lists them, without the names of their extensions.
+/// Rules of iptables 1.8.7 as nftables 1.0.2 lists them, without the names and options of their extensions.
 @Suite struct UnnamedExtensionTests {
+  /// As `iptables -S` and nftables list it.
+  private typealias Rule = (line: String, statements: [String])
+
   private static let unnamed = #"{"xt": null}"#
-  private static let counter = #"{"counter": {"packets": 0, "bytes": 0}}"#
   private static let accept = #"{"accept": null}"#
   private static let tcp = #"{"match": {"op": "==", "left": {"meta": {"key": "l4proto"}}, "right": "tcp"}}"#
-  /// `-m conntrack --ctstate ESTABLISHED -j ACCEPT`
-  private static let acceptsEstablished = [unnamed, counter, accept]
+  private static let ssh: Rule = ("-p tcp -m tcp --dport 22 -j ACCEPT", [tcp, unnamed, accept])
+  private static let range: Rule = ("-p tcp -m multiport --dports 80,8000:8100 -j ACCEPT", [tcp, unnamed, accept])
 
-  private func ruleset(policy: String, _ rules: [String]...) -> String {
+  private func closedPorts(policy: String, _ rules: Rule...) -> [Int] {
     let place = #""family": "ip", "table": "filter""#
     let chain = #"{"chain": {\#(place), "name": "INPUT", "hook": "input", "policy": "\#(policy)"}}"#
-    let listed = rules.map { #"{"rule": {\#(place), "chain": "INPUT", "expr": [\#($0.joined(separator: ", "))]}}"# }
-    return #"{"nftables": [\#(([chain] + listed).joined(separator: ", "))]}"#
+    let listed = rules.map { rule in
+      #"{"rule": {\#(place), "chain": "INPUT", "expr": [\#(rule.statements.joined(separator: ", "))]}}"#
+    }
+    let json = #"{"nftables": [\#(([chain] + listed).joined(separator: ", "))]}"#
+    #expect(UnnamedExtensions.occur(in: json))
+    let filter = IPTables(listing: rules.map { "-A INPUT \($0.line)\n" }.joined())
+    let described = UnnamedExtensions.describing(json, from: filter)
+    return InputFilter.parse(described, ports: [22, 7946, 8080]).flatMap(\.closedPorts)
   }
 
-  @Test func aRuleForPortsOpensThemOnlyForItsProtocol() {
-    let json = ruleset(policy: "drop", Self.acceptsEstablished, [Self.tcp, Self.unnamed, Self.counter, Self.accept])
-    #expect(InputFilter.parse(json, ports: [7946]).isEmpty)
-    #expect(InputFilter.parse(json, ports: [51820], transport: "udp").map(\.closedPorts) == [[51820]])
+  @Test func aRuleOpensOnlyThePortsThatItNames() {
+    #expect(closedPorts(policy: "drop", Self.ssh) == [7946, 8080])
+    #expect(closedPorts(policy: "drop", Self.ssh, Self.range) == [7946])
   }
 
-  @Test func aFinalRejectClosesThePorts() {
-    let json = ruleset(policy: "accept", Self.acceptsEstablished, [Self.counter, Self.unnamed])
-    #expect(InputFilter.parse(json, ports: [7946]).map(\.closedPorts) == [[7946]])
+  @Test func aRejectWithACommentClosesThePortsOfLaterRules() {
+    let reject: Rule = (#"-m comment --comment "no -m tcp" -j REJECT"#, [Self.unnamed, Self.unnamed])
+    #expect(closedPorts(policy: "accept", Self.ssh, reject, Self.range) == [7946, 8080])
   }
 
-  @Test func aLogRuleBeforeTheEndClosesNothing() {
-    let json = ruleset(policy: "accept", [Self.counter, Self.unnamed], Self.acceptsEstablished)
-    #expect(InputFilter.parse(json, ports: [7946]).isEmpty)
+  @Test func aFinalLogRuleClosesNothing() {
+    #expect(closedPorts(policy: "accept", ("-j LOG", [Self.unnamed])).isEmpty)
   }
 }

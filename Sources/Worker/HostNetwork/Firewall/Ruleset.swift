@@ -25,7 +25,11 @@ struct Ruleset {
   /// Nil when nftables does not answer.
   static func json() async -> String? {
     let listing = try? await Tool.run("nft", ["-j", "--terse", "list", "ruleset"], outputLimit: 1 << 26)
-    return listing?.succeeded == true ? listing?.output : nil
+    guard let listing, listing.succeeded else { return nil }
+    guard UnnamedExtensions.occur(in: listing.output), let filter = try? await IPTables.current("iptables") else {
+      return listing.output
+    }
+    return UnnamedExtensions.describing(listing.output, from: filter)
   }
 
   /// Runs one transaction.
@@ -50,8 +54,7 @@ struct Ruleset {
       else { return nil }
       let inTable = rules.filter { $0["family"] as? String == family && $0["table"] as? String == table }
       func statements(ofChains isWanted: (String) -> Bool) -> [[Object]] {
-        let wanted = inTable.filter { isWanted($0["chain"] as? String ?? "") }.map { $0["expr"] as? [Object] ?? [] }
-        return wanted.enumerated().map { Self.namingExtensions(of: $1, isLast: $0 == wanted.count - 1) }
+        inTable.filter { isWanted($0["chain"] as? String ?? "") }.map { $0["expr"] as? [Object] ?? [] }
       }
       let own = statements { $0 == name }
       var called: Set<String> = []
@@ -64,22 +67,6 @@ struct Ruleset {
         family: family, table: table, name: name, hasDropPolicy: chain["policy"] as? String == "drop",
         reachedRules: Array(own.prefix { !Self.dropsAll($0) }), endsInDrop: own.contains(where: Self.dropsAll),
         called: Dictionary(uniqueKeysWithValues: called.map { target in (target, statements { $0 == target }) }))
-    }
-  }
-
-  /// nftables 1.0.2 lists every iptables extension as `"xt": null`. This guesses the names that the checks look for:
-  /// the first extension after a match of the protocol names its ports, and a chain's last rule that has nothing but an
-  /// extension rejects.
-  private static func namingExtensions(of rule: [Object], isLast: Bool) -> [Object] {
-    var guess = isLast && rule.count(where: { $0["counter"] == nil }) == 1 ? "REJECT" : nil
-    return rule.map { statement in
-      if let match = statement["match"] as? Object, let transport = match["right"] as? String,
-        ["tcp", "udp"].contains(transport)
-      {
-        guess = transport
-      }
-      guard statement["xt"] is NSNull else { return statement }
-      return ["xt": ["name": guess.take() ?? "unknown"] as Object]
     }
   }
 
