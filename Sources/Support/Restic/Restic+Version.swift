@@ -8,6 +8,13 @@ extension Restic {
   package static let upgradeAdvice =
     "install restic \(oldestVersion) or later in /usr/local/bin, from https://github.com/restic/restic/releases"
 
+  /// For errors that are shown on another machine.
+  static var hostName: String {
+    var name = [CChar](repeating: 0, count: 256)
+    gethostname(&name, name.count - 1)
+    return String(decoding: name.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
+  }
+
   /// The version of the installed restic if it is too old. Nil also if restic is missing, or prints no version.
   package static func outdatedVersion() async -> String? {
     guard let program = SearchPath().find("restic") else { return nil }

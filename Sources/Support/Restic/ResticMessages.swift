@@ -108,7 +108,7 @@ struct ResticMessages {
       return WarrenError(.resourceExhausted, "a disk is full while using \(repository) (\(line)); free some space")
     }
     if line(with: "unsupported repository version") != nil {
-      return failure("this node's restic is too old for \(repository); \(Restic.upgradeAdvice)")
+      return failure("restic on \(Restic.hostName) is too old for \(repository); \(Restic.upgradeAdvice)")
     }
     if line(with: "host key verification failed") != nil {
       return failure(

@@ -62,10 +62,15 @@ package struct RepositoryTrial: Sendable {
     }
     nodes = (reached.keys + [context.node]).sorted()
     let access = credentials.node
+    let isDirectory = access.repository.hasPrefix("/")
     let failures = await withTaskGroup(of: String?.self) { group in
       for (node, operations) in reached {
         group.addTask {
-          do { try await operations.probeRepository(access) } catch { return "on \(node): \(error)" }
+          do { try await operations.probeRepository(access) } catch {
+            let lacksDirectory = isDirectory && (error as? WarrenError)?.code == .notFound
+            let advice = lacksDirectory ? "; every node must mount the same directory, or use SFTP or S3" : ""
+            return "on \(node): \(error)\(advice)"
+          }
           return nil
         }
       }
@@ -74,8 +79,7 @@ package struct RepositoryTrial: Sendable {
       return failures.sorted()
     }
     guard let first = failures.first else { return }
-    let advice = access.repository.hasPrefix("/") ? "; every node must mount the same directory, or use SFTP or S3" : ""
     throw WarrenError(
-      .failedPrecondition, "\(failures.count) of \(nodes.count) nodes cannot use the repository; \(first)\(advice)")
+      .failedPrecondition, "\(failures.count) of \(nodes.count) nodes cannot use the repository; \(first)")
   }
 }
