@@ -4,7 +4,8 @@
 set -euo pipefail
 binary=$1
 export LC_ALL=C
-[[ $(readelf --file-header "$binary") == *X86-64* ]] || exit 0
+header=$(readelf --file-header "$binary")
+[[ $header == *X86-64* ]] || exit 0
 
 # The symbol versions of GCC 11: https://gcc.gnu.org/onlinedocs/libstdc++/manual/abi.html
 declare -A newest=([GLIBC]=2.34 [GLIBCXX]=3.4.29 [CXXABI]=1.3.13 [GCC]=7.0.0)
