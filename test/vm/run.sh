@@ -2,6 +2,7 @@
 # run.sh [--system SYSTEM] BINARY_DIR [STEP...]: packages BINARY_DIR/warren, installs that in a VM with systemd and
 # cgroup v2, and runs these steps, or all that the system has. SYSTEM is debian-12 (the default),
 # debian-12-minimal, debian-13, debian-13-arm64 or debian-unstable. For arm64 it packages BINARY_DIR/arm64/warren.
+# WARREN_PACKAGE names a Debian package to install instead.
 # The step cgroup-v2 also runs warrenPackageTests.xctest, from BINARY_DIR or else from .build/debug.
 # See docs/testing/gate.md.
 set -euo pipefail
@@ -46,7 +47,10 @@ esac
 all="$on_node $on_fresh_disk"
 
 [ $# -gt 0 ] || refuse "usage: run.sh [--system SYSTEM] BINARY_DIR [STEP...]; the steps of $system are: $all"
-[[ -f $1/warren && -x $1/warren ]] || refuse "$1 does not contain the program warren"
+# On arm64, only mixed-cluster also needs the program for amd64.
+if [[ $architecture = amd64 || ${*:2} != install ]]; then
+  [[ -f $1/warren && -x $1/warren ]] || refuse "$1 does not contain the program warren"
+fi
 packaged=$1/warren
 [ $architecture = amd64 ] || packaged=$1/$architecture/warren
 [ -x "$packaged" ] || refuse "there is no $packaged; run: make package ARCH=$architecture"
@@ -132,7 +136,11 @@ trap finish EXIT
 trap 'exit 130' INT TERM HUP
 
 # That step installs no package, so alone it also takes a debug binary.
-[ "${steps[*]}" = cgroup-v2 ] || "$root/scripts/package.sh" "$packaged" "$work/files" >/dev/null
+[ "${steps[*]}" = cgroup-v2 ] || if [ -n "${WARREN_PACKAGE:-}" ]; then
+  cp "$WARREN_PACKAGE" "$work/files"
+else
+  "$root/scripts/package.sh" "$packaged" "$work/files" >/dev/null
+fi
 if [[ ${steps[*]} == *cgroup-v2* ]]; then mv "$dir/cgroup-v2" "$work/files"; fi
 cp -R "$here/guest" "$work/files/test"
 cp "$root/test/e2e/assertions.sh" "$work/files/test/guest"
