@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# library-floor.sh BINARY: fails if an amd64 program needs newer libraries than RHEL 9 has: glibc 2.34, and the libstdc++
-# and libgcc of GCC 11. packaging/debian/control names the same versions.
+# library-floor.sh BINARY: fails if an amd64 program needs newer libraries than RHEL 9 has: glibc 2.34, and the
+# libstdc++ and libgcc of GCC 11. packaging/debian/control names the same versions.
 set -euo pipefail
 binary=$1
 export LC_ALL=C
