@@ -42,8 +42,8 @@ package struct APIServer: Service {
   /// others.
   private static let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
-  /// A worker's connection never runs out of streams: there is one for each operation that it may have, and more for its
-  /// session.
+  /// A worker's connection never runs out of streams: there is one for each operation that it may have, and more for
+  /// its session.
   static let mostStreams = OperationKind.allCases.map(\.limit).reduce(16, +)
 
   /// For a call that was cancelled to end.
