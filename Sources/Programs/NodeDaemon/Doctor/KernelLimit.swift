@@ -3,7 +3,7 @@ import HostNetwork
 
 /// A limit of the kernel that containers use up, with its current use.
 struct KernelLimit: Sendable, Equatable {
-  /// What is counted, in the plural.
+  /// The name of the counted resource, in the plural.
   var subject: String
   var used: Int
   var limit: Int
@@ -12,7 +12,7 @@ struct KernelLimit: Sendable, Equatable {
 
   var isNear: Bool { used >= limit - limit / 5 }
 
-  /// Those that this process can read. Some are not shown in a container.
+  /// Reads the limits that are visible to this process. A container hides some of them.
   static func all() -> [KernelLimit] {
     let processes = names(in: "/proc").filter { Int($0) != nil }.map { "/proc/\($0)" }
     // Both count the whole machine. The fourth field of loadavg is "RUNNABLE/ALL".
