@@ -72,9 +72,11 @@ struct ExecProcess: Sendable {
     do {
       return try await startPrepared()
     } catch let error as WarrenError where error.code == .unavailable {
-      // containerd restarts, and whether it was asked before it ended is not known: the command would say so.
-      if let pid = try await startedPID() { return pid }
-      return try await startPrepared()
+      // containerd ended during the call, and the shim may have started the command. It is never started again: a
+      // second start after a failed one panics the shim, which ends the container (`execProcess.start` in containerd's
+      // pkg/process/exec.go closes a channel twice).
+      guard let pid = try await startedPID() else { throw error }
+      return pid
     }
   }
 
