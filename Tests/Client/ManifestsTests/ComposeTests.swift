@@ -198,7 +198,7 @@ import Testing
   }
 
   @Test(arguments: [
-    "runtime: nvidia", "cpuset: 0-1", "mac_address: 02:00:00:00:00:01", "logging: {driver: gelf}",
+    "runtime: runsc", "cpuset: 0-1", "mac_address: 02:00:00:00:00:01", "logging: {driver: gelf}",
     "security_opt: ['seccomp:profile.json']",
     "pid: service:db", "ports: ['80:80/sctp']", "ports: ['1-20000:1-20000/udp']", "platform: wasi/wasm",
     "networks: {default: {ipv4_address: 10.0.0.5}}",

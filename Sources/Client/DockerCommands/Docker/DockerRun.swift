@@ -44,6 +44,7 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
   @Option(help: ArgumentHelp("Add a name to /etc/hosts.", valueName: "name:address")) var addHost: [String] = []
   @Option(help: "With --detach: no, on-failure[:N], always or unless-stopped.") var restart = "no"
   @Option(help: "When to pull the image.") var pull = ContainerOptions.PullPolicy.missing
+  @Option(help: "runc, or nvidia for the GPUs that NVIDIA_VISIBLE_DEVICES names.") var runtime = "runc"
   @Flag(inversion: .prefixedNo, help: .hidden) var sigProxy = true
   @OptionGroup var health: DockerHealthOptions
   @OptionGroup var logging: DockerLogOptions
@@ -55,6 +56,9 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
 
   func validate() throws {
     if rm, restart != "no" { throw ValidationError("--rm contradicts --restart; leave one of the two out") }
+    guard ["runc", "nvidia"].contains(runtime) else {
+      throw ValidationError("--runtime \(runtime.quoted) is not supported; use runc, or nvidia for its GPUs")
+    }
   }
 
   func spec() throws -> ServiceSpec {
@@ -81,6 +85,9 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
     var spec = ServiceSpec(
       name: name ?? "run-\(ServiceID.random().rawValue.prefix(8))", task: TaskSpec(container: container))
     try applyFields(to: &spec)
+    do { if runtime == "nvidia" { try spec.task.container.addGPUsOfNVIDIARuntime() } } catch let error as ValueError {
+      throw WarrenError(.invalidArgument, "NVIDIA_VISIBLE_DEVICES: \(error)")
+    }
     spec.task.restart = try restartPolicy()
     if detach {
       health.apply(to: &spec.task)

@@ -1,6 +1,7 @@
 import ClusterModel
 
-/// The keys `devices`, `gpus` and `deploy.resources.reservations.devices`, which all add to the container's devices.
+/// The keys `devices`, `gpus`, `runtime` and `deploy.resources.reservations.devices`, which all add to the container's
+/// devices.
 extension ComposeService {
   mutating func addDevices(_ value: DocumentValue) throws { add(try value.list().map(Self.device)) }
 
@@ -12,7 +13,19 @@ extension ComposeService {
   mutating func addReservedDevices(_ value: DocumentValue) throws {
     for item in try value.list() {
       let capabilities = try item.field("capabilities")?.texts() ?? []
-      try addRequest(item, isForGPUs: capabilities.contains(where: ["gpu", "compute", "utility", "video"].contains))
+      try addRequest(item, isForGPUs: capabilities.contains(where: DeviceRequest.gpuCapabilities.contains))
+    }
+  }
+
+  /// Call it after the other three.
+  mutating func setRuntime(_ value: DocumentValue) throws {
+    switch try value.text().lowercased() {
+    case "", "runc": break
+    case "nvidia":
+      do { try spec.task.container.addGPUsOfNVIDIARuntime() } catch let error as ValueError {
+        throw value.error("NVIDIA_VISIBLE_DEVICES: \(error.description)")
+      }
+    default: try reading.leaveOut(value, "containers run with runc; use runc, or nvidia for its GPUs")
     }
   }
 
@@ -22,7 +35,7 @@ extension ComposeService {
       driver: item.field("driver")?.text() ?? "", count: item.field("count")?.text(),
       ids: item.field("device_ids")?.texts().flatMap { $0.split(separator: ",").map(String.init) } ?? [])
     guard DeviceRequest.drivers.contains(request.driver), isForGPUs || !request.driver.isEmpty else {
-      return try reading.leaveOut(item, "use the driver nvidia or cdi, or name the device's files under devices")
+      return try reading.leaveOut(item, "use the driver nvidia, amd or cdi, or name the device's files under devices")
     }
     if let options = try item.field("options") { reading.note(options, "has no effect on a CDI device") }
     do { add(try request.names()) } catch let error as ValueError { throw item.error(error.description) }

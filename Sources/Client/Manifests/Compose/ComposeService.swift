@@ -40,7 +40,7 @@ struct ComposeService {
   var reading: ComposeReading { resources.reading }
 
   /// These are read last and in this order, because they override others or depend on them.
-  private static let lateKeys = ["labels", "deploy", "networks", "ports"]
+  private static let lateKeys = ["labels", "deploy", "networks", "ports", "runtime"]
 
   init(_ entry: DocumentValue.Entry, _ resources: ComposeResources) throws {
     if entry.value.isNull {
@@ -59,7 +59,8 @@ struct ComposeService {
     for field in fields where !Self.lateKeys.contains(field.key) { try read(field, of: entry.value) }
     for key in Self.lateKeys {
       let value = fields.first { $0.key == key }?.value
-      if key == "networks" { try setNetworks(value) } else if let value { try Self.setters[key]?(&self, value) }
+      let set = Self.setters[key] ?? Self.optionSetters[key]
+      if key == "networks" { try setNetworks(value) } else if let value { try set?(&self, value) }
     }
     try readExtension(of: entry.value)
     try readBackups(of: entry.value)

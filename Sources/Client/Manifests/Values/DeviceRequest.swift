@@ -1,10 +1,12 @@
-import ClusterModel
+package import ClusterModel
 
 /// Docker's request for devices: `--gpus`, or an item of Compose's `gpus` or `reservations.devices`.
 ///
 /// https://github.com/compose-spec/compose-spec/blob/main/deploy.md#devices
 struct DeviceRequest {
-  static let drivers = ["", "nvidia", "cdi"]
+  static let drivers = ["", "nvidia", "nvidia.cdi", "nvidia.runtime-hook", "amd", "cdi"]
+  /// Without a driver, Docker chooses NVIDIA's for any of these.
+  static let gpuCapabilities = ["gpu", "nvidia", "compute", "compat32", "graphics", "utility", "video", "display"]
 
   var driver = ""
   /// A number, or `all`.
@@ -43,8 +45,21 @@ struct DeviceRequest {
       }
       number = value
     }
-    let names = driver == "cdi" ? ids : CDIName.gpus(ids: ids, count: number)
+    return try Self.checked(driver == "cdi" ? ids : CDIName.gpus(ids: ids, count: number, driver: driver))
+  }
+
+  fileprivate static func checked(_ names: [String]) throws -> [String] {
     guard let bad = names.first(where: { !CDIName.isValid($0) }) else { return names }
     throw ValueError("'\(bad)' is not a CDI name; 'warren node inspect' lists a node's")
+  }
+}
+
+extension ContainerSpec {
+  /// Does what `runtime: nvidia` asks for. Call it after the variables and the other devices are set.
+  package mutating func addGPUsOfNVIDIARuntime() throws {
+    // In Docker, a request for GPUs replaces the variable.
+    if devices.contains(where: { $0.hasPrefix(CDIName.gpuPrefix) }) { return }
+    // The images that are made for this runtime set the variable to `all` themselves.
+    devices += try DeviceRequest.checked(CDIName.gpus(visibleWith: env) ?? CDIName.gpus(ids: [], count: nil))
   }
 }

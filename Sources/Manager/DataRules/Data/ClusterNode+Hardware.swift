@@ -5,7 +5,7 @@ extension ClusterNode {
   func hardwareObstacle(to services: [ClusterService]) -> String? {
     if let obstacle = platformObstacle(to: services) { return obstacle }
     return services.lazy.compactMap { service in
-      missingDevice(among: service.spec.task.container.devices).map {
+      missingDevice(of: service.spec.task.container).map {
         "node \(id) has no device \($0), which \(service.spec.name) needs"
       }
     }.first

@@ -7,14 +7,17 @@ extension MountResolver {
   /// its replacement could only wait. Updates and rollbacks both call it.
   package func requireDevices(of service: ClusterService, addedSince old: ClusterService) throws(WarrenError) {
     let task = service.spec.task
-    let added = task.container.devices.filter { !old.spec.task.container.devices.contains($0) }
-    if added.isEmpty || service.spec.mode.replicas == 0 { return }
+    let before = old.spec.task.container
+    let required = before.devices.filter { !before.isOptional(device: $0) }
+    var added = task.container
+    added.devices.removeAll(where: required.contains)
+    if added.devices.isEmpty || service.spec.mode.replicas == 0 { return }
     var isAnyEquipped = false
     var refusal: WarrenError?
     for mounted in data(of: service) where mounted.isCertain && (mounted.isWritten || !mounted.record.isPath) {
       // `DataPlan` decides about data that the placement leaves behind.
       guard let node = mounted.record.nodeID.flatMap(view.node), task.placement.allows(node.id, node) else { continue }
-      guard let device = node.missingDevice(among: added) else {
+      guard let device = node.missingDevice(of: added) else {
         isAnyEquipped = true
         continue
       }

@@ -73,7 +73,7 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
 
   /// Whether the node has the container's devices, and a processor for its image.
   package func hasHardware(for container: ContainerSpec) -> Bool {
-    !lacksPlatform(of: container) && missingDevice(among: container.devices) == nil
+    !lacksPlatform(of: container) && missingDevice(of: container) == nil
   }
 }
 

@@ -29,9 +29,32 @@ package struct NodeDevices: Hashable, Sendable {
 }
 
 extension ClusterNode {
-  /// The first of a container's devices that the node lacks. A node before 0.5.0 reports none, and may have any path.
-  package func missingDevice(among devices: [String]) -> String? {
+  /// The first device that the node lacks, and without which the container cannot start there.
+  package func missingDevice(of container: ContainerSpec) -> String? {
+    lacking(container.devices.filter { !maySkip($0, of: container) }).first
+  }
+
+  /// The devices that the node lacks, and without which the container starts there.
+  package func skippedDevices(of container: ContainerSpec) -> [String] {
+    lacking(container.devices.filter { maySkip($0, of: container) })
+  }
+
+  /// An older worker fails the start.
+  private func maySkip(_ device: String, of container: ContainerSpec) -> Bool {
+    description.featureLevel >= .operability && container.isOptional(device: device)
+  }
+
+  /// A node before 0.5.0 reports no devices, and may have any path.
+  private func lacking(_ devices: [String]) -> [String] {
     let sources = devices.map { $0.hasPrefix("/") ? String($0.prefix { $0 != ":" }).normalisedPath : $0 }
-    return sources.first { !(description.devices?.has($0) ?? $0.hasPrefix("/")) }
+    return sources.filter { !(description.devices?.has($0) ?? $0.hasPrefix("/")) }
+  }
+}
+
+extension ContainerSpec {
+  /// A privileged container gets all of the node's devices under their own paths. So, as in Docker, only an entry that
+  /// gives a device another path, or names a CDI device, requires that it exists.
+  package func isOptional(device: String) -> Bool {
+    options.isPrivileged && Set(device.split(separator: ":").filter { $0.hasPrefix("/") }).count == 1
   }
 }

@@ -15,9 +15,20 @@ package enum CDIName {
   /// - Parameters:
   ///   - ids: indexes, UUIDs or whole CDI names. They take precedence.
   ///   - count: nil for all GPUs.
-  package static func gpus(ids: [String], count: Int?) -> [String] {
+  ///   - driver: Docker's name of the device driver.
+  package static func gpus(ids: [String], count: Int?, driver: String = "") -> [String] {
     let names = ids.isEmpty ? count.map { (0..<min($0, mostGPUs)).map(String.init) } ?? ["all"] : ids
-    return names.map { $0.contains("=") ? $0 : gpuPrefix + $0 }
+    let prefix = driver == "amd" ? "amd.com/gpu=" : gpuPrefix
+    return names.map { $0.contains("=") ? $0 : prefix + $0 }
+  }
+
+  /// The devices that NVIDIA's runtime gives a container with these variables. Nil if they do not say.
+  package static func gpus(visibleWith variables: [String]) -> [String]? {
+    guard let value = variables.map(\.keyAndValue).last(where: { $0.key == "NVIDIA_VISIBLE_DEVICES" })?.value else {
+      return nil
+    }
+    let ids = value.split { $0 == "," || $0 == " " }.map(String.init)
+    return ids.isEmpty || ids == ["none"] || ids.contains("void") ? [] : gpus(ids: ids, count: nil)
   }
 
   package static let gpuPrefix = "nvidia.com/gpu="

@@ -86,7 +86,7 @@ struct NodeLoad {
 
 /// The load of every node.
 struct ClusterLoad {
-  typealias Preference = (yielding: Int, failing: Int, ofGroup: Int, ofService: Int, ofAll: Int, leaving: Int)
+  typealias Preference = (drawbacks: Int, failing: Int, ofGroup: Int, ofService: Int, ofAll: Int, leaving: Int)
 
   /// How long failures are remembered. For this long, a node on which many tasks failed is the last choice, and a
   /// platform that rejected an image is not tried again. After that, a variant for the platform may have been pushed.
@@ -156,7 +156,8 @@ struct ClusterLoad {
     running[task.serviceName, default: []].append((task.slot, nodes[position].node.id))
   }
 
-  /// Ranks the nodes at these positions for the task; lower is better.
+  /// Ranks the nodes at these positions for the task; lower is better. A manager's port that would be yielded, and each
+  /// device that a privileged container would do without, weigh most.
   ///
   /// The task's predecessor in its slot does not count as load, or an update would pile the tasks onto one node after
   /// another. But the two run side by side for a while, so a tie goes to a node without the predecessor.
@@ -167,8 +168,9 @@ struct ClusterLoad {
       let leaving = predecessor == position ? 1 : 0
       let ofService = nodes[position].tasksByService[task.serviceID, default: 0] - leaving
       let yielding = nodes[position].yieldsManagerPort(to: task) ? 1 : 0
+      let drawbacks = yielding + nodes[position].node.skippedDevices(of: task.spec.container).count
       let failing = nodes[position].isFailing(for: task.serviceID) ? 1 : 0
-      return (yielding, failing, groups?[position] ?? 0, ofService, nodes[position].taskCount - leaving, leaving)
+      return (drawbacks, failing, groups?[position] ?? 0, ofService, nodes[position].taskCount - leaving, leaving)
     }
   }
 

@@ -110,7 +110,7 @@ struct HardwareFilter: PlacementFilter {
     if load.node.lacksPlatform(of: container) {
       return .platform(image: container.image, NodePlatform(load.node).description)
     }
-    return load.node.missingDevice(among: container.devices).map(Unfit.device)
+    return load.node.missingDevice(of: container).map(Unfit.device)
   }
 }
 

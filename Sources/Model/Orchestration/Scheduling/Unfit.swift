@@ -50,6 +50,8 @@ enum Unfit: Hashable {
     case .memory(let need, let free): "not enough memory (need \(ByteCount.text(need)), \(ByteCount.text(free)) free)"
     case .cpus(let need, let free): "not enough CPU (need \(CPUCount.text(need)), \(CPUCount.text(free)) free)"
     case .port(let port, let holder): "host port \(port.displayText) is taken by \(holder)"
+    case .device(let name) where name.hasPrefix(CDIName.gpuPrefix):
+      "no device \(name) (on a node with that GPU, run 'nvidia-ctk cdi generate --output=/etc/cdi/nvidia.yaml')"
     case .device(let name): "no device \(name) (see 'warren node inspect')"
     case .maxPerNode(let limit): "already has \(limit) of the service (max per node)"
     case .taskLimit: "already has \(ClusterNode.mostTasks) tasks, the limit of a node"

@@ -55,8 +55,8 @@ extension NodeFacts {
     case S_IFCHR: type = "c"
     case S_IFBLK: type = "b"
     case S_IFDIR:
-      let names = fileNames(in: path)
-      return names.sorted().flatMap { devices(at: path + "/" + $0) }
+      // A link to a folder, such as /dev/fd, may lead anywhere, and also back here.
+      return fileNames(in: path).sorted().map { "\(path)/\($0)" }.filter { !isLinkToFolder($0) }.flatMap(devices(at:))
     default: return []
     }
     return [
@@ -64,6 +64,12 @@ extension NodeFacts {
         path: path, type: type, major: Int64(file.major), minor: Int64(file.minor),
         fileMode: file.mode & 0o7777, uid: file.uid, gid: file.gid)
     ]
+  }
+
+  private static func isLinkToFolder(_ path: String) -> Bool {
+    var file = clinux_file()
+    guard clinux_lstat(path, &file), file.mode & S_IFMT == S_IFLNK else { return false }
+    return clinux_stat(path, &file) && file.mode & S_IFMT == S_IFDIR
   }
 
   /// The node's, without links and without those that a container has its own of.

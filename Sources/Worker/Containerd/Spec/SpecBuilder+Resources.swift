@@ -93,6 +93,7 @@ extension SpecBuilder {
     for text in recipe.spec.devices where !CDIName.isValid(text) {
       let mapping = try DeviceMapping(text)
       guard let found = facts.devices[mapping.host], !found.isEmpty else {
+        if recipe.spec.isOptional(device: text) { continue }
         throw WarrenError(
           .failedPrecondition,
           "there is no device \(mapping.host) on this node; check the path, or place the service elsewhere")

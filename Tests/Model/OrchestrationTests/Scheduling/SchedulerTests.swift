@@ -42,6 +42,24 @@ import Testing
     #expect(Self.schedule(tasks, in: cluster).map(\.nodeID) == ["n2", "n2"])
   }
 
+  @Test func aPrivilegedTaskPrefersTheNodeWithItsDeviceAndRunsWithoutOne() {
+    var cluster = PlanFixture(nodes: 2)
+    for index in cluster.nodes.indices { cluster.nodes[index].description.devices = NodeDevices() }
+    func nodes(for device: String) -> [NodeID?] {
+      let tasks = Self.pending(2, in: cluster) {
+        $0.container.devices = [device]
+        $0.container.options.isPrivileged = true
+      }
+      return Self.schedule(tasks, in: cluster).map(\.nodeID)
+    }
+    #expect(nodes(for: "/dev/apex_0:/dev/apex_0") == ["n1", "n2"])
+    #expect(nodes(for: "/dev/apex_0:/dev/coral") == [nil, nil])
+    cluster.nodes[1].description.featureLevel = .resilience
+    #expect(nodes(for: "/dev/apex_0") == ["n1", "n1"])
+    cluster.nodes[1].description.devices?.paths = ["/dev/apex_0"]
+    #expect(nodes(for: "/dev/apex_0") == ["n2", "n2"])
+  }
+
   @Test func aTaskBeyondTheLimitOfItsNodeWaitsWithThatReason() {
     let cluster = PlanFixture(nodes: 1)
     let tasks = Self.schedule(Self.pending(ClusterNode.mostTasks + 1, in: cluster), in: cluster)
