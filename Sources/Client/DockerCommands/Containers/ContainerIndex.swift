@@ -26,9 +26,24 @@ struct ContainerIndex {
     nodes = try await client.clusterNodes(options.callOptions)
     let tasks = try await client.allTasks(service: "", currentOnly: false, options.callOptions)
       .map { try ClusterTask(wire: $0) }
+    let unstarted = try services.flatMap(Self.placeholders)
     containers = Dictionary(grouping: services) { $0.stack ?? "" }.flatMap { stack, services in
-      Project(name: stack, outline: nil, options: options).containers(of: services, among: tasks, withOneOffs: true)
+      let project = Project(name: stack, outline: nil, options: options)
+      return project.containers(of: services, among: tasks + unstarted, withOneOffs: true)
     }.sorted { ($1.task.meta.createdAt, $0.name) < ($0.task.meta.createdAt, $1.name) }
+  }
+
+  /// A service that was created stopped has no task yet, where Docker has a container that can be listed and started.
+  private static func placeholders(for service: Warren_V1_Service) throws -> [ClusterTask] {
+    guard service.wasNeverStarted, !service.deleting, !service.spec.hasSchedule else { return [] }
+    let stored = try ClusterService(wire: service)
+    return (0..<(stored.spec.mode.replicas ?? 1)).map { index in
+      var task = ClusterTask(
+        id: TaskID("\(service.id)-\(index + 1)"), serviceID: stored.id, serviceName: stored.spec.name, slot: index + 1,
+        revision: stored.revision, spec: stored.spec.task)
+      task.meta = stored.meta
+      return task
+    }
   }
 
   static func connected<Result: Sendable>(_ body: (ContainerIndex) async throws -> Result) async throws -> Result {
@@ -36,11 +51,13 @@ struct ContainerIndex {
     return try await options.withClient { try await body(try await ContainerIndex($0, options)) }
   }
 
-  /// By its name, by its service's if that has one replica, or by the beginning of its id.
+  /// By its name, by its service's if that has one replica, by the name that Compose 1 gave it, or by the beginning of
+  /// its id.
   func lookUp(_ text: String) throws(WarrenError) -> ProjectContainer? {
     let name = String(text.trimmingPrefix("/"))
     let tests: [(ProjectContainer) -> Bool] = [
       { $0.name == name }, { $0.task.serviceName == name && $0.task.run == nil },
+      { "\($0.task.serviceName)_\($0.task.slot)" == name && $0.task.run == nil },
       { !name.isEmpty && $0.task.id.rawValue.hasPrefix(name) },
     ]
     guard let found = tests.map({ containers.filter($0) }).first(where: { !$0.isEmpty }) else { return nil }
@@ -52,7 +69,16 @@ struct ContainerIndex {
     throw WarrenError(.invalidArgument, "\(text.quoted) means \(found.count) containers; use an id, such as \(ids)")
   }
 
+  /// A container that has a task.
   func find(_ text: String) throws(WarrenError) -> ProjectContainer {
+    let container = try findEvenIfUnstarted(text)
+    let service = services.first { $0.id == container.task.serviceID.rawValue }
+    guard container.task.run == nil, service?.wasNeverStarted == true else { return container }
+    throw WarrenError(
+      .failedPrecondition, "container \(container.name) has not run yet; run 'warren docker start \(container.name)'")
+  }
+
+  func findEvenIfUnstarted(_ text: String) throws(WarrenError) -> ProjectContainer {
     if let container = try lookUp(text) { return container }
     throw WarrenError(.notFound, "No such container: \(text); see 'warren docker ps -a'")
   }

@@ -14,7 +14,7 @@ struct DockerStart: AsyncParsableCommand {
 
   func run() async throws {
     try await ContainerIndex.connected { index in
-      let named = try containers.map(index.find)
+      let named = try containers.map(index.findEvenIfUnstarted)
       try index.requireNoRun(among: named)
       try await index.control(.start, named)
     }
@@ -35,7 +35,7 @@ struct DockerStop: AsyncParsableCommand {
 
   func run() async throws {
     try await ContainerIndex.connected { index in
-      let named = try containers.map(index.find)
+      let named = try containers.map(index.findEvenIfUnstarted)
       try await index.control(.stop, named, seconds: timeout)
       try await index.endRuns(among: named)
     }
@@ -56,7 +56,7 @@ struct DockerRestart: AsyncParsableCommand {
 
   func run() async throws {
     try await ContainerIndex.connected { index in
-      let named = try containers.map(index.find)
+      let named = try containers.map(index.findEvenIfUnstarted)
       try index.requireNoRun(among: named)
       try await index.control(.restart, named, seconds: timeout)
     }

@@ -14,7 +14,7 @@ struct DockerRm: AsyncParsableCommand {
   func run() async throws {
     try await ContainerIndex.connected { index in
       let present = try containers.filter { try !force || index.lookUp($0) != nil }
-      let named = try present.map(index.find)
+      let named = try present.map(index.findEvenIfUnstarted)
       if !force, let running = named.first(where: { [.running, .restarting].contains($0.state) }) {
         throw WarrenError(.failedPrecondition, "container \(running.name) is running; stop it first, or use --force")
       }
