@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Other projects' programs for the tests. They are unpacked under .build/programs once, and never installed.
 
-# program traefik2|traefik3|actionlint|docker-compose|prometheus|pebble|docker|rclone|ssh|sshd|sudo: prints its path.
+# program traefik2|traefik3|actionlint|docker-compose|compose1|prometheus|pebble|docker|rclone|ssh|sshd|sudo: prints its path.
 program() (
   set -e
   root=$(realpath -m "$E2E/../../.build/programs")
@@ -17,6 +17,19 @@ program() (
       [ "$1" != traefik3 ] || package=traefik=3.7.1
       [ -x "$path" ] || command -v micromamba >/dev/null || { echo "error: $1 comes from conda-forge; install micromamba" >&2 && exit 1; }
       [ -x "$path" ] || micromamba create -q -y -p "$root/$1" -c conda-forge "$package" >&2
+      ;;
+    compose1)
+      # Debian's docker-compose 1.29, with its Python libraries.
+      path=$root/compose1/docker-compose
+      if [ ! -x "$path" ]; then
+        mkdir -p compose1 && cd compose1
+        apt-get -qq download docker-compose python3-{attr,certifi,chardet,charset-normalizer,distro,distutils,docker} \
+          python3-{dockerpty,docopt,dotenv,idna,jsonschema,packaging,pyrsistent,requests,six,texttable,urllib3} \
+          python3-{websocket,yaml} 2>/dev/null
+        for package in ./*.deb; do dpkg -x "$package" . && rm "$package"; done
+        printf '#!/bin/sh\nPYTHONPATH=%s exec %s "$@"\n' "$PWD/usr/lib/python3/dist-packages:$PWD/usr/lib/python3.11" \
+          "$PWD/usr/bin/docker-compose" | install /dev/stdin "$path"
+      fi
       ;;
     *)
       path=$root/usr/bin/$1 package=$1

@@ -17,12 +17,13 @@ struct ComposeWriter {
   private let image: DockerObject
   private var service = Node.Mapping()
 
-  /// - Parameter withLogging: false leaves out the log driver, which mostly comes from the daemon's settings.
-  static func text(of stack: String, in server: DockerServer, withLogging: Bool = true) throws -> String {
+  /// - Parameter isForComparison: leaves out the log driver, which mostly comes from the daemon's settings, and the
+  ///   order of starts, which Docker does not always know.
+  static func text(of stack: String, in server: DockerServer, isForComparison: Bool = false) throws -> String {
     var services = Node.Mapping()
     let containers = server.containers(of: stack).sorted(on: \.number).distinct(by: \.service)
     for container in containers {
-      services[container.service] = ComposeWriter(container, in: server, withLogging: withLogging).node
+      services[container.service] = ComposeWriter(container, in: server, isForComparison: isForComparison).node
     }
     var file: Node.Mapping = ["name": scalar(stack), "services": .mapping(services)]
     let volumes = containers.flatMap(\.mounts).filter { !$0.isAnonymous }.compactMap(\.volume)
@@ -35,7 +36,7 @@ struct ComposeWriter {
 
   private static let builtInNetworks = ["bridge", "host", "none"]
 
-  private init(_ container: DockerContainer, in server: DockerServer, withLogging: Bool) {
+  private init(_ container: DockerContainer, in server: DockerServer, isForComparison: Bool) {
     self.container = container
     self.server = server
     config = server.detail(container.id)["Config"]
@@ -48,7 +49,9 @@ struct ComposeWriter {
     addHealthCheck()
     addPrivileges()
     addLimits()
-    if withLogging { addLogging() }
+    if isForComparison { return }
+    addLogging()
+    addDependencies()
   }
 
   private var node: Node { .mapping(service) }
@@ -132,12 +135,35 @@ struct ComposeWriter {
       if !tmpfs.isEmpty { item["tmpfs"] = Node(tmpfs) }
       let subpath = options["VolumeOptions"]["Subpath"].text
       if !subpath.isEmpty { item["volume"] = ["subpath": Self.scalar(subpath)] }
-      let propagation = mount["Propagation"].text
-      if !["", "rprivate"].contains(propagation) { item["bind"] = ["propagation": Self.scalar(propagation)] }
+      let bind = bindOptions(of: mount, requested: options["BindOptions"])
+      if known.type == "bind", !bind.isEmpty { item["bind"] = .mapping(bind) }
       items.append(.mapping(item))
     }
     if !items.isEmpty { service["volumes"] = Node(items) }
     set("tmpfs", host["Tmpfs"].entries.map { $0.value.text.isEmpty ? $0.key : "\($0.key):\($0.value.text)" })
+  }
+
+  /// - Parameter requested: the options of a `--mount`. A `-v` is in `Binds` instead.
+  private func bindOptions(of mount: DockerObject, requested: DockerObject) -> Node.Mapping {
+    let short = host["Binds"].texts.map { $0.fields(separator: ":").map(String.init) }
+      .first { $0.dropFirst().first?.normalisedPath == mount["Destination"].text }
+    let propagation = mount["Propagation"].text
+    // Docker adds `rslave` to a path whose text begins with its own directory, or the reverse.
+    let source = mount["Source"].text
+    let isStated = requested["Propagation"].text == "rslave" || short?.dropFirst(2).first?.contains("rslave") == true
+    let isAdded =
+      propagation == "rslave" && !isStated && (source.hasPrefix(server.root) || server.root.hasPrefix(source))
+    var options = Node.Mapping()
+    if !["", "rprivate"].contains(propagation), !isAdded { options["propagation"] = Self.scalar(propagation) }
+    if short != nil || requested["CreateMountpoint"].flag { options["create_host_path"] = "true" }
+    return options
+  }
+
+  private mutating func addDependencies() {
+    let siblings = server.containers(of: container.stack).map(\.service)
+    let entries = container.dependencies.filter { siblings.contains($0.service) }.sorted(on: \.service)
+      .map { (Node($0.service), ["condition": Self.scalar($0.condition ?? "service_started")] as Node) }
+    if container.project != nil, !entries.isEmpty { service["depends_on"] = Node(entries) }
   }
 
   private mutating func addNetworks() {
@@ -153,7 +179,10 @@ struct ComposeWriter {
     set("dns", host["Dns"].texts)
     set("dns_search", host["DnsSearch"].texts)
     set("dns_opt", host["DnsOptions"].texts)
-    set("mac_address", config["MacAddress"].text)
+    // From Docker 29 on, `inspect` does not tell a chosen address from a generated one.
+    let endpoints = server.storedConfigs[container.id]?["NetworkSettings"]["Networks"].entries ?? []
+    let chosen = [config["MacAddress"].text] + endpoints.map { $0.value["DesiredMacAddress"].text }
+    set("mac_address", chosen.first { !$0.isEmpty } ?? "")
     if Set(container.networks).isSubset(of: Self.builtInNetworks) {
       return set("network_mode", container.networks.first ?? "none", unless: "bridge")
     }
@@ -195,19 +224,26 @@ struct ComposeWriter {
     set("security_opt", host["SecurityOpt"].texts + unmasked)
     let fields = ["PathOnHost", "PathInContainer", "CgroupPermissions"]
     let devices = host["Devices"].items.map { device in fields.map { device[$0].text }.filter { !$0.isEmpty } }
-    set("devices", devices.map { $0.joined(separator: ":") } + host["DeviceRequests"].items.flatMap(Self.cdiNames))
+    set("devices", devices.map { $0.joined(separator: ":") } + cdiNames)
     set("device_cgroup_rules", host["DeviceCgroupRules"].texts)
     set("sysctls", host["Sysctls"].assignments)
     set("pid", host["PidMode"].text)
     set("ipc", host["IpcMode"].text, unless: "private", "shareable")
     set("uts", host["UTSMode"].text)
-    set("runtime", host["Runtime"].text, unless: "runc")
+    set("runtime", host["Runtime"].text, unless: "runc", "nvidia")
   }
 
-  private static func cdiNames(of request: DockerObject) -> [String] {
-    let count = Int(request["Count"].number)
-    let names = CDIName.gpus(ids: request["DeviceIDs"].texts, count: count < 0 ? nil : count)
-    return request["Driver"].text == "amd" ? names.map { $0.replacing(CDIName.gpuPrefix, with: "amd.com/gpu=") } : names
+  private var cdiNames: [String] {
+    let requested = host["DeviceRequests"].items.flatMap { request in
+      let count = Int(request["Count"].number)
+      let ids = request["DeviceIDs"].texts
+      return CDIName.gpus(ids: ids, count: count < 0 ? nil : count, driver: request["Driver"].text)
+    }
+    if host["Runtime"].text != "nvidia" || requested.contains(where: { $0.hasPrefix(CDIName.gpuPrefix) }) {
+      return requested
+    }
+    // This runtime may be the daemon's default, and gives no GPU to a container without its variable.
+    return requested + (CDIName.gpus(visibleWith: config["Env"].texts) ?? [])
   }
 
   private mutating func addLimits() {

@@ -18,6 +18,11 @@ struct DockerClient: Sendable {
   /// Docker's program, for a command that the user is to run. The bare name may be a link to Warren.
   static var command: String { LocalProgram.find("docker") ?? "docker" }
 
+  /// How to keep containers from running, also after a boot, without losing anything of them.
+  static func adviceToStop(_ names: String) -> String {
+    "run '\(command) update --restart=no \(names)' and '\(command) stop \(names)'"
+  }
+
   private var host: [String] { ["--host", "unix://\(socket)"] }
 
   func server() async throws -> DockerServer {
@@ -26,6 +31,10 @@ struct DockerClient: Sendable {
       (try DockerContainer.list($0), try DockerObject(json: $0).items)
     }
     server.containers = containers.sorted(on: \.name)
+    for id in containers.map(\.id) {
+      let json = FileManager.default.contents(atPath: "\(root)/containers/\(id)/config.v2.json")
+      server.storedConfigs[id] = json.flatMap { try? DockerObject(json: Array($0)) }
+    }
     let images = try await objects("image", Set(containers.map(\.imageID)).sorted())
     server.details = (details + images).indexed { $0["Id"].text }
     let networks = try await lines(["network", "ls", "--quiet", "--no-trunc"], to: "list Docker's networks")

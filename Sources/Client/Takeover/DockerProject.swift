@@ -58,7 +58,7 @@ struct DockerProject {
   /// Where the files say something else than what Docker runs. A difference names keys, and never a value.
   func differences() throws -> [String] {
     if containers.isEmpty { return [] }
-    let text = try ComposeWriter.text(of: name, in: server, withLogging: false)
+    let text = try ComposeWriter.text(of: name, in: server, isForComparison: true)
     var reader = DocumentReader.system
     reader.environment = { _ in nil }
     reader.environmentFiles = ["/dev/null"]

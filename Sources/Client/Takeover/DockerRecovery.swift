@@ -22,7 +22,11 @@ struct DockerRecovery {
     }
     let running = present.map { $0.filter(\.wasRunning) }.filter { !$0.isEmpty }
     // A container that cannot start must not keep the others down. It is reported below.
-    for group in running { try? await start(group) }
+    for group in running {
+      try? await start(group)
+      let awaited = group.filter { $0.isAwaitedHealthy == true && $0.health == .healthy }
+      if !awaited.isEmpty { _ = try await firstFailure(among: awaited) }
+    }
     if let name = try await firstFailure(among: running.joined().filter { $0.health != .restarting }) {
       let look = "'\(DockerClient.command) start \(name)' and its logs"
       return ("Docker's \(name) does not run as before (see \(look)); Docker has its containers back", false)

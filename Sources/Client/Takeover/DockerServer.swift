@@ -15,6 +15,8 @@ package struct DockerServer: Sendable {
   /// The whole output of `docker inspect`: of containers and images by id, and of networks by name.
   var details: [String: DockerObject] = [:]
   var networks: [String: DockerObject] = [:]
+  /// By container id: the daemon's own record of it, which has what `docker inspect` leaves out.
+  var storedConfigs: [String: DockerObject] = [:]
   /// By container id and path: the secrets and configs that were read from containers.
   var files: [String: [String: [UInt8]]] = [:]
   /// `DockerRootDir`.

@@ -49,6 +49,10 @@ struct ProjectPlan {
     for container in server.containers where container.stack == project.name { check(container) }
     for volume in project.namedVolumes { add(volume) }
     findings.differences = try project.differences()
+    if let home = source.foreignHome {
+      findings.warnings.append(
+        "the files of \(project.name) are read with HOME=\(home); deploy them as that user from now on")
+    }
     for volume in server.volumes where volume.labels?[ServiceSpec.projectLabel] == project.name && volume.mayHaveData {
       if project.namedVolumes.contains(where: { $0.name == volume.name }) { continue }
       findings.warnings.append("volume \(volume.name) stays with Docker, because no service of these files uses it")
@@ -104,8 +108,10 @@ struct ProjectPlan {
     } else if project.service(of: container) != nil {
       return
     } else if container.isActive {
+      let files = documents.sourceFiles.composeFiles.joined(separator: ", ")
       findings.obstacles.append(
-        "\(name) is not a service in the files; add it to them, or remove it with 'docker rm -f \(name)'")
+        "\(name) is not a service in the files (\(files)); add it to them, or if it is no longer needed, "
+          + DockerClient.adviceToStop(name))
     } else if container.mounts.contains(where: { $0.volume != nil }) {
       findings.warnings.append("\(name) is not a service in the files and profiles, so its data stays with Docker")
     }
@@ -114,12 +120,15 @@ struct ProjectPlan {
   private mutating func add(_ service: DeclaredService) {
     let name = service.spec.name
     let found = project.containers(of: service)
+    let isAwaitedByOthers = documents.services.map(\.spec).contains {
+      $0.startsAfter.contains(name) && !$0.startsAfterStart.contains(name)
+    }
     for (index, container) in found.enumerated() {
       containers.append(
         .init(
           id: container.id, name: container.name, restartPolicy: container.restartPolicy,
           wasRunning: container.isRunning, health: container.health, startedAt: container.startedAt,
-          rank: rank(of: service.spec)))
+          rank: rank(of: service.spec), isAwaitedHealthy: isAwaitedByOthers))
       for mount in container.mounts { add(mount, of: container, service.spec, slot: index + 1) }
     }
     let startsAll = source.startsIdleProject && !project.containers.contains(where: \.isRunning)

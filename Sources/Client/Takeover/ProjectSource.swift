@@ -13,13 +13,15 @@ package struct ProjectSource {
   var newFile: (path: String, text: String)?
   /// `up` starts a project of which Docker runs nothing. `warren takeover` leaves it stopped.
   var startsIdleProject = false
+  /// The home directory that the files were read with, if they use one and it is not the caller's.
+  var foreignHome: String?
 
   var stack: String { request.documents.stack ?? "" }
 }
 
 extension ProjectSource {
-  /// Reads the files that Docker's labels name. Without them it takes `STACK/compose.yaml` in `directory`, and
-  /// describes the containers if that does not exist either.
+  /// Reads the files that Docker's labels name. Without them it takes those of `STACK/` in `directory`, and describes
+  /// the containers if there are none either.
   package init(finding stack: String, in server: DockerServer, orIn directory: String) throws {
     let containers = server.containers(of: stack)
     var reader = DocumentReader.system
@@ -27,22 +29,64 @@ extension ProjectSource {
     // Compose leaves a container alone if a further -f does not change it, so the longest list is the whole one.
     let labelled = containers.filter { $0.project != nil && $0.composeFiles.allSatisfy(\.isExistingPath) }
       .max { ($0.composeFiles.count, $0.startedAt) < ($1.composeFiles.count, $1.startedAt) }
-    let path = "\(directory)/\(stack)/compose.yaml"
     if let labelled, !labelled.composeFiles.isEmpty {
       reader.projectDirectory = labelled.projectDirectory
       reader.environmentFiles = labelled.environmentFiles
-      self.init(request: try Self.read(stack, try ApplyFiles.read(labelled.composeFiles), reader))
-    } else if path.isExistingPath {
-      self.init(request: try Self.read(stack, try ApplyFiles.read([path]), reader))
-      let services = request.documents.services.map(\.spec.name)
-      guard !containers.contains(where: { services.contains($0.serviceName) }) else { return }
-      throw WarrenError(
-        .alreadyExists,
-        "\(path) exists, and does not describe Docker's \(stack); nothing was changed; "
-          + "name another place for the new file with --directory")
-    } else {
-      try self.init(describing: stack, in: server, as: path, reader)
+      try self.init(stack, try ApplyFiles.read(labelled.composeFiles), reader, in: server)
+      return
     }
+    let place = "\(directory)/\(stack)"
+    let names = ((try? FileManager.default.contentsOfDirectory(atPath: place)) ?? []).sorted()
+    guard let other = names.first(where: { $0.wholeMatch(of: /.*compose.*\.ya?ml/) != nil }) else {
+      try self.init(describing: stack, in: server, as: "\(place)/compose.yaml", reader)
+      return
+    }
+    // A new file would take the place of the one that is there, or be merged with it.
+    let refusal = WarrenError(
+      .alreadyExists,
+      "\(place)/\(other) exists, and does not describe Docker's \(stack); nothing was changed; "
+        + "name another place for the new file with --directory")
+    reader.projectDirectory = place
+    var finder = reader
+    finder.environment = { _ in nil }
+    finder.environmentFiles = ["/dev/null"]
+    guard let files = try? finder.defaultComposeFiles(), files.first.map(ApplyFiles.directory(of:)) == place else {
+      throw refusal
+    }
+    try self.init(stack, try ApplyFiles.read(files), reader, in: server)
+    let services = request.documents.services.map(\.spec.name)
+    guard containers.contains(where: { services.contains($0.serviceName) }) else { throw refusal }
+  }
+
+  private init(_ stack: String, _ sources: [DocumentSource], _ reader: DocumentReader, in server: DockerServer) throws {
+    let reading = try OwnerReading(stack, sources, reader, in: server)
+    self.init(request: DeployRequest(documents: reading.documents), foreignHome: reading.foreignHome)
+  }
+
+  /// For files that the caller has read already: reads them again if Docker's containers were made from them with
+  /// another home directory.
+  func readAsItsOwner(in server: DockerServer) -> ProjectSource {
+    let files = request.documents.sourceFiles
+    var reader = DocumentReader.system
+    reader.projectDirectory = files.directory
+    reader.environmentFiles = files.environmentFiles
+    reader.profiles = files.profiles
+    let texts = files.composeFiles.compactMap { path in files.files.first { $0.path == path } }
+    let sources = texts.map {
+      DocumentSource(name: $0.path, directory: files.directory, text: String(decoding: $0.data, as: UTF8.self))
+    }
+    guard !server.containers(of: stack).isEmpty, let reading = try? OwnerReading(stack, sources, reader, in: server),
+      reading.foreignHome != nil
+    else { return self }
+    var source = self
+    source.foreignHome = reading.foreignHome
+    source.request.documents = reading.documents
+    // The caller has applied `--scale`.
+    let modes = request.documents.services.map(\.spec).indexed(by: \.name).mapValues(\.mode)
+    for (index, spec) in reading.documents.services.map(\.spec).enumerated() {
+      source.request.documents.services[index].spec.mode = modes[spec.name] ?? spec.mode
+    }
+    return source
   }
 
   /// Errors name the containers, because the file that they would point to has not been written.
@@ -57,18 +101,8 @@ extension ProjectSource {
     let text = try ComposeWriter.text(of: stack, in: server)
     let source = DocumentSource(name: path, directory: ApplyFiles.directory(of: path), text: text)
     do {
-      self.init(request: try Self.read(stack, [source], reader), newFile: (path, text))
+      self.init(request: DeployRequest(documents: try reader.readStack(stack, from: [source])), newFile: (path, text))
     } catch let error as DocumentError { throw refusal(error.message) }
-  }
-
-  private static func read(_ stack: String, _ sources: [DocumentSource], _ reader: DocumentReader) throws
-    -> DeployRequest
-  {
-    var reader = reader
-    // Files use $PWD for the directory in which Compose was run.
-    let directory = reader.projectDirectory ?? sources.first?.directory
-    reader.environment = { [environment = reader.environment] in $0 == "PWD" ? directory : environment($0) }
-    return DeployRequest(documents: try reader.readStack(stack, from: sources))
   }
 
   /// Reports what the files have that Warren does not support, and throws unless that is to be ignored.

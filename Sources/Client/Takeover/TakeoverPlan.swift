@@ -9,11 +9,14 @@ struct TakeoverFindings {
   var obstacles: [String] = []
   /// Warren would run something else than Docker does. The user may accept that.
   var differences: [String] = []
+  /// Settings name addresses that only Docker has. The user may accept that too.
+  var addresses: [String] = []
   var warnings: [String] = []
 
   mutating func add(_ other: TakeoverFindings) {
     obstacles += other.obstacles
     differences += other.differences
+    addresses += other.addresses
     warnings += other.warnings
   }
 }
@@ -26,6 +29,8 @@ struct TakeoverPlan {
   /// The networks that a stack joins and does not create. Warren has to have them before any deploy.
   private(set) var networks: [Warren_V1_CreateNetworkRequest] = []
   var findings = TakeoverFindings()
+  /// The step that says how the containers' addresses change.
+  var addressLine: String?
   let server: DockerServer
 
   var containers: [TakeoverRecord.Container] { projects.flatMap(\.containers) }
@@ -46,7 +51,10 @@ struct TakeoverPlan {
     for volume in all { add(volume, own: own) }
     let externals = projects.flatMap(\.project.documents.externals).filter { $0.kind == .network }
     for name in Set(externals.map(\.name)).sorted() { addNetwork(name) }
-    for container in server.containers where container.isActive { checkAccess(of: container) }
+    for container in server.containers where container.isActive {
+      checkAccess(of: container)
+      noteUseOfDockerDirectory(by: container)
+    }
   }
 
   private mutating func add(_ volume: ProjectPlan.Volume, own: [Warren_V1_Volume]) {
@@ -108,8 +116,23 @@ struct TakeoverPlan {
         if volume.source == nil {
           findings.warnings.append("\(name) stays on Docker, and keeps using \(volume.title)")
         } else {
-          findings.obstacles.append("\(name) uses \(volume.title) too; take it over as well, or remove it")
+          findings.obstacles.append(
+            "\(name) uses \(volume.title) too; take it over as well, or " + DockerClient.adviceToStop(name))
         }
+      }
+    }
+  }
+
+  private mutating func noteUseOfDockerDirectory(by container: DockerContainer) {
+    let root = server.root.realPath
+    for mount in container.mounts where mount.type == "bind" {
+      guard let path = mount.source?.realPath else { continue }
+      if path.overlaps(path: "\(root)/containers") {
+        findings.warnings.append(
+          "\(container.name) sees Docker's containers through \(path), and their log files get no more lines after "
+            + "the switch; to collect logs or statistics, mount docker.sock and set 'x-warren: {docker_logs: true}'")
+      } else if mount.isWritable, path.isWithin(root), containers.contains(where: { $0.id == container.id }) {
+        findings.warnings.append("\(container.name) goes on writing to \(path); move that before you remove \(root)")
       }
     }
   }
@@ -126,6 +149,7 @@ struct TakeoverPlan {
     let stop = containers.isEmpty ? [] : ["stop Docker's \(names), and set the restart policy to 'no'"]
     return files + images + data + paths.map { "use \($0) where it is" }
       + networks.map { "use or create network \($0.name)" } + stop + projects.flatMap(\.deployLines)
+      + [addressLine].compactMap(\.self)
   }
 }
 

@@ -1,6 +1,9 @@
 import ClusterModel
+import Deploying
 import Foundation
 import ProgramSupport
+import WarrenAPI
+import WarrenProto
 
 /// Reads and measures all that a takeover is to carry over.
 struct TakeoverPlanner {
@@ -8,6 +11,8 @@ struct TakeoverPlanner {
   private let flag: InterruptFlag
   /// The disk space that the earlier plans of this run need.
   private var reservedBytes: Int64 = 0
+  /// The services of those plans that reserve memory or processors.
+  private var reserving: [ServiceSpec] = []
 
   init(_ site: TakeoverSite, flag: InterruptFlag) {
     self.site = site
@@ -38,6 +43,8 @@ struct TakeoverPlanner {
     }
     // The copies and images of a run that has deployed are complete.
     if record?.hasDeployed == true { return plan }
+    try await checkAddresses(&plan)
+    try await askLeader(about: &plan, after: record ?? TakeoverRecord(stacks: plan.stacks))
     for (index, volume) in plan.volumes.enumerated() {
       guard let source = volume.source else { continue }
       plan.volumes[index].bytes = try await flag.run { try await VolumeSync.bytes(in: source) }
@@ -50,6 +57,32 @@ struct TakeoverPlanner {
     reservedBytes += 2 * imageBytes.reduce(0, +)
     checkSpace(for: reservedBytes + (imageBytes.max() ?? 0), &plan.findings)
     return plan
+  }
+
+  private func checkAddresses(_ plan: inout TakeoverPlan) async throws {
+    let networks = try await site.client.allNetworks(site.options.callOptions)
+    guard let range = try? IPv4Subnet(networks.first?.range ?? "") else { return }
+    let change = AddressChange(of: plan.projects.map(\.project), in: plan.server, to: range)
+    plan.addressLine = change.line
+    for project in plan.projects.map(\.project) {
+      for service in project.documents.services {
+        try flag.check()
+        plan.findings.addresses += change.findings(in: SettingText.all(of: service, in: project), of: service.spec)
+      }
+    }
+  }
+
+  private mutating func askLeader(about plan: inout TakeoverPlan, after record: TakeoverRecord) async throws {
+    let preview = DeployPreview(
+      plan: plan, node: site.node.id, deployment: try await Deployment(site.client, site.options))
+    var found = try await preview.findings(after: record)
+    let own = preview.reservingServices
+    // Each stack may fit by itself, and not all of them together.
+    if found.obstacles.isEmpty, !own.isEmpty {
+      reserving += own
+      found.obstacles = try await preview.obstacles(toPlacing: reserving)
+    }
+    plan.findings.add(found)
   }
 
   /// Compose mounts some secrets and configs, and copies others into the container, so only the container has them all.

@@ -28,6 +28,8 @@ package struct TakeoverRecord: Codable, Sendable {
     var startedAt: String
     /// Containers with a lower rank start first.
     let rank: Int
+    /// Others start only once it is healthy. Nil in a record of 0.5.0.
+    var isAwaitedHealthy: Bool?
   }
 
   var version = 2
@@ -44,6 +46,8 @@ package struct TakeoverRecord: Codable, Sendable {
   var renamedImages: [String: [String: String]] = [:]
   /// By service: the digest of the image that it ran when the takeover finished.
   var imageDigests: [String: String] = [:]
+  /// By service: the name of that image. Nil in a record of 0.5.0.
+  var imageNames: [String: String]?
   /// The services that ran when the way back began. They are started again if it fails.
   var runningServices: [String] = []
   /// By service: the volumes and paths that it wrote to then.

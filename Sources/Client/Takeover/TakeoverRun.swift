@@ -40,9 +40,9 @@ package struct TakeoverRun {
     let source = ProjectSource(request: request, startsIdleProject: true)
     return try await takeover.run(
       choosing: { _ in [source.stack] },
-      reading: { group, _ in
+      reading: { group, server in
         try requireAlone(source.stack, in: group)
-        return [source]
+        return [source.readAsItsOwner(in: server)]
       })
   }
 
@@ -96,7 +96,8 @@ package struct TakeoverRun {
       if let earlier { group = DockerServer.Group(stacks: earlier.stacks) }
       if moves.contains(where: { $0.record.stacks == group.stacks }) { continue }
       do {
-        let plan = try await planner.plan(try read(group, server), in: server, after: earlier)
+        var plan = try await planner.plan(try read(group, server), in: server, after: earlier)
+        plan.findings.warnings.removeAll(where: moves.flatMap(\.plan.findings.warnings).contains)
         if earlier?.hasDeployed != true || isDryRun { try present(plan, of: group) }
         if earlier != nil { try requireFeasible([plan.findings]) }
         moves.append((plan, earlier ?? TakeoverRecord(stacks: group.stacks)))
@@ -156,10 +157,7 @@ package struct TakeoverRun {
       Terminal.notes(["Warren runs \(stack) already, so nothing is taken from Docker"])
       return true
     }
-    let docker = DockerClient.command
-    let keep =
-      active.isEmpty
-      ? "leave it as it is" : "run '\(docker) update --restart=no \(active)' and '\(docker) stop \(active)'"
+    let keep = active.isEmpty ? "leave it as it is" : DockerClient.adviceToStop(active)
     let conflict =
       active.isEmpty ? "has data in the volume \(leftBehind.map(\.name).joined(separator: ", "))" : "runs \(active)"
     throw WarrenError(
@@ -181,17 +179,21 @@ package struct TakeoverRun {
     for reason in group.reasons { show("\(reason), so they move together.") }
     show("Taking over \(title) from Docker\(isDryRun ? " would" : ""):")
     for line in plan.lines { show("  \(line)") }
-    Terminal.warnings(plan.findings.warnings + (acceptsDifferences ? plan.findings.differences : []))
+    let accepted = acceptsDifferences ? plan.findings.differences + plan.findings.addresses : []
+    Terminal.warnings(plan.findings.warnings + accepted)
   }
 
   private func requireFeasible(_ all: [TakeoverFindings]) throws {
     let differences = acceptsDifferences ? [] : all.flatMap(\.differences)
-    let obstacles = all.flatMap(\.obstacles)
-    if differences.isEmpty, obstacles.isEmpty { return }
-    for line in differences + obstacles { Terminal.safeNote("error: \(line)") }
-    let remedy =
-      "make the files say what Docker runs (values from your shell belong in .env, since sudo drops them), "
-      + "or accept the differences with \(acceptFlag)"
+    let addresses = acceptsDifferences ? [] : all.flatMap(\.addresses)
+    let obstacles = all.flatMap(\.obstacles).distinct(by: \.self)
+    if differences.isEmpty, addresses.isEmpty, obstacles.isEmpty { return }
+    for line in differences + addresses + obstacles { Terminal.safeNote("error: \(line)") }
+    let change =
+      differences.isEmpty
+      ? "change those settings and have Docker apply them, as with 'docker compose up -d'"
+      : "make the files say what Docker runs (values from your shell belong in .env, since sudo drops them)"
+    let remedy = "\(change), or accept the differences with \(acceptFlag)"
     throw WarrenError(
       .failedPrecondition, "nothing was changed; " + (obstacles.isEmpty ? remedy : "correct that, and try again"))
   }

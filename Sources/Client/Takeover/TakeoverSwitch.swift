@@ -35,8 +35,11 @@ struct TakeoverSwitch {
     do {
       if !record.hasDeployed {
         let syncs = try await copyWhileServing()
-        // What the leader would refuse shows while Docker still serves.
-        for project in plan.projects { try await deployment.check(project.request(after: record)) }
+        // The cluster may have changed during the copy, and that has to show while Docker still serves.
+        let preview = DeployPreview(plan: plan, node: site.node.id, deployment: deployment)
+        if let obstacle = try await preview.findings(after: record).obstacles.first {
+          throw WarrenError(.failedPrecondition, obstacle)
+        }
         try flag.check()
         try await stopAndFinish(syncs)
       }
@@ -166,7 +169,9 @@ struct TakeoverSwitch {
   }
 
   private mutating func finish() async throws {
+    record.imageNames = [:]
     for service in try await site.services(of: record.stacks) {
+      record.imageNames?[service.spec.name] = service.spec.task.container.image
       record.imageDigests[service.spec.name] = service.imageDigests[service.revision]
       record.dataMounts[service.spec.name] = service.dataMounts
     }

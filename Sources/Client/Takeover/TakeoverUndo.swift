@@ -59,6 +59,9 @@ package struct TakeoverUndo {
     guard record.hasDeployed, record.stage != .restarting else { return [] }
     let decision = try await UndoDecision(record, at: site)
     record = decision.record
+    if keeps == .docker {
+      Terminal.warnings(decision.dataInPlace.map { "Docker has no copy of \($0.title), which is used as it is now" })
+    }
     return try await decision.volumesToCopyBack(keeping: keeps)
   }
 

@@ -53,16 +53,50 @@ struct UndoDecision {
     }
     // A new container may have new, empty volumes.
     var isUnchanged = !record.isPartlyCopiedBack && !hasReplacements
-    for sync in syncs where isUnchanged { isUnchanged = try await !sync.hasChanged(since: record.switchedAtSeconds) }
-    guard let doubt = dataOutsideCopies ?? (isUnchanged ? nil : doubtAboutCopies) else {
-      return restarted.isEmpty ? syncs : []
+    for sync in syncs where isUnchanged {
+      isUnchanged = try await !VolumeSync.hasChanged(sync.source, since: record.switchedAtSeconds)
     }
     let command = record.undoCommand
     let canResume = record.stage == .deploying && restarted.isEmpty
+    let resume = canResume ? ", or go on with 'warren takeover \(record.name)'" : ""
+    let doubt = dataOutsideCopies ?? (isUnchanged ? nil : doubtAboutCopies)
+    if let reason = doubtAboutWriters, let place = try await firstChangedInPlace() {
+      let doubts = [doubt ?? reason, reason].distinct(by: \.self).joined(separator: "; ")
+      throw WarrenError(
+        .failedPrecondition,
+        "\(doubts); \(place) has changed since the switch, and Docker has no older copy of it; nothing was changed; "
+          + "to go on with today's data, give Docker's containers today's images and settings with "
+          + "'\(DockerClient.command) compose create' and run '\(command) --keep warren'; to go on with the old data, "
+          + "stop the services, restore \(place) from a backup and run '\(command) --keep docker'\(resume)")
+    }
+    guard let doubt else { return restarted.isEmpty ? syncs : [] }
     throw WarrenError(
       .failedPrecondition,
       "\(doubt); nothing was changed; choose the volumes to go back with: '\(command) --keep warren' "
-        + "or '\(command) --keep docker'" + (canResume ? ", or go on with 'warren takeover \(record.name)'" : ""))
+        + "or '\(command) --keep docker'\(resume)")
+  }
+
+  /// The paths and the volumes with options that Docker's containers write to. Both sides use them where they are.
+  /// The path is nil for a volume on another machine.
+  var dataInPlace: [(title: String, path: String?)] {
+    let containers = server.containers.filter { container in record.containers.contains { $0.id == container.id } }
+    return containers.flatMap(\.mounts).filter(\.isWritable).compactMap { mount -> (title: String, path: String?)? in
+      if let source = mount.writtenPath {
+        return Mount(kind: .bind, source: source, target: mount.target).dataPath.map { ($0, $0) }
+      }
+      guard let volume = server.volume(mount.volume), let options = volume.options, !options.isEmpty,
+        options["type"] != "tmpfs"
+      else { return nil }
+      return ("volume \(volume.name)", VolumeOptions(options).boundPath)
+    }.distinct(by: \.title)
+  }
+
+  private func firstChangedInPlace() async throws -> String? {
+    for (title, path) in dataInPlace {
+      guard let path else { return title }
+      if try await VolumeSync.hasChanged(path, since: record.switchedAtSeconds) { return title }
+    }
+    return nil
   }
 
   /// Names data of Warren's services that Docker's containers would not get.
@@ -84,13 +118,27 @@ struct UndoDecision {
     if !restarted.isEmpty {
       return "Docker's \(restarted.joined(separator: ", ")) has run since the switch, so both sides may have new data"
     }
+    return doubtAboutWriters
+  }
+
+  /// Says why Docker's containers might not read what Warren's have written.
+  private var doubtAboutWriters: String? {
     // The user has already chosen Warren's data if copying it back has begun.
     if record.isPartlyCopiedBack { return nil }
     if record.hasDifferences { return "Warren's containers had other settings than Docker's, and have written data" }
-    let updated = services.first { service in
-      record.imageDigests[service.spec.name].map { $0 != service.imageDigests[service.revision] } ?? false
+    if let updated = services.first(where: hasRunAnotherImage) {
+      return "\(updated.spec.name) has run another image since the switch, whose data Docker's container may not read"
     }
-    return updated.map { "\($0.spec.name) runs another image now, whose data Docker's container may not read" }
+    let deleted = Set(record.dataMounts.keys).subtracting(services.map(\.spec.name)).min()
+    return deleted.map { "\($0) has been deleted, so it is not known which image has written its data" }
+  }
+
+  /// An update that was rolled back counts, since it may have changed the data first.
+  private func hasRunAnotherImage(_ service: Warren_V1_Service) -> Bool {
+    if let name = record.imageNames?[service.spec.name], name != service.spec.task.container.image { return true }
+    let digest = record.imageDigests[service.spec.name]
+    // An image from an archive has no digest, so a service that has one now has pulled its image.
+    return service.imageDigests[service.revision] != digest || service.imageDigests.values.contains { $0 != digest }
   }
 
   private func missingInDocker(_ what: String) -> WarrenError {

@@ -21,10 +21,10 @@ package struct VolumeSync: Sendable {
     return Int64(String(decoding: output.prefix { $0 != UInt8(ascii: "\t") }, as: UTF8.self)) ?? 0
   }
 
-  /// Whether anything in the source was written, added or removed after this time.
-  func hasChanged(since seconds: Double) async throws -> Bool {
-    let arguments = [source, "-newerct", "@\(seconds)", "-print", "-quit"]
-    return try await !LocalProgram.output("find", arguments, tolerating: [1], to: "read \(title)").isEmpty
+  /// Whether anything at or below the path was written, added or removed after this time.
+  static func hasChanged(_ path: String, since seconds: Double) async throws -> Bool {
+    let arguments = ["-H", path, "-newerct", "@\(seconds)", "-print", "-quit"]
+    return try await !LocalProgram.output("find", arguments, tolerating: [1], to: "read \(path)").isEmpty
   }
 
   /// While the source is being written.

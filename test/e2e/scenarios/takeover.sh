@@ -71,3 +71,13 @@ check "the way back works while docker is a link to Warren" says "Docker's conta
   in_project sh -c 'PATH=~:$PATH exec "$WARREN" takeover --undo reader'
 check "and keeps what Warren's container wrote" equal "$(dock exec reader cat /posts/file)" new
 check "with Docker's restart policies" docker_is '/blog-app-1 true no /notes false always /reader true always'
+
+echo "  -- what is around the containers"
+dock create --name caller -e "UP=$(dock network inspect -f '{{(index .IPAM.Config 0).Gateway}}' bridge)" \
+  notes:1 sleep 3600 >/dev/null
+check "an address of Docker's stops the takeover" refuses 1 'in variable UP' takeover caller --dry-run
+check "a stopped container moves" says 'Taken over' takeover caller --accept-differences
+check "and is listed" says caller on_host "$WARREN" docker ps -af status=created
+on_host "$WARREN" docker exec notes sh -c 'echo new >/files/file' </dev/null
+check "a stack is deleted after it has written to a path" on_host "$WARREN" stack delete shop
+check "so the way back asks" refuses 1 'shop/files has changed since the switch' takeover --undo shop

@@ -20,14 +20,23 @@ package struct Deployment {
     try FeatureLevel.verification.require(ofManagersAmong: nodes)
   }
 
-  /// Throws what the leader would refuse the request with, and prints nothing.
-  package func check(_ request: DeployRequest) async throws {
+  /// Asks the leader what it would make of the request, and prints nothing.
+  /// - Throws: what the leader would refuse it with, unless that is a missing external object, which is a finding.
+  package func findings(about request: DeployRequest) async throws -> [Finding] {
     let paths = try await readPaths(of: request.documents)
     let wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
-    let findings = try [Finding](wire: await send(wire, isDryRun: true).findings)
-    if let missing = findings.first(where: { $0.kind == .missingExternal }) {
-      throw WarrenError(.notFound, missing.text)
-    }
+    return try await findings(about: wire)
+  }
+
+  /// The same for services without files.
+  package func findings(about specs: [ServiceSpec]) async throws -> [Finding] {
+    var request = Warren_V1_ApplyServicesRequest()
+    request.intent.services = specs.map { spec in .with { $0.spec = spec.wire } }
+    return try await findings(about: request)
+  }
+
+  private func findings(about request: Warren_V1_ApplyServicesRequest) async throws -> [Finding] {
+    try [Finding](wire: await send(request, isDryRun: true).findings)
   }
 
   /// Has the effect and the output of `plan` and `commit`, with a dry run only where one is needed.
@@ -63,7 +72,7 @@ package struct Deployment {
     let plan = try ApplyPlan(wire, paths: paths.mounted, preview: await send(wire, isDryRun: isDryRun))
     for spec in paths.set.services.map(\.spec)
     where !wire.intent.hasScope || wire.intent.scope.names.contains(spec.name) {
-      spec.printWarnings()
+      Terminal.warnings(spec.warnings(among: nodes))
     }
     let orphans = plan.findings.filter { $0.kind == .orphaned }.map(\.object.name).joined(separator: ", ")
     if request.reportsOrphans, !wire.stack.isEmpty, !orphans.isEmpty {

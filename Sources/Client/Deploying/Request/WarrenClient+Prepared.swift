@@ -26,12 +26,22 @@ extension WarrenClient {
     let level = max(spec.requiredFeatureLevel, spec.task.namedVolumes.isEmpty ? .base : .dataRecords)
     if knownNodes == nil, level > .secrets || hasPaths { nodes = try await clusterNodes(options) }
     try level.require(ofManagersAmong: nodes)
-    spec.printWarnings()
+    Terminal.warnings(spec.warnings(among: nodes))
     let pinned = try await pinningSecrets(of: spec, options)
     return PreparedSpec(spec: pinned, localNodeID: hasPaths ? nodes.localNode?.rawValue ?? "" : "")
   }
 }
 
 extension ServiceSpec {
-  func printWarnings() { Terminal.warnings(notes.map { "service \(name): \($0)" }) }
+  /// What may surprise about the service on these nodes.
+  package func warnings(among nodes: [ClusterNode]) -> [String] {
+    let workers = nodes.filter(\.isWorker)
+    let skipped = workers.flatMap { $0.skippedDevices(of: task.container).distinct(by: \.self) }
+    let devices = skipped.distinct(by: \.self).map { device in
+      skipped.count { $0 == device } == workers.count
+        ? "no node has the device \(device), so the privileged container starts without it"
+        : "not every node has the device \(device), and on the others the privileged container starts without it"
+    }
+    return (notes + devices).map { "service \(name): \($0)" }
+  }
 }

@@ -68,10 +68,37 @@ package struct DockerContainer: Sendable {
   package var number: Int { labels["com.docker.compose.container-number"].flatMap { Int($0) } ?? 1 }
   package var isOneOff: Bool { labels["com.docker.compose.oneoff"] == "True" }
   package var projectDirectory: String? { labels["com.docker.compose.project.working_dir"] }
-  package var composeFiles: [String] { paths(in: "com.docker.compose.project.config_files") }
-  package var environmentFiles: [String] { paths(in: "com.docker.compose.project.environment_file") }
+  /// Absolute paths.
+  package var composeFiles: [String] { labelledFiles.compactMap(resolve) }
+  package var environmentFiles: [String] { items(of: "project.environment_file").compactMap(resolve) }
 
-  private func paths(in label: String) -> [String] { labels[label, default: ""].split(separator: ",").map(String.init) }
+  /// The keys of the services that it started after, with the conditions of `depends_on`. Compose 1 records none.
+  package var dependencies: [(service: String, condition: String?)] {
+    items(of: "depends_on").map { $0.fields(separator: ":").map(String.init) }.map { ($0[0], $0.dropFirst().first) }
+  }
+
+  private var labelledFiles: [String] { items(of: "project.config_files") }
+
+  private func items(of label: String) -> [String] {
+    labels["com.docker.compose.\(label)", default: ""].split(separator: ",").map(String.init)
+  }
+
+  /// Compose 1 records paths as they were typed, and not where that was. The project's directory is that of the first
+  /// file, so the way to that file, taken backwards, leads there. With `--project-directory` it does not, and the
+  /// command is taken to have run in the project's directory.
+  private func resolve(_ path: String) -> String? {
+    if path.hasPrefix("/") { return path }
+    guard let project = projectDirectory, project.hasPrefix("/") else { return nil }
+    let base = project.split(separator: "/")
+    let first = labelledFiles.first ?? "/"
+    var way = first.hasPrefix("/") ? [] : Array(first.split(separator: "/").filter { $0 != "." }.dropLast())
+    if !base.reversed().starts(with: way.filter { $0 != ".." }.reversed()) { way = [] }
+    let parts = path.split(separator: "/").filter { $0 != "." }
+    let shared = zip(way, parts).prefix { $0 == $1 }.count
+    var result = Array(base.dropLast(way.dropFirst(shared).count { $0 != ".." }))
+    for part in parts.dropFirst(shared) { if part == ".." { _ = result.popLast() } else { result.append(part) } }
+    return "/" + result.joined(separator: "/")
+  }
 
   /// `always` and `on-failure` also start a container that `docker stop` has stopped.
   package var startsAtBoot: Bool {

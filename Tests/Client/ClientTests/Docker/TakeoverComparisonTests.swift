@@ -96,7 +96,7 @@ struct TakeoverComparisonTests {
   }
 
   @Test func `A setting that Warren lacks is not dropped silently`() throws {
-    let server = try FakeDockerServer().adding("gpu", of: nil, host: #""Runtime": "nvidia""#).server
+    let server = try FakeDockerServer().adding("gpu", of: nil, host: #""Runtime": "runsc""#).server
     let source = try ProjectSource(finding: "gpu", in: server, orIn: "/nowhere")
     #expect(source.request.documents.unsupported.count == 1)
   }

@@ -1,0 +1,122 @@
+import ClusterModel
+import Foundation
+import Manifests
+import ProgramSupport
+
+/// How the addresses of a group's containers change in a takeover, and which settings rely on the old ones.
+struct AddressChange {
+  /// An address or a range, as a setting has it.
+  private struct Mention {
+    let text: String
+    let subnet: IPv4Subnet
+  }
+
+  private let range: IPv4Subnet
+  /// The subnets of all of Docker's bridges, and of those that the group is in.
+  private let subnets: [IPv4Subnet]
+  private let ownSubnets: [IPv4Subnet]
+  /// The machine's addresses on those bridges.
+  private let gateways: [IPv4Address]
+  /// The containers' names, by their present addresses.
+  private var names: [IPv4Address: String] = [:]
+  /// The `ipv4_address`es of the group, which Warren keeps.
+  private let fixed: [IPv4Address]
+
+  /// - Parameter range: the cluster's.
+  init(of projects: [DockerProject], in server: DockerServer, to range: IPv4Subnet) {
+    // The addresses of a macvlan are the LAN's.
+    let bridges = server.networks.filter { $0.value["Driver"].text == "bridge" }.sorted(on: \.key)
+    let pools = bridges.flatMap { name, network in
+      network["IPAM"]["Config"].items.compactMap { pool in
+        (try? IPv4Subnet(pool["Subnet"].text)).map { (network: name, subnet: $0, gateway: pool["Gateway"].text) }
+      }
+    }
+    let used = Set(projects.flatMap(\.containers).flatMap(\.networks))
+    self.range = range
+    subnets = pools.map(\.subnet)
+    ownSubnets = pools.filter { used.contains($0.network) }.map(\.subnet).sorted(on: \.network)
+    gateways = pools.map { IPv4Address($0.gateway) ?? $0.subnet.gateway }
+    fixed = projects.flatMap(\.documents.services).flatMap(\.spec.task.networks).compactMap(\.address)
+    for container in server.containers {
+      for endpoint in server.detail(container.id)["NetworkSettings"]["Networks"].entries {
+        if let address = IPv4Address(endpoint.value["IPAddress"].text) { names[address] = container.name }
+      }
+    }
+  }
+
+  /// The step of the plan. Nil if the group is in none of Docker's networks.
+  var line: String? {
+    if ownSubnets.isEmpty { return nil }
+    let old = ownSubnets.map(\.description).joined(separator: ", ")
+    return "give the containers addresses from \(range) in place of \(old); "
+      + "check the machine's own firewall and servers for those"
+  }
+
+  /// One line for each address that will be wrong. It quotes nothing else of a setting, which may be a secret.
+  func findings(in texts: [SettingText], of spec: ServiceSpec) -> [String] {
+    // Nothing reaches a fixed address from the machine's own network.
+    let kept = spec.task.network == .host ? [] : fixed
+    let found = texts.flatMap { outdated(in: $0, keeping: kept) }
+    return Dictionary(grouping: found, by: \.mention.text).sorted(on: \.key).compactMap { text, uses in
+      guard let subnet = uses.first?.mention.subnet else { return nil }
+      let places = uses.map(\.place).distinct(by: \.self)
+      let more = places.count > 3 ? " and \(places.count - 3) more" : ""
+      let advice = places == ["ports"] ? "publish on another address of this machine" : advice(for: subnet)
+      return "\(spec.name) has Docker's \(text) in \(places.prefix(3).joined(separator: ", "))\(more); \(advice)"
+    }
+  }
+
+  private func outdated(in setting: SettingText, keeping kept: [IPv4Address]) -> [(place: String, mention: Mention)] {
+    // Most texts end here, before the slower search.
+    let beginnings = Set(subnets.map { "\($0.network.bytes[0])." })
+    guard beginnings.contains(where: { strstr(setting.text, $0) != nil }) else { return [] }
+    let lines = setting.text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+      .map { Self.mentions(in: String(decoding: $0, as: UTF8.self), isOfFile: setting.isFile) }
+    let isAdmitted = lines.contains(where: coversRange)
+    return lines.enumerated().flatMap { index, mentions in
+      // A list of ranges may have a line for each. A single address is more often one that is called, and a range
+      // elsewhere in the file does not help with that.
+      mentions.filter { isLost($0.subnet, keeping: kept) }
+        .filter { $0.subnet.count == 1 ? !coversRange(mentions) : !isAdmitted }
+        .map { (setting.isFile ? "\(setting.place):\(index + 1)" : setting.place, $0) }
+    }
+  }
+
+  private func coversRange(_ mentions: [Mention]) -> Bool {
+    mentions.contains { $0.subnet.overlaps(range) && $0.subnet.count >= range.count }
+  }
+
+  private func isLost(_ subnet: IPv4Subnet, keeping kept: [IPv4Address]) -> Bool {
+    guard subnets.contains(where: subnet.overlaps) else { return false }
+    if subnet.count == 1 { return !kept.contains(subnet.network) }
+    let members = names.keys.filter(subnet.contains)
+    return members.isEmpty || !members.allSatisfy(kept.contains)
+  }
+
+  private func advice(for subnet: IPv4Subnet) -> String {
+    if subnet.count > 1 { return "add Warren's range \(range) beside it" }
+    let admit = "if it is in a list of admitted clients, add \(range) on that line"
+    if gateways.contains(subnet.network) {
+      return "this machine has that address only while Docker runs; write host.docker.internal, and give the service "
+        + "'extra_hosts: [host.docker.internal:host-gateway]'; \(admit)"
+    }
+    return "write the container's name\(names[subnet.network].map { ", \($0)" } ?? ""); \(admit)"
+  }
+
+  /// Finds `172.17.0.1`, `172.16.0.0/12`, `172.16.0.0 255.240.0.0`, `172.18.*` and `172.%`.
+  private static func mentions(in line: String, isOfFile: Bool) -> [Mention] {
+    guard line.utf8.contains(UInt8(ascii: ".")) else { return [] }
+    if isOfFile, ["#", ";", "//"].contains(where: line.drop(while: \.isWhitespace).hasPrefix) { return [] }
+    let pattern = /([0-9]+(?:\.(?:[0-9]+|[*%]))+)(?:\/([0-9]{1,2})(?![0-9.])|[\/ ]+(255\.[0-9.]+))?/
+    return line.matches(of: pattern).compactMap { match in
+      let parts = match.1.split(separator: ".")
+      let octets = parts.prefix { UInt8($0) != nil }.compactMap { UInt8($0) }
+      let isPattern = parts.count <= 4 && ["*", "%"].contains(parts.dropFirst(octets.count).first)
+      guard isPattern ? !octets.isEmpty : octets.count == 4 && parts.count == 4 else { return nil }
+      let mask = match.3.flatMap { IPv4Address($0) }?.rawValue.nonzeroBitCount
+      let length = isPattern ? octets.count * 8 : match.2.flatMap { Int($0) } ?? mask ?? 32
+      let address = IPv4Address(bytes: (octets + [0, 0, 0]).prefix(4))
+      return Mention(text: String(match.0), subnet: IPv4Subnet(address: address, prefixLength: min(length, 32)))
+    }
+  }
+}

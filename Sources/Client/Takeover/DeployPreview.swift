@@ -1,0 +1,76 @@
+import ClusterModel
+import Deploying
+import Manifests
+import WarrenProto
+
+/// Asks the leader whether it would accept a plan's deploys, and find a node for each service that is to run.
+/// It changes nothing.
+struct DeployPreview {
+  let plan: TakeoverPlan
+  /// Where the copies of the volumes are made.
+  let node: NodeID
+  let deployment: Deployment
+
+  private static let refusals: [WarrenError.Code] = [
+    .invalidArgument, .notFound, .alreadyExists, .failedPrecondition, .resourceExhausted,
+  ]
+
+  func findings(after record: TakeoverRecord) async throws -> TakeoverFindings {
+    var result = TakeoverFindings()
+    // The takeover makes these before it deploys.
+    let planned =
+      plan.volumes.map { ObjectName(.volume, $0.record.name) } + plan.networks.map { ObjectName(.network, $0.name) }
+    for project in plan.projects {
+      var request = project.request(after: record)
+      for index in request.documents.services.indices { prepare(&request.documents.services[index].spec, of: project) }
+      request.stoppedServices = []
+      do {
+        let findings = try await deployment.findings(about: request)
+        let missing = findings.filter { $0.kind == .missingExternal && !planned.contains($0.object) }
+        result.obstacles += (missing + findings.filter { $0.kind == .unplaceable }).map(\.text)
+        result.warnings += findings.filter { $0.kind == .portTaken }.map(\.text)
+        result.warnings += request.documents.services.flatMap { $0.spec.warnings(among: deployment.nodes) }
+      } catch let error as WarrenError where Self.refusals.contains(error.code) {
+        result.obstacles.append("the deploy of \(project.project.name) would be refused: \(error.message)")
+      }
+    }
+    return result
+  }
+
+  /// The services that reserve memory or processors, with nothing but what decides whether those fit.
+  var reservingServices: [ServiceSpec] {
+    plan.projects.flatMap { project in
+      project.request(after: TakeoverRecord(stacks: plan.stacks)).documents.services.compactMap { service in
+        var full = service.spec
+        guard full.task.reservations != Resources(), full.schedule == nil else { return nil }
+        prepare(&full, of: project)
+        var spec = ServiceSpec(name: full.name, task: TaskSpec(container: ContainerSpec(image: service.image)))
+        spec.mode = full.mode
+        spec.task.reservations = full.task.reservations
+        spec.task.placement = full.task.placement
+        if !full.task.writtenPaths.isEmpty { pin(&spec) }
+        return spec
+      }
+    }
+  }
+
+  func obstacles(toPlacing services: [ServiceSpec]) async throws -> [String] {
+    try await deployment.findings(about: services).filter { $0.kind == .unplaceable }.map(\.text)
+  }
+
+  private func prepare(_ spec: inout ServiceSpec, of project: ProjectPlan) {
+    // A stopped service takes no port and no memory from the others.
+    if project.stoppedServices.contains(spec.name) { spec.mode = .replicated(replicas: 0) }
+    let names = spec.task.namedVolumes.map(\.source)
+    let hasCopy = plan.volumes.filter { $0.source != nil }.map(\.record).contains {
+      names.contains($0.name) || $0.owner.serviceName == spec.name
+    }
+    if hasCopy { pin(&spec) }
+  }
+
+  /// The leader does not know yet that the service's data is on this node.
+  private func pin(_ spec: inout ServiceSpec) {
+    guard deployment.nodes.count(where: \.isWorker) > 1, spec.mode != .global else { return }
+    spec.task.placement.constraints = (spec.task.placement.constraints + ["node.id==\(node)"]).distinct(by: \.self)
+  }
+}

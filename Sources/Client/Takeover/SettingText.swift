@@ -1,0 +1,83 @@
+import ClusterModel
+import Foundation
+import Manifests
+import ProgramSupport
+
+/// A text by which a service is configured, and which may name addresses.
+struct SettingText {
+  /// For people, such as `variable UP`.
+  let place: String
+  let text: String
+  /// Its lines are numbered, and may be comments.
+  var isFile = false
+
+  private static let mostFileBytes = 128 << 10
+  /// A mount may be a media library, so only its top is searched.
+  private static let mostEntries = 1000
+  private static let configurationEndings: Set<Substring> = [
+    "cfg", "cnf", "conf", "config", "env", "ini", "js", "json", "php", "properties", "py", "rb", "sh", "template",
+    "toml",
+    "xml", "yaml", "yml",
+  ]
+
+  static func all(of service: DeclaredService, in project: DockerProject) -> [SettingText] {
+    let task = service.spec.task
+    let container = project.containers(of: service).first
+    let image = project.server.detail(container?.imageID ?? "")["Config"]
+    let variables = (task.container.env + image["Env"].texts).map(\.keyAndValue).distinct(by: \.key)
+    let labels = service.spec.labels.merging(task.container.labels) { $1 }.sorted(on: \.key)
+    var lists = [
+      ("the command", (task.container.entrypoint ?? []) + task.container.args), ("ports", task.ports.map(\.hostIP)),
+      ("extra_hosts", task.container.options.extraHosts), ("dns", task.container.options.dns),
+    ]
+    if case .exec(let command)? = task.readiness?.probe { lists.append(("the health check", command)) }
+    let secrets = task.container.secretReferences.map(\.reference).compactMap { reference in
+      project.documents.secrets.first { $0.name == reference.name }.flatMap { file(reference.target, $0.data) }
+    }
+    return variables.map { SettingText(place: "variable \($0.key)", text: $0.value) }
+      + labels.map { SettingText(place: "label \($0.key)", text: $0.value) }
+      + lists.map { SettingText(place: $0, text: $1.joined(separator: " ")) } + secrets
+      + (container?.mounts ?? []).flatMap { files(in: $0, of: project) }
+  }
+
+  private static func files(in mount: DockerContainer.Mount, of project: DockerProject) -> [SettingText] {
+    let bind = Mount(kind: .bind, source: mount.source ?? "/", target: mount.target).dataPath
+    let volume = project.server.volume(mount.volume).map { VolumeOptions($0.options ?? [:]).boundPath ?? $0.mountpoint }
+    // Docker's own records and the project's files name its addresses for other reasons.
+    let isOfDocker = bind?.realPath.overlaps(path: project.server.root.realPath) == true
+    guard let top = mount.type == "bind" ? (isOfDocker ? nil : bind) : volume else { return [] }
+    let ownFiles = project.documents.sourceFiles.files.map(\.path)
+    return paths(below: top, isWritable: mount.isWritable).filter { !ownFiles.contains($0) }.compactMap { path in
+      (try? InputFile.read(path, upTo: mostFileBytes)).flatMap { file(path, $0) }
+    }
+  }
+
+  /// The small files that look like configuration, the nearest first. Logs and data are full of clients' addresses.
+  private static func paths(below top: String, isWritable: Bool) -> [String] {
+    var queue = [top]
+    var found: [String] = []
+    var index = 0
+    while index < queue.count {
+      let path = queue[index]
+      index += 1
+      let words = (path.split(separator: "/").last ?? "").lowercased().split(separator: ".")
+      var status = stat()
+      guard !words.contains("log"), !words.contains("logs"),
+        (path == top ? stat(path, &status) : lstat(path, &status)) == 0
+      else { continue }
+      if status.st_mode & S_IFMT == S_IFDIR, queue.count < mostEntries {
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
+        queue += names.sorted().prefix(mostEntries - queue.count).map { "\(path)/\($0)" }
+      } else if status.st_mode & S_IFMT == S_IFREG, status.st_size <= mostFileBytes {
+        let isNamedSo = configurationEndings.contains(words.last ?? "") || words == ["caddyfile"]
+        if path == top || isNamedSo || words.count == 1 && !isWritable { found.append(path) }
+      }
+    }
+    return found
+  }
+
+  private static func file(_ path: String, _ data: [UInt8]) -> SettingText? {
+    let text = String(decoding: data, as: UTF8.self)
+    return strlen(text) < data.count ? nil : SettingText(place: path, text: text, isFile: true)
+  }
+}
