@@ -25,6 +25,15 @@ package enum Daemon {
   }
 
   package static func run(_ command: Command, _ invocation: DaemonInvocation, logger: Logger) async throws {
+    let directory = DataDirectory(invocation.dataDir)
+    try await SupersededWriters.stop(in: directory, logger: logger)
+    do { try await serve(command, invocation, logger: logger) } catch {
+      try await SupersededWriters.stop(in: directory, logger: logger)
+      throw error
+    }
+  }
+
+  private static func serve(_ command: Command, _ invocation: DaemonInvocation, logger: Logger) async throws {
     if invocation.detaches { return try await detach(command, invocation, logger: logger) }
     Memory.prepare()
     OpenFiles.raiseLimit()

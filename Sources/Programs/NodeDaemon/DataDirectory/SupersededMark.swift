@@ -12,6 +12,8 @@ struct SupersededMark {
 
   init(_ dataDirectory: String) { self.dataDirectory = dataDirectory }
 
+  var exists: Bool { (try? file.read()) != nil }
+
   /// - Throws: `notFound` when it is there, as of a directory without a node: after that exit code the systemd unit
   ///   does not try again.
   func check() throws(WarrenError) {
@@ -37,7 +39,8 @@ struct SupersededMark {
     let place = manager.isEmpty ? "" : " by the manager at \(manager)"
     return WarrenError(
       .failedPrecondition,
-      "the cluster was recovered or restored without this manager, which must not take part any more; it was notified\(place); tasks keep running; "
+      "the cluster was recovered or restored without this manager, which must not take part any more; "
+        + "it was notified\(place); its tasks with data are stopped, the data stays, and other tasks keep running; "
         + "to use the machine as a worker, as in a cluster of two: warren leave --force --data-dir \(dataDirectory), "
         + "then warren worker start --manager HOST:8080 --token-file FILE --data-dir \(dataDirectory); "
         + "as one of three or more managers: "

@@ -4,7 +4,7 @@ import Logging
 import NIOConcurrencyHelpers
 
 /// What a manager does that hears that its cluster was recovered or restored without it: it notes that for ever, and
-/// ends.
+/// ends. `Daemon` then stops its `SupersededWriters`.
 final class Supersession: Sendable {
   private struct State {
     var log: RaftMember?

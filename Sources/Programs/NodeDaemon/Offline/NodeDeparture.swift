@@ -42,6 +42,8 @@ package struct NodeDeparture: Sendable {
       for _ in 0..<300 where try directory.isInUse() { try await Task.sleep(for: .milliseconds(100)) }
     }
     let isServed = try directory.isInUse()
+    let isSuperseded = SupersededMark(directory.path).exists
+    if !isServed { try await SupersededWriters.stop(in: directory, logger: .silent) }
     guard isServed || force else {
       throw WarrenError(
         .failedPrecondition,
@@ -54,7 +56,7 @@ package struct NodeDeparture: Sendable {
     {
       wasTold = false
       // The recovery or restore has removed a superseded manager already.
-      if (try? SupersededMark(directory.path).check()) != nil {
+      if !isSuperseded {
         try requireNoVote(own, in: directory, after: error)
         console.note(
           "Note: the cluster is unchanged: \(error); "
@@ -69,7 +71,8 @@ package struct NodeDeparture: Sendable {
       try await untilGone(directory, own)
     } else {
       try directory.depart()
-      console.note("Note: containers of the node were not stopped, since no daemon runs")
+      let left = isSuperseded ? "containers without data" : "containers of the node"
+      console.note("Note: \(left) were not stopped, since no daemon runs")
     }
     let volumes = await VolumeDirectories(root: "\(directory.path)/volumes").list(nil, withSizes: false)
     for volume in volumes {

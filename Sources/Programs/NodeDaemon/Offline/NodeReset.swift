@@ -1,6 +1,5 @@
 import ClusterModel
 import ClusterSecurity
-import ClusterTLS
 import FoundationEssentials
 import HostNetwork
 import Logging
@@ -76,13 +75,8 @@ package struct NodeReset {
       return
     }
     let journal = try await WorkerNode.journal(configuration, logger: logger)
-    let unused = NetworkSession(
-      seeds: [], journal: journal, logger: logger, refused: {},
-      dial: ManagerConnections(credentials: CurrentCredentials(credentials)).dial)
-    let worker = try await WorkerNode(
-      configuration, of: identity.cluster, bridge: try BridgeClaim(configuration.bridge), keys: [], journal: journal,
-      session: NoManager(),
-      remote: unused, logger: logger)
+    let worker = try await WorkerNode.offline(
+      configuration, credentials, bridge: try BridgeClaim(configuration.bridge), journal: journal, logger: logger)
     let running = Task { try await worker.run() }
     let isEmpty = await worker.agent.dismiss(within: timeout)
     if isEmpty, !keepsImages { _ = try? await worker.operations.pruneImages(only: []) }
@@ -94,14 +88,4 @@ package struct NodeReset {
         "the containers did not stop, so the node's state is kept; see 'warren doctor', then reset again")
     }
   }
-}
-
-private struct NoManager: ManagerSession {
-  func open(_ node: ClusterNode) async throws -> AsyncThrowingStream<Assignment, any Error> {
-    AsyncThrowingStream { _ in }
-  }
-  func update(_ node: ClusterNode) async throws {}
-  func report(_ node: NodeID, backups: [BackupRecord]) async throws {}
-  func askForLeases(_ node: NodeID, _ requests: [LeaseRequest]) async throws -> [LeaseAnswer] { [] }
-  func report(_ node: NodeID, _ updates: [TaskStatusUpdate]) async throws {}
 }

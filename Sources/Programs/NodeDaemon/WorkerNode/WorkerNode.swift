@@ -153,6 +153,13 @@ struct WorkerNode: Service {
     try await firstToEnd({ try await containerd.run() }, runAgent)
   }
 
+  /// In place of `run`. See `Agent.removeDataTasks`.
+  func removeDataTasks(patience: Duration) async throws {
+    try await firstToEnd({ try await containerd.run() }) {
+      try await firstToEnd({ await client.run() }, { try await agent.removeDataTasks(patience: patience) })
+    }
+  }
+
   /// Closes the connection before containerd is stopped, so that its shutdown does not race with a reconnection.
   private func runAgent() async throws {
     try await firstToEnd(

@@ -1,0 +1,35 @@
+import ClusterModel
+import ClusterSecurity
+import Logging
+import RaftStorage
+import Worker
+
+/// The tasks with data on a manager that was replaced. The cluster has moved on without that data, so they would serve
+/// old data, and accept writes that nobody keeps.
+///
+/// The daemon stops them when it learns of that. Each later start and `leave` finishes what a crash has interrupted.
+enum SupersededWriters {
+  private static let patience = Duration.seconds(30)
+
+  /// Does nothing unless the directory has a `SupersededMark`. No agent may be running on it.
+  static func stop(in directory: DataDirectory, logger: Logger) async throws {
+    guard SupersededMark(directory.path).exists, let credentials = try directory.credentials() else { return }
+    let configuration = try DaemonConfiguration(
+      nodeID: credentials.identity.node, dataDirectory: directory.path, settings: try directory.settings() ?? .empty)
+    guard configuration.runsContainers else { return }
+    let lock = try DirectoryLock(path: "\(directory.path)/worker.lock", dataDirectory: directory.path)
+    defer { lock.release() }
+    let journal = try await WorkerNode.journal(configuration, logger: logger)
+    guard try await journal.load().contains(where: \.mountsData) else { return }
+    do {
+      let node = try await WorkerNode.offline(configuration, credentials, bridge: nil, journal: journal, logger: logger)
+      try await node.removeDataTasks(patience: patience)
+    } catch {
+      let reason = error is DeadlineExceeded ? "containerd does not answer" : WarrenError.message(of: error)
+      throw WarrenError(
+        .failedPrecondition,
+        "this manager was replaced, and its tasks with data may still run (\(reason)); "
+          + "see 'warren doctor', then repeat the command")
+    }
+  }
+}
