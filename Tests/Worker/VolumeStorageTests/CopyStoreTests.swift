@@ -128,6 +128,17 @@ import Testing
     }
   }
 
+  @Test func aBusyLargeFileIsUpToDateBeforeItsFreeze() async throws {
+    try await scratch.shell("head -c 9000001 /dev/urandom >source/big")
+    try await copy()
+    try await scratch.shell("printf ab | dd of=source/big bs=1 seek=5000000 conv=notrunc")
+    try await copyBusy { [scratch] work in
+      try await scratch.shell("cmp source/big volumes/v.copy/data/big; echo more >>source/big")
+      try await work()
+    }
+    try await expectEqual()
+  }
+
   @Test func anInterruptedCopyIsNotTrusted() async throws {
     try await scratch.shell("echo a >source/a")
     try await copy()

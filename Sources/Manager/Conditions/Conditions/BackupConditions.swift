@@ -13,7 +13,7 @@ enum BackupConditions {
       let entries = status.entries.filter { !$0.isUpkeep || damage == nil }
       return [damage].compactMap(\.self) + status.drills.compactMap { drill($0, at: name) }
         + entries.compactMap { $0.isUpkeep ? failure(of: $0, at: name) : backup($0, at: name) }
-        + entries.compactMap { emptied($0, at: name) }
+        + entries.flatMap { [emptied($0, at: name), freeze($0, at: destination)].compactMap(\.self) }
     }
   }
 
@@ -31,6 +31,8 @@ enum BackupConditions {
 
   private static func backup(_ entry: BackupStatus.Entry, at name: String) -> Condition? {
     guard [.failed, .incomplete, .overdue].contains(entry.state) else { return nil }
+    // Without an error of its own it has failed for the repository's damage, which is a condition already.
+    if entry.state == .failed, entry.record.error.isEmpty { return nil }
     let state = entry.state.rawValue
     let incident = entry.item?.volume.id.rawValue ?? (entry.name == BackupRecord.state ? "state" : entry.name)
     var condition = Condition(
@@ -55,6 +57,21 @@ enum BackupConditions {
       nextStep: "if the data was lost: warren backup restore \(entry.name) --at \(time.inWholeSeconds); "
         + "if not, put a file such as .keep into it, and run: warren backup run")
     if !entry.stack.isEmpty { condition.stacks = [entry.stack] }
+    return condition
+  }
+
+  private static func freeze(_ entry: BackupStatus.Entry, at destination: BackupDestination) -> Condition? {
+    guard entry.state != .excluded, entry.record.error.isEmpty, let volume = entry.item?.volume,
+      let freeze = LongFreeze(entry.record.frozenFor, limit: destination.maxFreeze)
+    else { return nil }
+    let name = destination.name
+    var condition = Condition(
+      "backup-freeze-long", .warning, ConditionSubject("backup", name), incident: "freeze \(volume.id)",
+      since: entry.record.meta.updatedAt, summary: "the last backup of \(entry.name) to \(name) \(freeze)",
+      nextStep: "keep the data on XFS, or save a dump with 'x-warren: {backup: {command: ...}}'; "
+        + "to accept longer freezes: warren backup update \(name) --max-freeze \(freeze.suggestedLimit)")
+    if !entry.stack.isEmpty { condition.stacks = [entry.stack] }
+    if let node = volume.nodeID { condition.nodes = [node] }
     return condition
   }
 

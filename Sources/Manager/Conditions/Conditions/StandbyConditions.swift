@@ -16,7 +16,7 @@ enum StandbyConditions {
         guard inputs.view.hasPrimary(status.group) else { return [] }
         let records = status.placement.records
         guard let name = (records.first { $0.standby != nil } ?? records.first)?.name else { return [] }
-        return [copy, failover, verification, recovery].compactMap { $0(status, name, inputs) }.map { found in
+        return [copy, freeze, failover, verification, recovery].compactMap { $0(status, name, inputs) }.map { found in
           var condition = found
           let nodes = [status.group.primary, status.group.standbyNode].compactMap(\.self)
           let away = nodes.filter(inputs.view.isLost)
@@ -63,6 +63,17 @@ enum StandbyConditions {
     condition.detail = status.report?.problem ?? ""
     condition.sendsDetail = true
     return condition
+  }
+
+  private static func freeze(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
+    guard let report = status.report, report.problem.isEmpty,
+      let freeze = LongFreeze(report.frozenFor, limit: status.group.policy.maxFreeze)
+    else { return nil }
+    return Condition(
+      "standby-freeze-long", .warning, ConditionSubject("volume", name), since: inputs.now,
+      summary: "the last copy to the standby of volume \(name) \(freeze)",
+      nextStep: "keep the data on XFS, or use the database's own replication; "
+        + "to accept longer freezes: warren volume update \(name) --max-freeze \(freeze.suggestedLimit)")
   }
 
   private static func failover(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {

@@ -16,6 +16,8 @@ package struct ReplicaReport: Sendable {
   /// Why the last copy failed. It may quote rsync.
   package var problem = ""
   var progress: ReplicaStatus.Progress?
+  /// How long the last copy froze the writers.
+  package var frozenFor = Duration.zero
   /// Why the standby's node lacks an image of the group's services. It may quote a registry.
   package var imageProblem = ""
 }
@@ -80,6 +82,7 @@ package final class ReplicaMonitor: Sendable {
         if node == entry.primary {
           entry.report.problem = status?.problem.clipped(toBytes: 700) ?? ""
           entry.report.progress = status?.progress
+          entry.report.frozenFor = status?.frozenFor ?? .zero
           entry.report.isOutOfRoom = status?.isOutOfRoom == true
           entry.report.verification = status?.verification ?? ReplicaVerification()
           entry.report.unwritableDataIDs = status?.unwritableDataIDs

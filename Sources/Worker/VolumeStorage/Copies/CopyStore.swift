@@ -122,12 +122,16 @@ package final class CopyStore: Sendable {
   package func pin(_ ids: Set<String>) { pinned.withLock { $0 = ids } }
 
   /// Copies trees that have no writers. Durable when it returns.
-  /// - Parameter originals: by the directory that holds each copy.
-  func mirror(_ originals: [String: OriginalData]) async throws {
+  /// - Parameters:
+  ///   - originals: by the directory that holds each copy.
+  ///   - patches: by the file of an original.
+  func mirror(_ originals: [String: OriginalData], patches: [FileStamp.Identity: FilePatch] = [:]) async throws {
     var claims: [CopyClaim] = []
     for path in originals.keys.sorted() { claims.append(try await claim(path)) }
     try await ThreadCancellation.run(priority: .background) { [claims, trust] cancellation in
-      let members = claims.compactMap { claim in originals[claim.path].map { KeptCopy(of: $0, claim: claim) } }
+      let members = claims.compactMap { claim in
+        originals[claim.path].map { KeptCopy(of: $0, claim: claim, patches: patches) }
+      }
       try GroupCopy(members, isOfStandby: true, cancellation).updated(trust: trust, cancellation).saveIndexes()
     }
   }
@@ -208,17 +212,21 @@ package final class CopyStore: Sendable {
       let members = originals.compactMap { id, original in claims[id].map { KeptCopy(of: original, claim: $0) } }
       return try GroupCopy(members.sorted(on: \.original.name), isOfStandby: isOfStandby, cancellation)
     }
+    func livePass(_ scope: MirrorPass.Scope) async throws {
+      group = try await ThreadCancellation.run(priority: .background) { [group, trust] in
+        try group.updated(scope, trust: trust, $0)
+      }
+    }
     var last: Duration?
     for _ in 0..<Self.mostLivePasses where group.wasBehind {
-      let took = try await clock.measure {
-        group = try await ThreadCancellation.run(priority: .background) { [group, trust] in
-          try group.updated(trust: trust, $0)
-        }
-      }
+      let took = try await clock.measure { try await livePass(.exceptBusyFiles) }
       // The passes have stopped getting shorter, so another would not shorten the freeze.
       if let last, took > last / 2 { break }
       last = took
     }
+    // The frozen pass compares the busy files anyway. One pass just before it writes most of their changes, and brings
+    // them into the page cache.
+    if group.hasDeferred { try await livePass(.everything) }
     // After a pass that found nothing to do, the copies show the moment at which that pass began.
     if group.wasBehind, group.inactiveCount >= leastSkippedEntries {
       let frozen = try await Self.update(group, .activeEntries, under: freeze)

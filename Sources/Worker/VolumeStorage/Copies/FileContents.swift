@@ -4,10 +4,20 @@ import Glibc
 import Synchronization
 import SystemPackage
 
+/// The byte ranges in which one version of a file differs from an earlier one.
+struct FilePatch: Sendable {
+  var from: FileStamp.Version
+  var to: FileStamp.Version
+  var ranges: [Range<Int>]
+}
+
 /// Gives a file the contents of another: by a reflink, or by writing the blocks that differ. All calls block.
 struct FileContents: Sendable {
   // The Glibc module lacks it.
   private static let ficlone: UInt = 0x4004_9409
+
+  /// From this size on, it is worth avoiding a comparison of the whole file.
+  static let largeFileBytes = 8 << 20
 
   private static let blockBytes = 4096
   /// Two of them fit the processor's cache.
@@ -35,11 +45,17 @@ struct FileContents: Sendable {
     return withExtendedLifetime(files) { ioctl(files[1].descriptor, ficlone, files[0].descriptor) == 0 }
   }
 
-  /// - Parameter inParallel: compares several segments at once, on the cores that frozen writers leave idle.
-  func update(inParallel: Bool) throws {
+  /// - Parameters:
+  ///   - ranges: the parts to compare; nil for the whole file.
+  ///   - inParallel: compares several segments at once, on the cores that frozen writers leave idle.
+  func update(only ranges: [Range<Int>]?, inParallel: Bool = false) throws {
     let size = try FileStamp(original).version.size
     if try FileStamp(copy).version.size != size { try Errno.check(ftruncate(copy.descriptor, size)) }
     if size == 0 || ioctl(copy.descriptor, Self.ficlone, original.descriptor) == 0 { return }
+    if let ranges {
+      for range in ranges { try update(range.clamped(to: 0..<size)) }
+      return
+    }
     let segments = min(size / Self.segmentBytes, Self.mostSegments)
     if !inParallel || segments < 2 { return try update(0..<size) }
     let length = size / segments / Self.chunkBytes * Self.chunkBytes

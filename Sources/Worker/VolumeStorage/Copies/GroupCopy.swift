@@ -8,6 +8,8 @@ struct GroupCopy: Sendable {
 
   var inactiveCount: Int { members.map(\.inactiveCount).reduce(0, +) }
 
+  var hasDeferred: Bool { members.contains(where: \.hasDeferred) }
+
   /// - Parameter isOfStandby: it leaves more room.
   /// - Throws: `resourceExhausted` unless all of them fit.
   init(_ members: [KeptCopy], isOfStandby: Bool, _ cancellation: ThreadCancellation) throws {

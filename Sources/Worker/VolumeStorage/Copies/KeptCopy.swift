@@ -22,6 +22,9 @@ struct KeptCopy: Sendable {
   let claim: CopyClaim
   private var index: CopyIndex
   private var active = ActiveEntries()
+  /// See `MirrorPass.hasDeferred`.
+  private(set) var hasDeferred = false
+  private let patches: [FileStamp.Identity: FilePatch]
   private var hasChanged = false
 
   /// About how many entries a pass over the active ones would leave out.
@@ -29,9 +32,10 @@ struct KeptCopy: Sendable {
 
   private var indexFile: String { "\(claim.path)/index" }
 
-  init(of original: OriginalData, claim: CopyClaim) {
+  init(of original: OriginalData, claim: CopyClaim, patches: [FileStamp.Identity: FilePatch] = [:]) {
     self.original = original
     self.claim = claim
+    self.patches = patches
     index = CopyIndex(file: "\(claim.path)/index")
   }
 
@@ -59,10 +63,12 @@ struct KeptCopy: Sendable {
       ) { [self] in
         if !hasChanged { try removeIndex() }
       }
+      pass.patches = patches
       defer { position = pass.path }
       try pass.run(from: try original.open())
       index = pass.index
       active = pass.active
+      hasDeferred = pass.hasDeferred
       hasChanged = hasChanged || pass.changes > 0
       return pass.changes > 0
     } catch let error as Errno { throw failure(error, at: position) }

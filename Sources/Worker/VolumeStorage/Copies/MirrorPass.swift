@@ -12,6 +12,8 @@ struct MirrorPass {
 
   enum Scope {
     case everything
+    /// Leaves out the contents of large files that have a copy and are still changing.
+    case exceptBusyFiles
     /// In a directory that has not changed, only the active entries. `SkippedEntryCheck` must follow.
     case activeEntries
   }
@@ -33,6 +35,10 @@ struct MirrorPass {
 
   private(set) var index = CopyIndex()
   private(set) var active: ActiveEntries
+  /// Whether it has left out the contents of a file, because of `Scope.exceptBusyFiles`.
+  private(set) var hasDeferred = false
+  /// Known changes of the originals, which save comparing them.
+  var patches: [FileStamp.Identity: FilePatch] = [:]
   /// Entries that were not known to be equal.
   private(set) var changes = 0
   /// Of the current entry, below `directory`. After an error it names the entry that failed.
@@ -59,7 +65,7 @@ struct MirrorPass {
 
   mutating func run(from original: Inode) throws {
     path = [Self.topName]
-    if scope == .everything { index.versions.reserveCapacity(previous.versions.count) }
+    if scope != .activeEntries { index.versions.reserveCapacity(previous.versions.count) }
     try mirror(original, as: Self.topName, in: directory)
   }
 
@@ -71,16 +77,32 @@ struct MirrorPass {
     let before = changes
     let copy = try reusable(name, in: parent, for: original, stamp) ?? create(name, in: parent, for: original, stamp)
     let inode = try FileStamp(copy).inode
-    let isCurrent = changes == before && previous.versions[inode] == stamp.version
+    let isReused = changes == before
+    let isCurrent = isReused && previous.versions[inode] == stamp.version
     if !isCurrent { try noteChange() }
     let isTrusted = try isCurrent || trust.settle(original, stamp, at: now)
     if !isTrusted || (!isCurrent && previous.versions[inode] != nil) { activeCount += 1 }
     if stamp.type == S_IFDIR { try mirrorEntries(of: original, in: copy, inode: inode, isCurrent: isCurrent) }
     if stamp.type == S_IFREG {
-      try FileContents(of: original, to: copy, cancellation: cancellation).update(inParallel: trust.isUnderFreeze)
+      let contents = try FileContents(of: original, to: copy, cancellation: cancellation)
+      let copied = isReused ? previous.versions[inode] ?? .unknown : nil
+      try update(contents, to: stamp.version, from: copied, isTrusted: isTrusted)
     }
     if changes != before { try FileAttributes.copy(of: original, stamp, to: copy) }
     record(stamp, at: inode, isTrusted: isTrusted)
+  }
+
+  /// - Parameter copied: the version that the copy had; nil if the copy is new.
+  private mutating func update(
+    _ contents: FileContents, to version: FileStamp.Version, from copied: FileStamp.Version?, isTrusted: Bool
+  ) throws {
+    if let patch = patches[version.identity], patch.from == copied, patch.to == version {
+      return try contents.update(only: patch.ranges)
+    }
+    let isBusy = !isTrusted && copied != nil && version.size >= FileContents.largeFileBytes
+    let isDeferred = isBusy && scope == .exceptBusyFiles
+    if isDeferred { hasDeferred = true }
+    try contents.update(only: isDeferred ? [] : nil, inParallel: trust.isUnderFreeze)
   }
 
   /// - Parameters:

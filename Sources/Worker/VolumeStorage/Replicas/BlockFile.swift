@@ -3,6 +3,22 @@ import FileCopy
 import Foundation
 import SystemPackage
 
+/// A block's digest is the start of a Poly1305 tag (RFC 8439) under a random key. The verification after the transfer
+/// uses another key, so it finds a block that this comparison has missed.
+struct BlockDigester {
+  private let key: SymmetricKey
+  private let nonce: ChaChaPoly.Nonce
+
+  init(key: Data) throws {
+    self.key = SymmetricKey(data: key)
+    nonce = try ChaChaPoly.Nonce(data: Data(count: 12))
+  }
+
+  func digest(of block: UnsafeRawBufferPointer) throws -> Data {
+    try ChaChaPoly.seal(Data(), using: key, nonce: nonce, authenticating: block).tag.prefix(BlockTransfer.digestBytes)
+  }
+}
+
 /// A regular file at either end of a `BlockTransfer`. All calls block.
 struct BlockFile: Sendable {
   /// Fits the processor's cache.
@@ -22,15 +38,11 @@ struct BlockFile: Sendable {
   }
 
   /// Passes each block of a segment to `body`, with its offset and digest. The last block is padded with zeros.
-  ///
-  /// A digest is the start of a Poly1305 tag (RFC 8439) under a random key. The verification after the transfer uses
-  /// another key, so it finds a block that this comparison has missed.
   /// - Throws: `Errno.noData` if the file ends before the segment does.
   func forEachBlock(
     in segment: Range<Int>, key: Data, _ body: (Int, UnsafeRawBufferPointer, _ digest: Data) -> Void
   ) throws {
-    let key = SymmetricKey(data: key)
-    let nonce = try ChaChaPoly.Nonce(data: Data(count: 12))
+    let digester = try BlockDigester(key: key)
     let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.chunkBytes, alignment: 64)
     defer { buffer.deallocate() }
     for offset in stride(from: segment.lowerBound, to: segment.upperBound, by: Self.chunkBytes) {
@@ -40,8 +52,7 @@ struct BlockFile: Sendable {
       if try file.fill(chunk, from: offset) < count { throw Errno.noData }
       for start in stride(from: 0, to: count, by: BlockTransfer.blockBytes) {
         let block = UnsafeRawBufferPointer(rebasing: buffer[start..<start + BlockTransfer.blockBytes])
-        let tag = try ChaChaPoly.seal(Data(), using: key, nonce: nonce, authenticating: block).tag
-        body(offset + start, block, tag.prefix(BlockTransfer.digestBytes))
+        body(offset + start, block, try digester.digest(of: block))
       }
     }
   }

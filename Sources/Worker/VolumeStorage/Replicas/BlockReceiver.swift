@@ -2,15 +2,31 @@ import ChildProcess
 import ClusterModel
 import FileCopy
 import Foundation
+import Synchronization
 import SystemPackage
 
 /// The receiving end of a `BlockTransfer`.
-struct BlockReceiver: Sendable {
+final class BlockReceiver: Sendable {
   private typealias Header = BlockTransfer.RecordHeader
 
-  let files: [ListedFile]
-  let tree: Inode
-  let channel: any FrameChannel
+  private let files: [ListedFile]
+  /// The version of each file before the transfer.
+  private let bases: [FileStamp.Version]
+  private let tree: Inode
+  private let channel: any FrameChannel
+  private let notes: TransferNotes
+  /// The notes that are being made, by the number of their file.
+  private let noted = Mutex<[Int: TransferNotes.Blocks]>([:])
+
+  init(
+    files: [(listed: ListedFile, base: FileStamp.Version)], tree: Inode, channel: any FrameChannel, notes: TransferNotes
+  ) {
+    self.files = files.map(\.listed)
+    bases = files.map(\.base)
+    self.tree = tree
+    self.channel = channel
+    self.notes = notes
+  }
 
   /// Updates the files in place. Each that is complete then gets the sender's mtime, so that rsync skips its contents.
   /// Nothing is written after it has returned or thrown.
@@ -18,9 +34,9 @@ struct BlockReceiver: Sendable {
     try await withThrowingDiscardingTaskGroup { group in
       group.addTask {
         // A broken connection fails `receiveRecords` too, which knows whether zstd was the cause.
-        do { try await BlockingExecutor.run(sendRequests) } catch is WarrenError {}
+        do { try await BlockingExecutor.run(self.sendRequests) } catch is WarrenError {}
       }
-      group.addTask { try await BlockingExecutor.run(receiveRecords) }
+      group.addTask { try await BlockingExecutor.run(self.receiveRecords) }
     }
   }
 
@@ -29,22 +45,64 @@ struct BlockReceiver: Sendable {
   }
 
   private func sendRequests() async throws {
-    for listed in files {
+    var room = notes.room
+    for (number, listed) in files.enumerated() {
       let file = try open(listed)
       try file.resize(to: listed.size)
-      let request = BlockTransfer.Request(path: listed.path, size: listed.size)
+      let known = notes.committed(bases[number])?.blocks
+      var request = BlockTransfer.Request(path: listed.path, size: listed.size)
+      request.key = known?.key ?? request.key
+      if listed.size <= room {
+        room -= listed.size
+        let blank = [UInt8](repeating: 0, count: Self.digestRange(of: 0..<listed.size).count)
+        noted.withLock { $0[number] = .init(key: request.key, size: listed.size, base: bases[number], digests: blank) }
+      }
       try await channel.send(Array(try JSONEncoder().encode(request)))
       for segment in request.segments {
-        let digests = try ThreadPriority.background.run {
-          var digests: [UInt8] = []
-          // A segment that this disk cannot read gets too few digests, so its other blocks are sent and written again.
-          try? file.forEachBlock(in: segment, key: request.key) { _, _, digest in digests += digest }
-          return digests
-        }
+        let digests = try Self.digests(of: segment, in: file, key: request.key, known: known)
+        note(digests, at: segment.lowerBound, of: number)
         try await channel.send(digests)
       }
     }
     try await channel.send([])
+  }
+
+  private static func digests(
+    of segment: Range<Int>, in file: BlockFile, key: Data, known: TransferNotes.Blocks?
+  ) throws -> [UInt8] {
+    // A file that has shrunk may now end within a block.
+    let endsWithBlock = segment.upperBound % BlockTransfer.blockBytes == 0
+    if let known, segment.upperBound == known.size || segment.upperBound < known.size && endsWithBlock {
+      return Array(known.digests[digestRange(of: segment)])
+    }
+    return try ThreadPriority.background.run {
+      var digests: [UInt8] = []
+      // A segment that this disk cannot read gets too few digests, so its other blocks are sent and written again.
+      try? file.forEachBlock(in: segment, key: key) { _, _, digest in digests += digest }
+      return digests
+    }
+  }
+
+  /// Where a note has the digests of these bytes, which begin with a block.
+  private static func digestRange(of bytes: Range<Int>) -> Range<Int> {
+    let first = bytes.lowerBound / BlockTransfer.blockBytes
+    let end = (bytes.upperBound + BlockTransfer.blockBytes - 1) / BlockTransfer.blockBytes
+    return first * BlockTransfer.digestBytes..<end * BlockTransfer.digestBytes
+  }
+
+  private func note(_ digests: [UInt8], at offset: Int, of number: Int) {
+    let start = Self.digestRange(of: offset..<offset).lowerBound
+    noted.withLock { $0[number]?.digests.replaceSubrange(start..<start + digests.count, with: digests) }
+  }
+
+  private func noteWrite(of block: UnsafeRawBufferPointer, at offset: Int, of number: Int) throws {
+    guard let key = noted.withLock({ $0[number]?.key }) else { return }
+    note(Array(try BlockDigester(key: key).digest(of: block)), at: offset, of: number)
+    noted.withLock { noted in
+      let isAdjacent = noted[number]?.written.last?.upperBound == offset
+      let start = isAdjacent ? noted[number]?.written.removeLast().lowerBound : nil
+      noted[number]?.written.append((start ?? offset)..<offset + block.count)
+    }
   }
 
   private func receiveRecords() async throws {
@@ -60,10 +118,14 @@ struct BlockReceiver: Sendable {
         return
       }
       let listed = files[header.file]
-      if !(0..<listed.size).contains(header.offset) { throw BlockTransfer.malformed }
+      guard (0..<listed.size).contains(header.offset), header.offset % BlockTransfer.blockBytes == 0 else {
+        throw BlockTransfer.malformed
+      }
       if opened?.number != header.file { opened = (header.file, try open(listed)) }
-      let block = record.dropFirst(Header.byteCount).prefix(listed.size - header.offset)
-      try opened?.file.write(UnsafeRawBufferPointer(rebasing: block), at: header.offset)
+      let block = UnsafeRawBufferPointer(rebasing: record.dropFirst(Header.byteCount))
+      let contents = UnsafeRawBufferPointer(rebasing: block.prefix(listed.size - header.offset))
+      try opened?.file.write(contents, at: header.offset)
+      try noteWrite(of: block, at: header.offset, of: header.file)
     }
 
     try await BlockTransfer.runZstd("--decompress", input: forwardFrames) { output in
@@ -82,6 +144,7 @@ struct BlockReceiver: Sendable {
     if !pending.isEmpty { throw BlockTransfer.malformed }
     for (number, file) in files.enumerated() {
       try open(file).setModificationTime(unreadable.contains(number) ? file.otherTime : file.modificationTime)
+      if !unreadable.contains(number), let blocks = noted.withLock({ $0[number] }) { notes.add(blocks) }
     }
   }
 

@@ -6,20 +6,22 @@ import SystemPackage
 /// The directory in which one volume is updated in place.
 package struct IncomingTree: Sendable {
   private static let roomInterval = Duration.milliseconds(50)
-  /// rsync's search is cheap in a smaller file.
-  private static let largeFileBytes = 8 << 20
 
   private let directory: OriginalData
+  private let notes: TransferNotes
   /// For each inode with hard links, the sender's file that it stays.
   private var linkGroups: [UInt64: Int?] = [:]
   /// The settings for both ends, once all files are prepared.
   package private(set) var rsync = Rsync()
-  /// The changed files that a `BlockTransfer` updates faster than rsync.
-  private var largeFiles: [ListedFile] = []
+  /// The changed files that a `BlockTransfer` updates faster than rsync, each with its present version.
+  private var largeFiles: [(listed: ListedFile, base: FileStamp.Version)] = []
   /// The room that those files will take in addition.
   private var growthBytes = 0
 
-  init(_ directory: OriginalData) { self.directory = directory }
+  init(_ directory: OriginalData, notes: TransferNotes = TransferNotes()) {
+    self.directory = directory
+    self.notes = notes
+  }
 
   /// Makes rsync compare the changed files by content, and splits hard links that the sender no longer has, since a
   /// write in place would change both names.
@@ -41,7 +43,7 @@ package struct IncomingTree: Sendable {
 
   package func receiveBlocks(over channel: any FrameChannel) async throws {
     guard let data = try directory.open().entry(MirrorPass.topName) else { throw Errno.noSuchFileOrDirectory }
-    try await keepingReserve(BlockReceiver(files: largeFiles, tree: data, channel: channel).run)
+    try await keepingReserve(BlockReceiver(files: largeFiles, tree: data, channel: channel, notes: notes).run)
   }
 
   package func receive(over socket: Int32, mayChange: Bool) async throws {
@@ -71,11 +73,11 @@ package struct IncomingTree: Sendable {
     let presentBytes = present?.version.size ?? 0
     if file.hasHoles, presentBytes < file.size { rsync.makesHoles = true }
     if file.isChanged { rsync.largestFileBytes = max(rsync.largestFileBytes, file.size) }
-    // rsync is as fast for a file that is mostly new, and only it knows hard links.
-    let isUpdated = file.isChanged && file.size >= Self.largeFileBytes && presentBytes >= file.size / 2
-    guard isUpdated, file.linkGroup == nil else { return }
-    largeFiles.append(file)
-    growthBytes &+= max((file.allocatedBytes ?? file.size) &- (present?.allocatedBytes ?? 0), 0)
+    // rsync is as fast for a file that is small or mostly new, and only it knows hard links.
+    let isUpdated = file.isChanged && file.size >= FileContents.largeFileBytes && presentBytes >= file.size / 2
+    guard isUpdated, file.linkGroup == nil, let present else { return }
+    largeFiles.append((file, present.version))
+    growthBytes &+= max((file.allocatedBytes ?? file.size) &- present.allocatedBytes, 0)
   }
 
   /// Follows no link.

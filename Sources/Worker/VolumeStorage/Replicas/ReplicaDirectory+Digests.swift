@@ -1,4 +1,5 @@
 import ClusterModel
+import FileCopy
 package import Foundation
 
 extension ReplicaDirectory {
@@ -12,6 +13,11 @@ extension ReplicaDirectory {
   package func digests(_ request: DigestRequest, of id: String, includesSpare: Bool) async throws -> [Data] {
     guard type(of: id, in: .incoming) != nil else { return request.paths.map { _ in Data() } }
     let digests = try await request.digests(of: try data(of: id, in: .incoming), toleratesDamage: true)
+    if notes.hasPending {
+      for (version, digest) in zip(try await versions(of: request.paths, in: id), digests) where !digest.isEmpty {
+        if let version { notes.add(TransferNotes.Proof(version: version, key: request.key, digest: digest)) }
+      }
+    }
     guard includesSpare, type(of: id, in: .spare) != nil else { return digests }
     let spare = try data(of: id, in: .spare)
     let others = try await request.digests(of: spare, toleratesDamage: true)
@@ -31,7 +37,8 @@ extension ReplicaDirectory {
         changed += scan.batches().flatMap(\.request.paths)
         equal.formUnion(scan.fingerprints)
       }
-      let request = DigestRequest(paths: changed.distinct(by: \.self), readsDisk: false, isIdle: false)
+      let unproven = try await notProvenInSpare(changed.distinct(by: \.self), of: id)
+      let request = DigestRequest(paths: unproven, readsDisk: false, isIdle: false)
       guard let index = try await digests(request, of: id, includesSpare: true).firstIndex(of: Data()) else { continue }
       let name = OriginalData(ownPath: path, name: member.name).name(of: request.paths[index])
       throw WarrenError(
@@ -39,6 +46,31 @@ extension ReplicaDirectory {
     }
     // Without it the next check only takes longer.
     try? await onOwnThread { [equal] in try SentIndex(equal, token: 0).write(to: checkedFile) }
+  }
+
+  /// Leaves out the files whose spare has the digest that the primary has confirmed, so `incoming` need not be read.
+  private func notProvenInSpare(_ paths: [Data], of id: String) async throws -> [Data] {
+    guard notes.hasCommitted else { return paths }
+    var rest: [Data] = []
+    for (path, version) in zip(paths, try await versions(of: paths, in: id)) {
+      if let proof = version.flatMap(notes.committed)?.proof {
+        let request = DigestRequest(key: proof.key, paths: [path], readsDisk: false, isIdle: false)
+        if try await request.digests(of: try data(of: id, in: .spare), toleratesDamage: true) == [proof.digest] {
+          continue
+        }
+      }
+      rest.append(path)
+    }
+    return rest
+  }
+
+  /// Of entries in `incoming`; nil for one that cannot be read.
+  private func versions(of paths: [Data], in id: String) async throws -> [FileStamp.Version?] {
+    let tree = try data(of: id, in: .incoming)
+    return try await onOwnThread {
+      var entries = TreeEntries(try tree.open())
+      return paths.map { path in try? entries.entry(at: path).map { try FileStamp($0).version } }
+    }
   }
 
   private func data(of id: String, in tree: ReplicaManifest.Tree) throws -> OriginalData {

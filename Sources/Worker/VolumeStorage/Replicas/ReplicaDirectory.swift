@@ -18,6 +18,8 @@ package struct ReplicaDirectory: Sendable {
   let directories: VolumeDirectories
   let copies: CopyStore
   let room: StandbyRoom
+  /// The caller keeps them from one transfer to the next.
+  package var notes = TransferNotes()
 
   var manifestFile: String { "\(path)/manifest.json" }
 
@@ -77,7 +79,7 @@ package struct ReplicaDirectory: Sendable {
     }
     let needed = max(sizeBytes, 0) - Int64(present)
     let room = try room.bytes(besideCopyOf: manifest.copy?.replica(at: .now).sizeBytes ?? 0)
-    if needed <= room { return IncomingTree(tree) }
+    if needed <= room { return IncomingTree(tree, notes: notes) }
     let advice = await directories.trash.advice() ?? "free some space or choose another node"
     throw WarrenError(
       .resourceExhausted,
@@ -131,6 +133,8 @@ package struct ReplicaDirectory: Sendable {
     if !isUnchanged { try await VolumeDirectories.syncFileSystem(of: path) }
     try Task.checkCancellation()
     try await save(manifest)
+    // Without contents the files may have failed their verification.
+    if contents == nil { notes.discard() } else { notes.commit() }
     try await trashReplaced()
   }
 
@@ -154,7 +158,9 @@ package struct ReplicaDirectory: Sendable {
       let data = "\(try directory(of: id, in: .incoming))/data"
       originals[try directory(of: id, in: .spare)] = OriginalData(ownPath: data, name: member.name)
     }
-    do { try await copies.mirror(originals) } catch let error as WarrenError where error.code == .resourceExhausted {
+    do {
+      try await copies.mirror(originals, patches: notes.patches)
+    } catch let error as WarrenError where error.code == .resourceExhausted {
       try await prune(.spare, keeping: [])
       throw WarrenError(
         error.code, "\(error.message); a standby takes twice the size of its data without reflinks; free some space")

@@ -227,7 +227,7 @@ package struct DataCopier: DataCopying {
     let first = error.code == .deadlineExceeded ? "raise --max-freeze" : "free some space"
     return WarrenError(
       error.code,
-      "\(error.message); \(first), use a file system with reflinks (XFS, btrfs), "
+      "\(error.message); \(first), keep the data on XFS, which has reflinks, "
         + "set 'x-warren: {backup: {live: true}}' for files that need no consistency, "
         + "or save a dump with 'x-warren: {backup: {command: ...}}'")
   }

@@ -252,7 +252,8 @@ actor ReplicaFeeder {
       }
       let failure = store.explainCopy(error)
       let wasCheap = failure.code == .unavailable && groups[plan.id]?.status.progress == nil
-      note(wasCheap ? .unreachable : .failed, problem: failure, of: plan, start: start)
+      let frozeTooLong = error is ReplicaSender.CopyFailure && failure.code == .deadlineExceeded
+      note(wasCheap ? .unreachable : frozeTooLong ? .frozeTooLong : .failed, problem: failure, of: plan, start: start)
       throw error
     }
   }

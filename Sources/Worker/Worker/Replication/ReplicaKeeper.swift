@@ -11,6 +11,7 @@ actor ReplicaKeeper {
   /// The plans that name this node as the current or the former standby's node.
   private var plans: [String: StandbyPlan] = [:]
   private var connections: [String: AsyncStream<PeerConnection>.Continuation] = [:]
+  private var notes: [String: TransferNotes] = [:]
   /// The groups whose replica is on a file system that no longer accepts writes.
   private var unwritable: Set<String> = []
 
@@ -20,7 +21,10 @@ actor ReplicaKeeper {
   }
 
   func follow(_ plans: [String: StandbyPlan]) {
-    for (id, old) in self.plans where plans[id]?.continues(old) != true { jobs.preempt(id) }
+    for (id, old) in self.plans where plans[id]?.continues(old) != true {
+      jobs.preempt(id)
+      notes[id] = nil
+    }
     self.plans = plans
   }
 
@@ -104,9 +108,11 @@ actor ReplicaKeeper {
     let (arrivals, sink) = AsyncStream.makeStream(of: PeerConnection.self, bufferingPolicy: .bufferingNewest(4))
     connections[group] = sink
     defer { connections[group] = nil }
-    let receiver = ReplicaReceiver(
-      plan: plan, directory: try store.directory(of: group), link: link, connections: arrivals)
-    try await receiver.run()
+    var directory = try store.directory(of: group)
+    // They are put back only after a success, because a transfer that fails may leave files that differ from them.
+    directory.notes = notes.removeValue(forKey: group) ?? TransferNotes()
+    try await ReplicaReceiver(plan: plan, directory: directory, link: link, connections: arrivals).run()
+    if plans[group]?.continues(plan) == true { notes[group] = directory.notes }
   }
 
   private func plan(of group: String, admitting begin: ReplicationMessage, from sender: NodeID) throws -> StandbyPlan {

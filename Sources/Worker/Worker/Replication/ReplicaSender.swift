@@ -117,7 +117,7 @@ struct ReplicaSender: Sendable {
       guard error.code == .deadlineExceeded || error.code == .resourceExhausted else { throw error }
       let remedy = error.code == .deadlineExceeded ? "raise --max-freeze" : "free some space"
       throw CopyFailure(
-        error: WarrenError(error.code, "\(error.message); \(remedy), or use a file system with reflinks (XFS, btrfs)"))
+        error: WarrenError(error.code, "\(error.message); \(remedy), or keep the data on XFS, which has reflinks"))
     }
     return result.withLockedValue { $0 } ?? Outcome()
   }

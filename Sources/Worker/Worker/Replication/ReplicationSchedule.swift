@@ -9,6 +9,8 @@ struct ReplicationSchedule {
     /// The receiver did not answer. A retry is cheap, because nothing is frozen until it does.
     case unreachable
     case failed
+    /// The freeze reached its limit. Each retry stalls the writers for that long, and will probably fail too.
+    case frozeTooLong
   }
 
   private(set) var due = Duration.zero
@@ -23,6 +25,7 @@ struct ReplicationSchedule {
       due = max(start + interval, end + min(interval / 2, .seconds(10)))
     case .unreachable: due = end + min(unreachable.next(), interval)
     case .unfenced, .failed: due = end + min(costly.next(), interval)
+    case .frozeTooLong: due = end + costly.next()
     }
   }
 }

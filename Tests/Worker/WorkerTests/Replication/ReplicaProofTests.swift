@@ -81,6 +81,34 @@ import Testing
     try await expectEqualData(in: Self.spare)
   }
 
+  /// Leaves a large file whose last transfer the standby's node has notes about.
+  private func changeLargeFileTwice() async throws {
+    try await pair.shell("head -c 9000001 /dev/urandom >source/big")
+    try await pair.copy()
+    // The spare tree's index has only files that are 2 s old.
+    try await Task.sleep(for: .milliseconds(2100))
+    try await pair.shell("printf ab | dd of=source/big bs=1 seek=5000000 conv=notrunc")
+    try await pair.copy()
+  }
+
+  @Test func notesFollowALargeFileThatChangesAndIsResized() async throws {
+    try await changeLargeFileTwice()
+    let changes = ["printf cd | dd of=big bs=1 seek=9000000 conv=notrunc", "truncate -s 8500000 big", "cat d/f >>big"]
+    for change in changes {
+      try await pair.shell("cd source; cp big ../before; \(change)")
+      try await pair.copy()
+      try await pair.shell("cmp source/big \(Self.incoming)/big; cmp before \(Self.spare)/big")
+    }
+  }
+
+  @Test func aSpareFileThatIsWrongOutsideTheNotedBlocksIsFound() async throws {
+    try await changeLargeFileTwice()
+    try await pair.shell(Self.flip("\(Self.spare)/big"))
+    await pair.expectFailure(.failedPrecondition, "differs between the standby's two trees") { try await pair.copy() }
+    try await pair.copy()
+    try await expectEqualData(in: Self.spare)
+  }
+
   @Test func aUsersFileWithThePrefixOfARestoreIsCopied() async throws {
     try await pair.shell("echo mine >source/.warren-restore-1; mkdir source/.warren-restore-\(VolumeID.random())")
     try await pair.copy()

@@ -17,6 +17,11 @@ import Testing
     #expect(delays(after: Array(repeating: .unreachable, count: 6)) == [1, 2, 4, 8, 10, 10])
   }
 
+  @Test func aFreezeThatRanOutBacksOffToAnHour() {
+    let results = Array(repeating: ReplicationSchedule.Result.frozeTooLong, count: 11) + [.copied]
+    #expect(delays(after: results) == [10, 20, 40, 80, 160, 320, 640, 1280, 2560, 3600, 3600, 60])
+  }
+
   @Test(arguments: [(5, 60), (100, 110)]) func theIntervalCountsFromTheStartButLeavesAPause(took: Int, due: Int) {
     var schedule = ReplicationSchedule()
     schedule.note(.copied, start: .zero, end: .seconds(took), interval: .seconds(60))

@@ -1,0 +1,74 @@
+import Foundation
+import Synchronization
+
+/// What the standby's node remembers about the large files of one replica, from the transfer that updated them. It
+/// saves the next transfer four of its six reads of each file. See docs/design/copies.md.
+///
+/// A note only saves work, and both checks still read the files. It is used only if its transfer was committed, and
+/// while its file has the stamp that was verified.
+package final class TransferNotes: Sendable {
+  /// What a `BlockTransfer` knows about a file that it has updated.
+  struct Blocks: Sendable {
+    /// The key of `digests`.
+    let key: Data
+    let size: Int
+    /// The file's version before the transfer.
+    let base: FileStamp.Version
+    /// The digests of all its blocks, one after the other.
+    var digests: [UInt8]
+    var written: [Range<Int>] = []
+  }
+
+  /// The answer to the primary's `DigestRequest` about a file.
+  struct Proof: Sendable {
+    let version: FileStamp.Version
+    let key: Data
+    let digest: Data
+  }
+
+  /// The notes take a thousandth of this, and at worst two thousandths more for scattered writes.
+  static let mostFileBytes = 32 << 30
+
+  private struct Note {
+    let blocks: Blocks
+    var proof: Proof?
+  }
+
+  private struct State {
+    /// Of the last transfer. Both are keyed by the file in `incoming`.
+    var committed: [FileStamp.Identity: Note] = [:]
+    var pending: [FileStamp.Identity: Note] = [:]
+  }
+
+  private let state = Mutex(State())
+
+  package init() {}
+
+  /// The size of the files that this transfer may still add.
+  var room: Int { Self.mostFileBytes - state.withLock { $0.pending.values.map(\.blocks.size).reduce(0, +) } }
+
+  var hasPending: Bool { state.withLock { !$0.pending.isEmpty } }
+  var hasCommitted: Bool { state.withLock { !$0.committed.isEmpty } }
+
+  /// How the last transfer has changed the files.
+  var patches: [FileStamp.Identity: FilePatch] {
+    state.withLock { $0.committed }.compactMapValues { note in
+      note.proof.map { FilePatch(from: note.blocks.base, to: $0.version, ranges: note.blocks.written) }
+    }
+  }
+
+  /// The last transfer's note about a file that has not changed since.
+  func committed(_ version: FileStamp.Version) -> (blocks: Blocks, proof: Proof)? {
+    guard let note = state.withLock({ $0.committed[version.identity] }), let proof = note.proof else { return nil }
+    return proof.version == version ? (note.blocks, proof) : nil
+  }
+
+  func add(_ blocks: Blocks) { state.withLock { $0.pending[blocks.base.identity] = Note(blocks: blocks) } }
+
+  func add(_ proof: Proof) { state.withLock { $0.pending[proof.version.identity]?.proof = proof } }
+
+  /// Keeps this transfer's notes for the next one.
+  func commit() { state.withLock { $0 = State(committed: $0.pending) } }
+
+  func discard() { state.withLock { $0 = State() } }
+}
