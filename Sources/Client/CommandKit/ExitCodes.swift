@@ -67,8 +67,11 @@ package enum ExitCodes {
   ///   characters.
   private static func withoutTokens(_ text: String, from length: Int) -> String {
     func isDigest(_ number: Substring) -> Bool {
-      // Image archives name their files after digests.
-      ["sha256:", "sha256/"].contains(where: text[..<number.startIndex].hasSuffix)
+      let before = text[..<number.startIndex]
+      // Image archives and restic's repositories name their files after digests.
+      let leads = ["sha256:", "sha256/", "pack ", "blob ", "tree ", "want ", "data/", "index/", "snapshots/"]
+      return (leads + ["data/\(number.prefix(2))/"]).contains(where: before.hasSuffix)
+        || before.contains(/want [0-9a-f]{64}, got $/)
         || ["/layer.tar", ".tar", ".json"].contains(where: text[number.endIndex...].hasPrefix)
     }
     return text.split { !$0.isHexDigit }.filter { $0.count >= length && !isDigest($0) }

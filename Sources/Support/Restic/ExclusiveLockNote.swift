@@ -5,7 +5,7 @@ import Foundation
 /// A note that has outlived a boot shows that the lock's owner is dead, so the lock need not age for 30 minutes.
 /// Shared locks get no note: they stop no backup, and a disk image is often taken while a backup runs.
 enum ExclusiveLockNote {
-  private static let commands: Set = ["prune", "forget", "rebuild-index", "tag", "check"]
+  private static let commands: Set = ["prune", "forget", "rebuild-index", "repair", "tag", "check"]
 
   /// Nil unless the command takes an exclusive lock.
   static func path(for arguments: [String], of restic: Restic) -> String? {

@@ -78,7 +78,7 @@ extension Restic {
     guard let short = summary?.snapshotId, let id = listing.readable.first(where: { $0.hasPrefix(short) }) else {
       throw WarrenError(.dataLoss, "restic ended, but \(repository) has no new snapshot; run 'warren backup check'")
     }
-    guard try await snapshots(among: [id], using: existingPlaceholderPacks(of: listing.marks)).isEmpty else {
+    guard try await snapshots(among: [id], using: Array(placeholderPacks(listing.marks).keys)).isEmpty else {
       throw damaged(RepositoryDamage("the new snapshot \(id.prefix(8)) needs data that the repository has lost"))
     }
     let report = exit.messages.backupErrors

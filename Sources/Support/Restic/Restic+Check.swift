@@ -63,11 +63,6 @@ extension Restic {
     return ids.filter(damaged.contains)
   }
 
-  /// A repair or a prune may have deleted some since they were marked.
-  func existingPlaceholderPacks(of marks: DamageMarks) async throws -> [String] {
-    marks.placeholderPacks.isEmpty ? [] : try await ids(of: "packs").filter(marks.placeholderPacks.contains)
-  }
-
   /// The snapshots that have a file with a blob in one of the packs.
   func snapshots(among ids: [String], using packs: [String]) async throws -> Set<String> {
     struct Match: Decodable { var snapshot: String }
@@ -81,13 +76,14 @@ extension Restic {
     return found
   }
 
-  private func isMarked(_ damage: RepositoryDamage) async throws -> Bool {
+  /// Whether the damage affects only snapshots that a repair has marked.
+  func isMarked(_ damage: RepositoryDamage) async throws -> Bool {
     let listing = try await uncached.listing()
-    let marks = listing.marks
-    guard !marks.records.isEmpty, listing.unreadable.isEmpty, damage.affectsNoFile(besides: marks.placeholderPacks)
-    else { return false }
-    let unmarked = listing.readable.filter { marks.time(of: $0) == nil } + marks.records
-    return try await damagedSnapshots(among: unmarked, placeholderPacks: existingPlaceholderPacks(of: marks)).isEmpty
+    guard listing.hasMarks, listing.unreadable.isEmpty, !damage.hasUnreadableIndex else { return false }
+    let placeholders = Array(try await placeholderPacks(listing.marks).keys)
+    guard damage.affectsNoFile(besides: Set(placeholders)) else { return false }
+    let unmarked = listing.undamaged + listing.marks.records
+    return try await damagedSnapshots(among: unmarked, placeholderPacks: placeholders).isEmpty
   }
 
   private func snapshotsWithUnindexedBlobs(among ids: ArraySlice<String>) async throws -> [String] {

@@ -15,6 +15,7 @@ extension Restic {
 
     /// The ids of the snapshots that are marked as damaged, also of other programs.
     package var damaged: [String] { readable.filter { marks.time(of: $0) != nil } }
+    var undamaged: [String] { readable.filter { marks.time(of: $0) == nil } }
     /// Whether the repository has marks, even if their snapshots are gone.
     package var hasMarks: Bool { !marks.records.isEmpty }
   }
@@ -27,6 +28,8 @@ extension Restic {
       let files = try await ids(of: "snapshots")
       listed = try await listedSnapshots().listed
       unreadable = Set(files).subtracting(listed.map(\.id)).sorted()
+      // A prune may have removed them meanwhile.
+      if !unreadable.isEmpty { unreadable = try await ids(of: "snapshots").filter(unreadable.contains).sorted() }
     }
     let marks = DamageMarks(listed)
     // On an append-only server, tagging a snapshot leaves its original.

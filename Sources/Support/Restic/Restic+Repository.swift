@@ -13,9 +13,8 @@ extension Restic {
   /// Removes the data that no snapshot needs. No backup can run meanwhile, and restic refuses it while a snapshot is
   /// damaged.
   package func prune(after listing: Listing) async throws {
+    try await forget(listing.marks.records)
     try await run(["prune"])
-    // Backups are searched for placeholders as long as the marks name them.
-    if try await existingPlaceholderPacks(of: listing.marks).isEmpty { try await forget(listing.marks.records) }
   }
 
   package func forget(_ ids: [String]) async throws {

@@ -14,19 +14,23 @@ extension Restic {
   /// - Parameter isPartial: goes on after damage. A file of which a part cannot be read has zeros there.
   /// - Returns: the sorted paths that could not be read, relative to `TOP`.
   package func restore(_ snapshot: BackupSnapshot, into directory: String, isPartial: Bool) async throws -> [String] {
-    let sparse = try await restoresHoles() ? ["--sparse"] : []
-    let arguments = ["restore", "--no-lock", "--verify", "--target", directory] + sparse + ["--", snapshot.id]
-    let exit = try await runUnlocked(arguments, timeout: Self.longTimeout)
+    var exit = try await restore(snapshot.id, into: directory)
     if exit.status == 0 { return [] }
     let error = exit.messages.error(status: exit.status, of: self)
-    guard isPartial, error.code == .dataLoss else { throw error }
+    guard isPartial else { throw error }
+    var leftOut: Set<String> = []
+    if exit.messages.damage.concernsIndex || !exit.messages.hasFinishedRestore {
+      let marks = try await listing().marks
+      // A repair may heal what the index lacks, so nothing is given up before one has tried.
+      if marks.time(of: snapshot.id) == nil { throw error }
+      if !exit.messages.hasFinishedRestore {
+        (exit, leftOut) = try await restore(snapshot.id, into: directory, without: lostBlobs(knownFrom: marks))
+      }
+    }
     let top = "/\(snapshot.top)"
-    let unrestored = exit.messages.unrestoredFiles
-    // A repair may heal what the index lacks, so nothing is given up before one has tried.
-    let isRepairDue = exit.messages.damage.concernsIndex || !exit.messages.hasFinishedRestore
-    if isRepairDue, try await listing().marks.time(of: snapshot.id) == nil { throw error }
+    let unrestored = exit.messages.unrestoredFiles.union(leftOut)
     var status = stat()
-    guard exit.messages.hasFinishedRestore, lstat(directory + top, &status) == 0,
+    guard exit.status == 0 || exit.messages.hasFinishedRestore, lstat(directory + top, &status) == 0,
       !unrestored.contains(top) || status.st_mode & S_IFMT == S_IFREG
     else {
       throw WarrenError(
@@ -35,6 +39,16 @@ extension Restic {
           + "(see: warren backup snapshots), or restore the other data by name with --alone")
     }
     return unrestored.map { String($0.trimmingPrefix("\(top)/")) }.sorted()
+  }
+
+  /// - Returns: an exit without errors, or with errors about damage only.
+  func restore(_ id: String, into directory: String, excluding patterns: [String] = []) async throws -> Exit {
+    let options = (try await restoresHoles() ? ["--sparse"] : []) + patterns.map { "--exclude=\($0)" }
+    let arguments = ["restore", "--no-lock", "--verify", "--target", directory] + options + ["--", id]
+    let exit = try await runUnlocked(arguments, timeout: Self.longTimeout)
+    let error = exit.messages.error(status: exit.status, of: self)
+    guard exit.status == 0 || error.code == .dataLoss else { throw error }
+    return exit
   }
 
   /// Of a snapshot of one file.

@@ -5,8 +5,11 @@ import Foundation
 extension Restic {
   /// Older versions cannot open repositories of format 2.
   package static let oldestVersion = "0.14"
-  package static let upgradeAdvice =
-    "install restic \(oldestVersion) or later in /usr/local/bin, from https://github.com/restic/restic/releases"
+  package static let upgradeAdvice = upgradeAdvice(to: oldestVersion)
+
+  static func upgradeAdvice(to version: String) -> String {
+    "install restic \(version) or later in /usr/local/bin, from https://github.com/restic/restic/releases"
+  }
 
   /// For errors that are shown on another machine.
   static var hostName: String {
@@ -16,16 +19,16 @@ extension Restic {
   }
 
   /// The version of the installed restic if it is too old. Nil also if restic is missing, or prints no version.
-  package static func outdatedVersion() async -> String? {
+  package static func outdatedVersion(needing oldest: String = oldestVersion) async -> String? {
     guard let program = SearchPath().find("restic") else { return nil }
     let exit = try? await ChildCommand(program, ["version"]).text(timeout: shortTimeout, limit: 4096)
-    return exit.flatMap { outdatedVersion(in: $0.output) }
+    return exit.flatMap { outdatedVersion(in: $0.output, needing: oldest) }
   }
 
   /// - Parameter output: such as `restic 0.12.1 compiled with go1.18.1 on linux/amd64`.
-  static func outdatedVersion(in output: String) -> String? {
+  static func outdatedVersion(in output: String, needing oldest: String = oldestVersion) -> String? {
     guard let version = output.prefixMatch(of: /restic ([0-9.]+)/)?.1 else { return nil }
-    return version.compare(oldestVersion, options: .numeric) == .orderedAscending ? String(version) : nil
+    return version.compare(oldest, options: .numeric) == .orderedAscending ? String(version) : nil
   }
 
   /// - Throws: `failedPrecondition` if the installed restic is too old.

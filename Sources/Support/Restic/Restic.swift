@@ -24,9 +24,14 @@ package struct Restic: Sendable {
   private static let sshLog = "ssh.log"
 
   let access: BackupAccess
+  let part: Part
   package let repository: String
   /// The name of the destination, for advice in errors.
   package var destination: String?
+  /// Names what the cache directory notes about the repository.
+  package var destinationID: BackupDestination.ID?
+  /// The local repository that `restic copy` writes to. It has the same password.
+  var copyTarget: String?
   /// Nil for no cache.
   package var cacheDirectory: String?
   private var readsCache = true
@@ -37,6 +42,7 @@ package struct Restic: Sendable {
 
   package init(_ access: BackupAccess, _ part: Part) {
     self.access = access
+    self.part = part
     repository = access.repository + (access.repository.hasSuffix("/") ? "" : "/") + part.rawValue
   }
 
@@ -155,7 +161,12 @@ package struct Restic: Sendable {
     if repository.hasPrefix("rest:"), let user = access.environment["RESTIC_REST_USERNAME"] {
       url = url.replacing("://", with: "://\(Self.escaped(user)):\(restPassword)@", maxReplacements: 1)
     }
-    let own = ["TZ": "UTC", "RESTIC_PROGRESS_FPS": "1", "RESTIC_REPOSITORY": url, "RESTIC_PASSWORD": access.password]
+    var own = ["TZ": "UTC", "RESTIC_PROGRESS_FPS": "1", "RESTIC_REPOSITORY": url, "RESTIC_PASSWORD": access.password]
+    if let copyTarget {
+      own["RESTIC_REPOSITORY"] = copyTarget
+      own["RESTIC_FROM_REPOSITORY"] = url
+      own["RESTIC_FROM_PASSWORD"] = access.password
+    }
     return access.environment.merging(own) { $1 }
   }
 

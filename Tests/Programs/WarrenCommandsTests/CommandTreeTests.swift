@@ -79,7 +79,8 @@ import Testing
     let file = WarrenError(.notFound, "--token-file \(token) cannot be read")
     #expect(
       ExitCodes.outcome(of: file, root: WarrenCommand.self).message == "error: --token-file <token> cannot be read")
-    for name in ["web@sha256:\(token)", "blobs/sha256/\(token)", "\(token)/layer.tar"] {
+    let packs = ["/backups/volumes/data/0a/\(token)", "pack \(token)", "want \(token), got \(token)"]
+    for name in ["web@sha256:\(token)", "blobs/sha256/\(token)", "\(token)/layer.tar"] + packs {
       let image = WarrenError(.notFound, "\(name) is not there")
       #expect(ExitCodes.outcome(of: image, root: WarrenCommand.self).message?.contains(token) == true)
     }

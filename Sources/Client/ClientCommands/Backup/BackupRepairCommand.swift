@@ -54,6 +54,6 @@ struct BackupRepairCommand: AsyncParsableCommand {
 
   private func printPlan(_ changes: [String]) {
     for change in changes { Terminal.safeLine(change) }
-    Terminal.safeLine(changes.isEmpty ? "✓ No damage was found in \(name)" : "Nothing was changed")
+    Terminal.safeLine(changes.isEmpty ? "✓ No damage was found in \(name)" : "Nothing was changed in the repository")
   }
 }

@@ -48,9 +48,14 @@ package struct BackupContext: Sendable {
   func restic(_ part: Restic.Part, of destination: BackupDestination) throws -> Restic {
     var restic = Restic(try sealer.access(to: destination).owner, part)
     restic.destination = destination.name
+    restic.destinationID = destination.id
     restic.cacheDirectory = "\(dataDirectory)/backup-cache"
     restic.bandwidth = destination.bandwidth
     return restic
+  }
+
+  func noteDamage(_ text: String, at destination: BackupDestination) async throws {
+    try await store.update { try BackupChecks.noteDamage(text, at: destination.id, now: store.now(), in: &$0) }
   }
 
   /// Checks, prunes and repairs of one destination wait for each other: each would take another's work for damage.

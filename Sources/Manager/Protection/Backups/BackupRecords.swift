@@ -48,7 +48,15 @@ package enum BackupRecords {
       record.frozenFor = reported.frozenFor
       record.sharesDisk = reported.sharesDisk
     }
-    if record != stored { try transaction.put(record) }
+    if record == stored { return }
+    try transaction.put(record)
+    guard let damage = reported.damage, reported.subject != BackupRecord.check else { return }
+    // A node may report late, when a repair has already read all data.
+    let check = transaction.view.backupRecord(BackupRecord.check, at: record.destinationID)
+    if let read = check.progress?.allReadAt, damage.foundAt < read { return }
+    // The node's clock may be ahead, and damage with a time in the future would outlast its repair.
+    let foundAt = min(damage.foundAt, stored.meta.updatedAt)
+    try BackupChecks.noteDamage(damage.text, at: record.destinationID, now: foundAt, in: &transaction)
   }
 
   /// - Parameter sharesDisk: with the leader's data; nil if that was not looked at.

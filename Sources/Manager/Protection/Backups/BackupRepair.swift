@@ -28,12 +28,12 @@ package struct BackupRepair: Sendable {
     self.report = report
   }
 
-  /// - Parameter isDryRun: reports the changes, and makes none.
+  /// - Parameter isDryRun: reports the changes, and makes none. The damage that it finds is recorded all the same.
   package func run(isDryRun: Bool) async throws {
     try await announce("waiting for a check or a prune")
     try await context.maintaining(destination) {
       let start = context.store.now()
-      let repairs = try await findDamage()
+      let repairs = try await findDamage(isDryRun: isDryRun)
       if isDryRun { return }
       if repairs.isEmpty {
         try await context.store.update { try BackupChecks.noteRead(.all, at: destination.id, start: start, in: &$0) }
@@ -47,13 +47,17 @@ package struct BackupRepair: Sendable {
   }
 
   /// - Returns: a repair for each repository that is damaged.
-  private func findDamage() async throws -> [RepositoryRepair] {
+  private func findDamage(isDryRun: Bool) async throws -> [RepositoryRepair] {
     var repairs: [RepositoryRepair] = []
     for part in Restic.Part.allCases {
       try await announce("reading all data")
       let restic = try context.restic(part, of: destination)
       try await restic.probe()
-      guard var repair = try await RepositoryRepair(restic) else { continue }
+      let found = try await RepositoryRepair(restic) { try await context.noteDamage("\($0)", at: destination) }
+      guard var repair = found else {
+        if !isDryRun { _ = try await RepositoryRepair.tidy(restic) }
+        continue
+      }
       repair.reasonToKeepSnapshotFiles = reasonToKeep(unreadableIn: repair.listing, of: part)
       repairs.append(repair)
       for change in repair.changes { try await report(.change("\(part.rawValue): \(change)")) }
@@ -62,11 +66,6 @@ package struct BackupRepair: Sendable {
   }
 
   private func heal(_ found: [RepositoryRepair]) async throws {
-    try await context.store.update { transaction in
-      for repair in found {
-        try BackupChecks.noteDamage("\(repair.finding)", at: destination.id, now: context.store.now(), in: &transaction)
-      }
-    }
     var repairs = found
     var failure: (any Error)?
     do {
@@ -77,7 +76,7 @@ package struct BackupRepair: Sendable {
     } catch {
       failure = error
     }
-    // Also after a failure or a cancellation, because restic restores nothing of a damaged snapshot until then.
+    // Also after a failure or a cancellation, because only a marked snapshot can be restored in part.
     let marking = await Task { [repairs] in
       var damaged: [String] = []
       for repair in repairs { damaged += try await repair.markRemainingDamage() }

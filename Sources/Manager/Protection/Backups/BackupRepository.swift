@@ -24,7 +24,12 @@ package struct BackupRepository: Sendable {
     async let states = context.restic(.cluster, of: destination).listing()
     let volumes = try await context.restic(.volumes, of: destination).listing()
     let all = try await states.snapshots + volumes.snapshots.markingSuperseded(record: context.store.view.volume)
-    return (all.sorted(on: \.time), try await states.unreadable + volumes.unreadable)
+    let unreadable = try await states.unreadable + volumes.unreadable
+    if let id = unreadable.first {
+      // The listing is of use even if this cannot be stored.
+      try? await context.noteDamage("the file of snapshot \(id.prefix(8)) cannot be read", at: destination)
+    }
+    return (all.sorted(on: \.time), unreadable)
   }
 
   /// Saves the images first, so that the state knows their snapshots.
@@ -80,7 +85,7 @@ package struct BackupRepository: Sendable {
   /// - Parameter note: told of the snapshots that were removed.
   private func prune(_ part: Restic.Part, always: Bool, note: ([BackupSnapshot]) -> Void) async throws {
     let restic = try context.restic(part, of: destination)
-    let listing = try await restic.listing()
+    let listing = try await RepositoryRepair.tidy(restic)
     let expired = try expired(of: listing.snapshots)
     let damaged = Set(listing.damaged).subtracting(expired.map(\.id))
     if expired.isEmpty, !always, !(listing.hasMarks && damaged.isEmpty) { return }

@@ -40,7 +40,13 @@ package struct BackupRun: Sendable {
   package func perform(_ context: BackupContext, report: @escaping BackupContext.Report) async throws -> Bool {
     try await context.store.update { try BackupRecords.alignBackups(in: &$0) }
     let isWhole = NIOLockedValueBox(true)
-    let note: BackupContext.Report = { progress in
+    let note: BackupContext.Report = { reported in
+      var progress = reported
+      if !rereadsAll, progress.result?.error.isEmpty == true,
+        let damage = context.store.view.damageResult(at: destination)
+      {
+        progress.result?.fail("it was uploaded, but \(damage.error)")
+      }
       if progress.result?.error.isEmpty == false { isWhole.withLockedValue { $0 = false } }
       try await report(progress)
     }

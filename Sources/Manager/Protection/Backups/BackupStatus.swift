@@ -76,6 +76,10 @@ package struct BackupStatus {
       entry.state = .running
     } else if record.succeededAt == nil {
       entry.state = .pending
+    } else if timing != nil, let damage = check.damage, success >= damage.foundAt {
+      entry.state = .failed
+      entry.reason = "it was uploaded, but may share the damage; run 'warren backup repair \(destination.name)'"
+      entry.since = record.meta.updatedAt
     } else {
       entry.reason = record.lastDataAt.map { "it is empty; it had data at \($0.inWholeSeconds)" } ?? record.warning
     }

@@ -67,8 +67,12 @@ package enum ImageBackups {
     var restic = try context.restic(.cluster, of: destination)
     restic.bandwidth = 0
     do { try await restic.dump(snapshot, to: write) } catch let error as WarrenError {
+      guard let damage = error.cause as? RepositoryDamage else { throw error }
+      if (try? await restic.listing().damaged.contains(snapshot.id)) != true {
+        try? await context.noteDamage("\(error)", at: destination)
+      }
       // Without a node that has the image, a repair can heal only the index.
-      guard let damage = error.cause as? RepositoryDamage, !damage.concernsIndex else { throw error }
+      if damage.concernsIndex { throw error }
       throw WarrenError(
         .dataLoss, "its backup in \(destination.name) is damaged; load or build it again", cause: damage)
     }

@@ -34,6 +34,9 @@ package struct RepositoryTrial: Sendable {
       throw WarrenError(error.code, "on \(context.node): \(error)")
     }
     try await tryNodes(context)
+    if let obstacle = await Restic(access, .volumes).obstacleToRepairs() {
+      notes.append("backups will work, but 'warren backup repair' may not: \(obstacle)")
+    }
     sharesDisk = Restic(access, .cluster).sharesDisk(with: context.dataDirectory)
     if sharesDisk {
       notes.append(

@@ -118,7 +118,9 @@ package struct BackupRestorer {
     guard let destination = listing.destinations[item.snapshot.id] else {
       throw WarrenError(.internalError, "snapshot \(item.snapshot.id) has no destination; try again")
     }
-    if request.isPartial, store.view.featureLevel(of: item.node) < .resilience {
+    // An older node restores a marked snapshot only while the repository has placeholders.
+    let level: FeatureLevel = item.snapshot.isDamaged ? .operability : .resilience
+    if request.isPartial, store.view.featureLevel(of: item.node) < level {
       throw WarrenError(.failedPrecondition, "node \(item.node) is too old for --partial; upgrade Warren there")
     }
     var volume = VolumeCopy(item.record)

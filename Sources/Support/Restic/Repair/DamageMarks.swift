@@ -2,10 +2,6 @@ import ClusterModel
 
 /// The damage that a repair could not heal. It is kept in the tags of a small snapshot of its own, so it outlives the
 /// cluster, and no damaged snapshot has to be rewritten.
-///
-/// restic restores no file at all of a snapshot if the index lacks one of its blobs. So each lost blob has a
-/// placeholder in the index, and only the files that need it fail. A new backup would rely on a placeholder too, so
-/// each is searched for them.
 struct DamageMarks: Sendable {
   private static let recordTag = "warren=damage"
   /// Long enough to be unique, and short enough for thousands of tags on one command line.
@@ -13,7 +9,8 @@ struct DamageMarks: Sendable {
 
   /// The ids of the snapshots that hold the marks.
   private(set) var records: [String] = []
-  private(set) var placeholderPacks: Set<String> = []
+  /// Whether Warren 0.5.0 has written them, together with placeholders.
+  private(set) var namesPlaceholders = false
   /// When each damaged snapshot was marked, by the beginning of its id.
   private var times: [String: Timestamp] = [:]
 
@@ -22,7 +19,7 @@ struct DamageMarks: Sendable {
       guard let tags = record.tags, tags.contains(Self.recordTag) else { continue }
       records.append(record.id)
       for tag in tags {
-        if let match = tag.wholeMatch(of: /placeholders=([0-9a-f]{64})/) { placeholderPacks.insert(String(match.1)) }
+        if tag.hasPrefix("placeholders=") { namesPlaceholders = true }
         if let match = tag.wholeMatch(of: /damaged=(.+)/) { times[String(match.1)] = Timestamp(restic: record.time) }
       }
     }
@@ -31,7 +28,5 @@ struct DamageMarks: Sendable {
   /// Nil unless the snapshot is marked.
   func time(of snapshot: String) -> Timestamp? { times[String(snapshot.prefix(Self.idLength))] }
 
-  static func tags(damaged: [String] = [], placeholderPacks: [String] = []) -> [String] {
-    [recordTag] + damaged.map { "damaged=\($0.prefix(idLength))" } + placeholderPacks.map { "placeholders=\($0)" }
-  }
+  static func tags(damaged: [String]) -> [String] { [recordTag] + damaged.map { "damaged=\($0.prefix(idLength))" } }
 }

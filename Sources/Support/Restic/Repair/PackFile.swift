@@ -13,6 +13,9 @@ struct Blob: Decodable, Sendable {
     case uncompressedLength = "uncompressed_length"
   }
 
+  /// One byte of ciphertext. No compressed blob is that short.
+  static let placeholderBytes = MasterKey.overheadBytes + 1
+
   var id: String
   var kind: Kind
   var offset: UInt32
@@ -21,6 +24,9 @@ struct Blob: Decodable, Sendable {
   var uncompressedLength: UInt32?
 
   var plaintextLength: UInt32 { uncompressedLength ?? UInt32(clamping: Int(length) - MasterKey.overheadBytes) }
+
+  /// See `PackFile.placeholders`.
+  var isPlaceholder: Bool { uncompressedLength != nil && length == Self.placeholderBytes }
 
   /// Fewer than `length` bytes if the pack is cut short.
   func bytes(in pack: [UInt8]) -> ArraySlice<UInt8> { pack.dropFirst(Int(offset)).prefix(Int(length)) }
@@ -49,10 +55,11 @@ struct PackFile: Sendable {
     id = Self.id(of: bytes)
   }
 
-  /// Packs that list data blobs, but whose contents fail authentication. See `DamageMarks`.
+  /// Packs that list data blobs, but whose contents fail authentication. They belong only in a private repository,
+  /// because a backup would rely on them and not upload those blobs.
   /// - Parameter lengths: the plaintext length of each blob, by its id.
   static func placeholders(for lengths: [String: UInt32], key: MasterKey) throws -> [PackFile] {
-    let zeros = [UInt8](repeating: 0, count: MasterKey.overheadBytes + 1)[...]
+    let zeros = [UInt8](repeating: 0, count: Blob.placeholderBytes)[...]
     let blobs = lengths.map { Blob(id: $0.key, kind: .data, offset: 0, length: 0, uncompressedLength: $0.value) }
     return try stride(from: 0, to: blobs.count, by: mostBlobs).map { start in
       try PackFile(blobs[start...].prefix(mostBlobs).map { ($0, zeros) }, key: key)

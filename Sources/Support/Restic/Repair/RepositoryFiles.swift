@@ -2,21 +2,14 @@ import ChildProcess
 import ClusterModel
 import Foundation
 
-/// Reads, writes and deletes single files of a repository.
+/// Edits a repository in a directory, or on an SFTP or REST server, by reading, writing and deleting its files.
 ///
-/// restic has no command that writes or deletes one, and it reports a download that broke off like a file that is cut
-/// short. The layouts are in https://restic.readthedocs.io/en/stable/100_references.html.
-struct RepositoryFiles: Sendable {
-  enum Kind: String {
-    case pack = "data"
-    case snapshot = "snapshots"
-    case index
-  }
-
+/// restic 0.14 has no command that writes or deletes one, and it reports a download that broke off like a file that is
+/// cut short. The layouts are in https://restic.readthedocs.io/en/stable/100_references.html.
+struct RepositoryFiles: RepositoryEditor {
   private enum Transfer {
     case download(to: String)
-    /// The id is the file's SHA-256.
-    case upload(from: String, id: String)
+    case upload(from: String)
     case delete
   }
 
@@ -24,57 +17,77 @@ struct RepositoryFiles: Sendable {
 
   let restic: Restic
 
-  /// - Parameter id: 64 hexadecimal digits.
-  func read(_ kind: Kind, _ id: String) async throws -> [UInt8] {
+  func tryOut() async throws { _ = try await read("config") }
+
+  /// An append-only server refuses to delete even a pack that does not exist.
+  func requireDeletion(of packs: [String]) async throws {
+    guard restic.repository.hasPrefix("rest:") else { return }
     let scratch = PrivateDirectory(for: "restic")
     defer { scratch.remove() }
-    let local = try scratch.write([], as: "download")
-    let file = try name(kind, id)
-    if let reason = try await perform(.download(to: local), on: file, scratch) {
-      throw WarrenError(
-        .failedPrecondition,
-        "cannot read \(restic.repository)/\(file) (\(reason)); it was left as it is; if its disk has bad sectors, "
-          + "replace it with the copy that 'ddrescue' makes; then repair again")
+    let reason = try await perform(.delete, on: name(.pack, PackFile.id(of: [])), scratch)
+    if reason?.contains("403") == true { throw restic.appendOnly }
+  }
+
+  func readPack(_ id: String) async throws -> [UInt8] { try await read(name(.pack, id)) }
+
+  func isCorrupt(_ kind: RepositoryFileKind, _ id: String) async throws -> Bool {
+    let contents = try await read(name(kind, id))
+    guard try await read(name(kind, id)) == contents else { throw restic.unstable("file \(id.prefix(8))") }
+    return PackFile.id(of: contents) != id
+  }
+
+  func salvage(_ packs: [DamagedPack]) async throws -> [String: Set<String>] {
+    let key = try await restic.masterKey()
+    var salvaged: [String: Set<String>] = [:]
+    for pack in packs where !pack.intact.isEmpty {
+      let contents = try await contents(of: pack, in: restic)
+      let copy = try PackFile(pack.intact.map { ($0, $0.bytes(in: contents)) }, key: key)
+      try await write(copy)
+      salvaged[copy.id] = Set(pack.intact.map(\.id))
     }
-    return Array(try Data(contentsOf: URL(filePath: local)))
+    return salvaged
+  }
+
+  func delete(_ kind: RepositoryFileKind, _ id: String) async throws {
+    let scratch = PrivateDirectory(for: "restic")
+    defer { scratch.remove() }
+    let file = name(kind, id)
+    if let reason = try await perform(.delete, on: file, scratch) { throw restic.cannotDelete(file, because: reason) }
   }
 
   /// Returns once the pack has been read back unchanged.
   func write(_ pack: PackFile) async throws {
     let scratch = PrivateDirectory(for: "restic")
     defer { scratch.remove() }
-    let file = try name(.pack, pack.id)
+    let file = name(.pack, pack.id)
     let local = try scratch.write(pack.bytes, as: "upload")
-    var failure = try await perform(.upload(from: local, id: pack.id), on: file, scratch)
+    var failure = try await perform(.upload(from: local), on: file, scratch)
     // The part that was written may have filled the disk.
     if failure != nil { _ = try? await perform(.delete, on: "\(file)-tmp", scratch) }
-    if failure == nil, try await read(.pack, pack.id) != pack.bytes { failure = "it reads back with other contents" }
+    if failure == nil, try await read(file) != pack.bytes { failure = "it reads back with other contents" }
     guard let failure else { return }
     throw WarrenError(
       .failedPrecondition, "cannot write \(restic.repository)/\(file) (\(failure)); check its disk, and repair again")
   }
 
-  func delete(_ kind: Kind, _ id: String) async throws {
+  private func read(_ file: String) async throws -> [UInt8] {
     let scratch = PrivateDirectory(for: "restic")
     defer { scratch.remove() }
-    let file = try name(kind, id)
-    guard let reason = try await perform(.delete, on: file, scratch) else { return }
-    throw WarrenError(
-      .failedPrecondition, "cannot delete \(restic.repository)/\(file) (\(reason)); delete that file, and repair again")
+    let local = try scratch.write([], as: "download")
+    guard let reason = try await perform(.download(to: local), on: file, scratch) else {
+      return Array(try Data(contentsOf: URL(filePath: local)))
+    }
+    // How cp, sftp and a REST server report an error of the disk.
+    let mayBeDisk = ["Input/output error", ": Failure", "error: 500"].contains(where: reason.contains)
+    let advice =
+      mayBeDisk
+      ? "if its disk has bad sectors, replace it with the copy that 'ddrescue' makes, and repair again"
+      : "check that \(Restic.hostName) can reach the file, and may read it"
+    throw WarrenError(.failedPrecondition, "cannot read \(restic.repository)/\(file) (\(reason)); \(advice)")
   }
 
-  /// Throws if the server is append-only, which it shows by refusing to delete even a pack that does not exist.
-  func requireDeletions() async throws {
-    guard restic.repository.hasPrefix("rest:") else { return }
-    let scratch = PrivateDirectory(for: "restic")
-    defer { scratch.remove() }
-    let reason = try await perform(.delete, on: try name(.pack, PackFile.id(of: [])), scratch)
-    if reason?.contains("403") == true { throw restic.appendOnly }
-  }
-
-  private func name(_ kind: Kind, _ id: String) throws -> String {
-    let isNested = try kind == .pack && RepositoryLocation(restic.access.repository) != .rest
-    return isNested ? "data/\(id.prefix(2))/\(id)" : "\(kind.rawValue)/\(id)"
+  private func name(_ kind: RepositoryFileKind, _ id: String) -> String {
+    restic.repository.hasPrefix("rest:") ? "\(kind.rawValue)/\(id)" : kind.path(of: id)
   }
 
   /// - Returns: why the transfer failed, or nil.
@@ -89,7 +102,7 @@ struct RepositoryFiles: Sendable {
       let arguments = ["-b", "-"] + (try restic.sshOptions(writing: scratch.write)) + settings + [server]
       let command = ChildCommand("sftp", arguments, input: .text(sftpBatch(transfer, on: name)))
       exit = try await command.text(timeout: Self.timeout, limit: 64 << 10)
-    case .s3, .rest:
+    default:
       exit = try await request(transfer, on: name, scratch).run(timeout: Self.timeout)
     }
     return exit.succeeded ? nil : exit.errors.trimmingCharacters(in: .whitespacesAndNewlines).clipped(toBytes: 200)
@@ -101,7 +114,7 @@ struct RepositoryFiles: Sendable {
     switch transfer {
     case .download(let local): return ChildCommand("cp", [path, local])
     case .delete: return ChildCommand("rm", ["-f", path])
-    case .upload(let local, _):
+    case .upload(let local):
       let script = #"mkdir -p "${2%/*}" && cp "$1" "$2-tmp" && sync "$2-tmp" && mv "$2-tmp" "$2" && sync "${2%/*}""#
       return ChildCommand("sh", ["-c", script, "sh", local, path])
     }
@@ -113,10 +126,10 @@ struct RepositoryFiles: Sendable {
     switch transfer {
     case .download(let local): return "get \"\(path)\" \"\(local)\"\n"
     case .delete: return "rm \"\(path)\"\n"
-    case .upload(let local, let id):
+    case .upload(let local):
       // The dash ignores that the directory exists.
       return """
-        -mkdir "\(path.dropLast(id.count + 1))"
+        -mkdir "\(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])"
         put -f "\(local)" "\(path)-tmp"
         rename "\(path)-tmp" "\(path)"
 
@@ -125,32 +138,25 @@ struct RepositoryFiles: Sendable {
   }
 
   private func request(_ transfer: Transfer, on name: String, _ scratch: PrivateDirectory) throws -> Curl {
-    let isS3 = restic.repository.hasPrefix("s3:")
     let variables = restic.access.environment
     let address = restic.repository.drop { $0 != ":" }.dropFirst()
     let url = (address.contains("://") ? "" : "https://") + "\(address)/\(name)"
     var curl = Curl(url: url.replacing(" ", with: "%20"))
-    var bodyDigest = PackFile.id(of: [])
     switch transfer {
     case .download(let local): curl.add("output", local)
     case .delete: curl.add("request", "DELETE")
-    case .upload(let local, let id):
+    case .upload(let local):
       curl.add("upload-file", local)
-      curl.add("request", isS3 ? "PUT" : "POST")
-      bodyDigest = id
+      curl.add("request", "POST")
     }
     curl.add("fail")
     if !restic.access.caCertificates.isEmpty {
       curl.add("cacert", try scratch.write(Array(restic.access.caCertificates.utf8), as: "ca"))
     }
     for key in ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"] { curl.environment[key.lowercased()] = variables[key] }
-    let login =
-      isS3 ? ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"] : ["RESTIC_REST_USERNAME", "RESTIC_REST_PASSWORD"]
-    if variables[login[0]] != nil { curl.add("user", login.map { variables[$0] ?? "" }.joined(separator: ":")) }
-    guard isS3 else { return curl }
-    curl.add("aws-sigv4", "aws:amz:\(variables["AWS_DEFAULT_REGION"] ?? variables["AWS_REGION"] ?? "us-east-1"):s3")
-    curl.add("header", "x-amz-content-sha256: \(bodyDigest)")
-    if let token = variables["AWS_SESSION_TOKEN"] { curl.add("header", "x-amz-security-token: \(token)") }
+    if let user = variables["RESTIC_REST_USERNAME"] {
+      curl.add("user", "\(user):\(variables["RESTIC_REST_PASSWORD"] ?? "")")
+    }
     return curl
   }
 }

@@ -9,44 +9,60 @@ import Foundation
 /// 3. The caller backs up the live data, which stores again what that data still has of the dropped blobs.
 /// 4. `markRemainingDamage` marks the snapshots that stay damaged. No snapshot that can be read is removed.
 package struct RepositoryRepair: Sendable {
-  private struct DamagedPack {
-    let id: String
-    /// The SHA-256 of the contents that were examined. Nil if the pack is missing.
-    var digest: String?
-    var intact: [Blob] = []
-    var lost: [Blob] = []
-  }
-
   private let restic: Restic
-  private let files: RepositoryFiles
-  private let key: MasterKey
+  private let editor: any RepositoryEditor
   private var packs: [DamagedPack] = []
   private var corruptIndexFiles: [String] = []
   private var corruptSnapshotFiles: [String] = []
   /// The readable blobs of every damaged pack are safe, so the index may be rebuilt.
   private var hasSalvaged = false
-  /// The error of the `restic check` that found the damage.
-  package let finding: WarrenError
   package let listing: Restic.Listing
   /// For people, with advice. Unless it is nil, the snapshot files that cannot be read stay, and with them their data.
   package var reasonToKeepSnapshotFiles: String?
 
   /// Nil if restic finds no damage.
-  package init?(_ repository: Restic) async throws {
+  /// - Parameter record: is told of damage that is not marked, before anything else can fail.
+  package init?(_ repository: Restic, record: (WarrenError) async throws -> Void) async throws {
     let restic = repository.uncached
     guard let (finding, damage) = try await restic.findDamage(reading: .all) else { return nil }
-    self.restic = restic
-    self.finding = finding
-    files = RepositoryFiles(restic: restic)
-    key = try await restic.masterKey()
-    listing = try await restic.listing()
+    if (try? await restic.isMarked(damage)) != true { try await record(finding) }
+    self.init(restic, listing: try await restic.listing())
     corruptSnapshotFiles = try await corrupt(.snapshot, among: listing.unreadable)
     if damage.hasUnreadableIndex {
       corruptIndexFiles = try await corrupt(.index, among: restic.ids(of: "index"))
-      if corruptIndexFiles.isEmpty { throw unstable("an index file") }
+      if corruptIndexFiles.isEmpty { throw restic.unstable("an index file") }
     } else {
       packs = try await examinePacks(namedIn: damage)
     }
+  }
+
+  private init(_ restic: Restic, listing: Restic.Listing) {
+    self.restic = restic
+    self.listing = listing
+    editor = restic.editor
+  }
+
+  /// The part of a repair that loses nothing, and so needs no owner. It removes the placeholders of Warren 0.5.0, and
+  /// the marks of snapshots that later backups have healed.
+  /// - Returns: the listing afterwards.
+  package static func tidy(_ restic: Restic) async throws -> Restic.Listing {
+    var repair = RepositoryRepair(restic.uncached, listing: try await restic.listing())
+    let listing = repair.listing
+    let placeholders = try await restic.placeholderPacks(listing.marks)
+    let ids = Array(placeholders.keys)
+    if let id = try await restic.snapshots(among: listing.undamaged, using: ids).first {
+      throw restic.damaged(RepositoryDamage("snapshot \(id.prefix(8)) needs data that the repository has lost"))
+    }
+    if !ids.isEmpty, (try? await repair.editor.requireDeletion(of: ids)) != nil {
+      repair.packs = placeholders.map { DamagedPack(id: $0.key, digest: $0.key, lost: $0.value) }
+    } else if try await restic.damagedSnapshots(among: listing.damaged, placeholderPacks: ids) == listing.damaged {
+      return listing
+    }
+    // New damage must be reported, and not just marked.
+    try await restic.check(reading: nil)
+    try await repair.replaceDamagedPacks()
+    _ = try await repair.markRemainingDamage()
+    return try await restic.listing()
   }
 
   /// For people: the snapshot files that stay although they cannot be read, and why.
@@ -76,47 +92,42 @@ package struct RepositoryRepair: Sendable {
 
   /// Whatever its outcome, `markRemainingDamage` has to follow.
   package mutating func dropDamage() async throws {
-    try await files.requireDeletions()
-    for id in corruptSnapshotFiles where reasonToKeepSnapshotFiles == nil { try await files.delete(.snapshot, id) }
-    for id in corruptIndexFiles { try await files.delete(.index, id) }
+    try await editor.requireDeletion(of: presentPacks.map(\.id))
+    for id in corruptSnapshotFiles where reasonToKeepSnapshotFiles == nil { try await editor.delete(.snapshot, id) }
+    for id in corruptIndexFiles { try await editor.delete(.index, id) }
     if corruptIndexFiles.isEmpty { return try await replaceDamagedPacks() }
     // First the packs that the other index files list, and then those that the rebuilt index has added.
     for _ in 1...2 {
       hasSalvaged = false
       packs = try await examinePacks(namedIn: restic.findDamage(reading: .all)?.damage ?? RepositoryDamage())
+      try await editor.requireDeletion(of: presentPacks.map(\.id))
       try await replaceDamagedPacks()
     }
   }
 
-  /// Gives each blob that is still lost a placeholder, and replaces the earlier marks.
+  /// Replaces the earlier marks.
   /// - Returns: the ids of the damaged snapshots.
   package func markRemainingDamage() async throws -> [String] {
     guard hasSalvaged else { return [] }
     // An earlier step may have failed between a deletion and this.
     try await restic.rebuildIndex()
     let listing = try await restic.listing()
-    let kept = try await restic.existingPlaceholderPacks(of: listing.marks)
-    let damaged = try await restic.damagedSnapshots(among: listing.readable, placeholderPacks: kept)
+    let placeholders = Array(try await restic.placeholderPacks(listing.marks).keys)
+    let damaged = try await restic.damagedSnapshots(among: listing.readable, placeholderPacks: placeholders)
     if !damaged.isEmpty {
-      let known = try await restic.lostLengths(in: listing.marks)
-      let missing = try await restic.findDamage(reading: nil)?.damage.unindexedBlobs ?? []
-      // The length is unknown if another program has dropped the blob.
-      let lengths = Dictionary(uniqueKeysWithValues: missing.map { ($0, max(known[$0] ?? 1, 1)) })
-      let placeholders = try PackFile.placeholders(for: lengths, key: key)
-      let tags = DamageMarks.tags(damaged: damaged, placeholderPacks: kept + placeholders.map(\.id))
-      try await restic.saveMarks(tags, lostLengths: lengths)
-      for pack in placeholders { try await files.write(pack) }
-      if !placeholders.isEmpty { try await restic.rebuildIndex() }
+      try await restic.saveMarks(damaged: damaged, lostLengths: restic.lostBlobs(knownFrom: listing.marks))
     }
     try await restic.forget(listing.marks.records)
     return damaged
   }
 
+  private var presentPacks: [DamagedPack] { packs.filter { $0.digest != nil } }
+
   private mutating func replaceDamagedPacks() async throws {
     // Both before the index is rebuilt, which forgets all blobs of a pack that is missing or cut short.
     let lost = Dictionary(packs.flatMap(\.lost).map { ($0.id, $0.plaintextLength) }) { first, _ in first }
-    if !lost.isEmpty { try await restic.saveMarks(DamageMarks.tags(), lostLengths: lost) }
-    let salvaged = try await salvage()
+    if !lost.isEmpty { try await restic.saveMarks(damaged: [], lostLengths: lost) }
+    let salvaged = try await editor.salvage(presentPacks)
     hasSalvaged = true
     try await restic.rebuildIndex()
     guard try await restic.index(of: Set(salvaged.keys)).mapValues({ Set($0.map(\.id)) }) == salvaged else {
@@ -125,23 +136,8 @@ package struct RepositoryRepair: Sendable {
         "restic has not indexed the blobs that were saved from damaged packs of \(restic.repository); "
           + "no pack was deleted; stop other programs that use the repository, and repair again")
     }
-    let present = packs.filter { $0.digest != nil }
-    for pack in present { try await files.delete(.pack, pack.id) }
-    if !present.isEmpty { try await restic.rebuildIndex() }
-  }
-
-  /// Writes the intact blobs of each damaged pack to a new one.
-  /// - Returns: the ids of the blobs, by the id of their new pack.
-  private func salvage() async throws -> [String: Set<String>] {
-    var salvaged: [String: Set<String>] = [:]
-    for pack in packs where !pack.intact.isEmpty {
-      let contents = try await files.read(.pack, pack.id)
-      guard PackFile.id(of: contents) == pack.digest else { throw unstable("pack \(pack.id.prefix(8))") }
-      let copy = try PackFile(pack.intact.map { ($0, $0.bytes(in: contents)) }, key: key)
-      try await files.write(copy)
-      salvaged[copy.id] = Set(pack.intact.map(\.id))
-    }
-    return salvaged
+    for pack in presentPacks { try await editor.delete(.pack, pack.id) }
+    if !presentPacks.isEmpty { try await restic.rebuildIndex() }
   }
 
   private func examinePacks(namedIn damage: RepositoryDamage) async throws -> [DamagedPack] {
@@ -150,45 +146,32 @@ package struct RepositoryRepair: Sendable {
       named.formUnion(try await restic.ids(of: "packs").filter { damage.unreadablePacks.contains(where: $0.hasPrefix) })
     }
     let index = try await restic.index(of: named)
+    let key = try await restic.masterKey()
     var packs: [DamagedPack] = []
     for id in named.sorted() {
-      guard let blobs = index[id] else { throw unstable("the index") }
+      guard let blobs = index[id] else { throw restic.unstable("the index") }
       let isMissing = damage.missingPacks.contains(id)
-      packs.append(isMissing ? DamagedPack(id: id, lost: blobs) : try await examine(id, blobs))
+      packs.append(isMissing ? DamagedPack(id: id, lost: blobs) : try await examine(id, blobs, key))
     }
     return packs
   }
 
   /// Sorts a pack's blobs into intact and lost ones.
-  private func examine(_ id: String, _ blobs: [Blob]) async throws -> DamagedPack {
-    let contents = try await readTwice(.pack, id)
-    var pack = DamagedPack(id: id, digest: PackFile.id(of: contents))
+  private func examine(_ id: String, _ blobs: [Blob], _ key: MasterKey) async throws -> DamagedPack {
+    var pack = DamagedPack(id: id, digest: PackFile.id(of: try await editor.readPack(id)))
+    // One reading could be wrong while the file is whole.
+    let contents = try await editor.contents(of: pack, in: restic)
     for blob in blobs {
       if try key.authenticates(blob.bytes(in: contents)) { pack.intact.append(blob) } else { pack.lost.append(blob) }
     }
     // restic has read something else, as when its download broke off.
-    if pack.digest == id, pack.lost.isEmpty { throw unstable("pack \(id.prefix(8))") }
+    if pack.digest == id, pack.lost.isEmpty { throw restic.unstable("pack \(id.prefix(8))") }
     return pack
   }
 
-  /// The files whose contents do not match their names.
-  private func corrupt(_ kind: RepositoryFiles.Kind, among ids: [String]) async throws -> [String] {
+  private func corrupt(_ kind: RepositoryFileKind, among ids: [String]) async throws -> [String] {
     var found: [String] = []
-    for id in ids where PackFile.id(of: try await readTwice(kind, id)) != id { found.append(id) }
+    for id in ids where try await editor.isCorrupt(kind, id) { found.append(id) }
     return found
-  }
-
-  /// One reading could be wrong while the file is whole.
-  private func readTwice(_ kind: RepositoryFiles.Kind, _ id: String) async throws -> [UInt8] {
-    let contents = try await files.read(kind, id)
-    guard try await files.read(kind, id) == contents else { throw unstable("file \(id.prefix(8))") }
-    return contents
-  }
-
-  private func unstable(_ file: String) -> WarrenError {
-    WarrenError(
-      .failedPrecondition,
-      "\(file) of \(restic.repository) does not read the same way twice, so it was left as it is; "
-        + "check the connection and the server's disk, and repair again")
   }
 }

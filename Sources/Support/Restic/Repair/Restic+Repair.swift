@@ -29,27 +29,48 @@ extension Restic {
 
   /// The blobs that the index lists for these packs, in the order in which they are stored.
   func index(of packs: Set<String>) async throws -> [String: [Blob]] {
-    if packs.isEmpty { return [:] }
+    packs.isEmpty ? [:] : try await index { packs.contains($0.id) }
+  }
+
+  /// The packs of placeholders that a repair by Warren 0.5.0 has left, with their blobs. A backup would rely on them.
+  ///
+  /// Finding them reads every index file. Later versions write none, so a machine notes that a repository has none.
+  func placeholderPacks(_ marks: DamageMarks) async throws -> [String: [Blob]] {
+    let note = cacheDirectory.flatMap { cache in
+      destinationID.map { URL(filePath: "\(cache)/no-placeholders/\($0)-\(part.rawValue)") }
+    }
+    if let note, !marks.namesPlaceholders, FileManager.default.fileExists(atPath: note.path) { return [:] }
+    let packs = try await index { !$0.blobs.isEmpty && $0.blobs.allSatisfy(\.isPlaceholder) }
+    guard let note else { return packs }
+    // Without the note the next search only takes longer.
+    try? FileManager.default.createDirectory(at: note.deletingLastPathComponent(), withIntermediateDirectories: true)
+    if packs.isEmpty { try? Data().write(to: note) } else { unlink(note.path) }
+    return packs
+  }
+
+  private func index(where isWanted: (IndexFile.Pack) -> Bool) async throws -> [String: [Blob]] {
     var found: [String: [Blob]] = [:]
     for id in try await ids(of: "index") {
       let file: IndexFile = try decode(try await output(of: ["cat", "index", "--no-lock", id]))
-      for pack in file.packs ?? [] where packs.contains(pack.id) { found[pack.id, default: []] += pack.blobs }
+      for pack in file.packs ?? [] where isWanted(pack) { found[pack.id, default: []] += pack.blobs }
     }
     return found.mapValues { $0.distinct(by: \.offset).sorted(on: \.offset) }
   }
 
   /// - Parameter lostLengths: the plaintext length of each dropped blob, by its id.
-  func saveMarks(_ tags: [String], lostLengths: [String: UInt32]) async throws {
+  func saveMarks(damaged: [String], lostLengths: [String: UInt32]) async throws {
     let scratch = PrivateDirectory(for: "restic")
     defer { scratch.remove() }
     try scratch.write(Array(try JSONEncoder().encode(MarksFile(lostLengths: lostLengths))), as: MarksFile.name)
-    let arguments = ["backup", "--force", "--host=warren-damage"] + tags.map { "--tag=\($0)" } + [MarksFile.name]
+    let tags = DamageMarks.tags(damaged: damaged).map { "--tag=\($0)" }
+    let arguments = ["backup", "--force", "--host=warren-damage"] + tags + [MarksFile.name]
     let exit = try await runUnlocked(arguments, in: scratch.path, timeout: Self.longTimeout)
     if exit.status != 0 { throw exit.messages.error(status: exit.status, of: self) }
   }
 
-  /// The lengths of dropped blobs that `saveMarks` has stored, by blob id. Damaged records are skipped.
-  func lostLengths(in marks: DamageMarks) async throws -> [String: UInt32] {
+  /// The data blobs that snapshots need and the index lacks, with the lengths that `saveMarks` has stored. The length is
+  /// 1 if another program has dropped the blob, or if its record is damaged.
+  func lostBlobs(knownFrom marks: DamageMarks) async throws -> [String: UInt32] {
     var lengths: [String: UInt32] = [:]
     for record in marks.records {
       do {
@@ -57,6 +78,7 @@ extension Restic {
         lengths.merge(file.lostLengths) { max($0, $1) }
       } catch let error as WarrenError where error.code == .dataLoss {}
     }
-    return lengths
+    let missing = try await findDamage(reading: nil, locking: false)?.damage.unindexedBlobs ?? []
+    return Dictionary(uniqueKeysWithValues: missing.map { ($0, max(lengths[$0] ?? 1, 1)) })
   }
 }

@@ -34,6 +34,7 @@ struct BackupJob: Sendable {
       await ledger.update(plan.blankRecord(of: item)) {
         $0.attemptedAt = start
         $0.isRunning = true
+        $0.damage = nil
       }
     }
     report("opening the repository", of: plan.items)
@@ -186,8 +187,13 @@ struct BackupJob: Sendable {
   private func fail(_ items: [Item], _ error: any Error) async {
     let incomplete = error as? Restic.Incomplete
     let reason = error is CancellationError ? BackupLedger.interruption : incomplete?.message ?? "\(error)"
+    let isDamage = (error as? WarrenError)?.cause is RepositoryDamage
+    let damage = isDamage ? BackupDamage(reason.clipped(toBytes: 400), foundAt: now()) : nil
     for item in items {
-      let record = await ledger.update(plan.blankRecord(of: item)) { $0.fail(reason, isIncomplete: incomplete != nil) }
+      let record = await ledger.update(plan.blankRecord(of: item)) {
+        $0.fail(reason, isIncomplete: incomplete != nil)
+        $0.damage = damage
+      }
       progress(BackupProgress(item.volume.backupName, result: record))
     }
   }

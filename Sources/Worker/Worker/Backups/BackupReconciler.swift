@@ -93,6 +93,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
   private func start(_ plan: BackupPlan, reportingTo progress: Request.Progress?) {
     var restic = Restic(plan.access, .volumes)
     restic.destination = plan.destination.name
+    restic.destinationID = plan.destination.id
     restic.cacheDirectory = cacheDirectory
     restic.lockTimeout = .seconds(progress == nil ? 300 : 60)
     restic.bandwidth = plan.destination.bandwidth

@@ -72,7 +72,8 @@ struct SnapshotRestorer: Sendable {
         .resourceExhausted,
         "it needs \(ByteCount.text(total)) beside the present data, and the disk has room for "
           + "\(ByteCount.text(before)); free some space (see: warren volume list --deleted)"
-          + (fetch.isScratch ? "" : ", or use --node") + holesAdvice)
+          + (fetch.isScratch ? "" : ", or use --node") + holesAdvice
+          + (fetch.isPartial ? "; a snapshot that is marked as damaged needs up to twice that" : ""))
       guard total <= before else { throw full }
       return try await withCancellation(
         when: {

@@ -1,6 +1,7 @@
 import ClusterModel
 import DataRules
 import Orchestration
+import Restic
 import Testing
 
 @testable import ClusterStore
@@ -73,6 +74,32 @@ import Testing
     site.recordSuccess("rows", day: 6)
     #expect(try expired(on: 9) == ["1.0"])
     #expect(try expired(on: 11) == ["1.0", "2.0"])
+  }
+
+  /// A node's failed backup, which has met damage on this day.
+  private mutating func reportDamage(on count: Double) throws {
+    var record = BackupRecord("rows", at: "d")
+    record.attemptedAt = day(count)
+    record.fail("a pack is missing")
+    record.damage = BackupDamage(record.error, foundAt: day(count))
+    try site.update { [record] in try BackupReports.store([record], from: "n1", in: &$0) }
+  }
+
+  @Test mutating func damageThatANodeReportsIsRecordedAndNoLaterBackupIsOK() throws {
+    try site.update { _ in }
+    try reportDamage(on: 0)
+    #expect(site.view.damageResult(at: site.destination) != nil)
+    site.recordSuccess("rows", day: 1)
+    let status = BackupStatus(of: site.destination, in: site.view, now: day(1))
+    let entry = try #require(status.entries.first { $0.name == "rows" })
+    #expect(entry.state == .failed && entry.reason.contains("backup repair nightly"))
+  }
+
+  @Test mutating func aLateReportOfRepairedDamageIsIgnored() throws {
+    try site.update { _ in }
+    try site.update { [day] in try BackupChecks.noteRead(.all, at: "d", start: day(2), in: &$0) }
+    try reportDamage(on: 1)
+    #expect(site.view.damageResult(at: site.destination) == nil)
   }
 
   @Test mutating func aDamagedSnapshotOfAnotherClusterNeverExpires() throws {

@@ -1,0 +1,60 @@
+import ChildProcess
+import ClusterModel
+import Foundation
+
+/// Restoring a snapshot that needs blobs which the index lacks. restic alone writes no file of such a snapshot.
+extension Restic {
+  /// - Parameter lost: the plaintext length of each lost blob, by its id.
+  /// - Returns: the exit of the restore, and the paths of the files that it has left out.
+  func restore(
+    _ id: String, into directory: String, without lost: [String: UInt32]
+  ) async throws -> (exit: Exit, leftOut: Set<String>) {
+    if let exit = try await restoreFromPrivateCopy(id, into: directory, without: lost) { return (exit, []) }
+    let paths = try await files(in: id, needing: Array(lost.keys))
+    let patterns = paths.map { $0.replacing(#/[\\*?\[]/#) { "\\\($0.0)" } }
+    return (try await restore(id, into: directory, excluding: patterns), paths)
+  }
+
+  /// Copies the snapshot into a private repository that has a placeholder for each lost blob. `restic copy` passes over
+  /// those blobs, and a restore from there fails only on them, so a file keeps its other parts.
+  /// - Returns: nil if the snapshot cannot be copied, as when it has also lost a directory.
+  private func restoreFromPrivateCopy(
+    _ id: String, into directory: String, without lost: [String: UInt32]
+  ) async throws -> Exit? {
+    // It is as large as the snapshot, so it shares the disk and the cleanup of the restored files.
+    let path = "\(directory)/repository-\(UUID())"
+    let local = Restic(BackupAccess(repository: path, password: access.password), part)
+    var source = self
+    source.copyTarget = local.repository
+    var exit: Exit?
+    var failure: (any Error)?
+    do {
+      try await local.run(["init"])
+      let files = RepositoryFiles(restic: local)
+      for pack in try await PackFile.placeholders(for: lost, key: local.masterKey()) { try await files.write(pack) }
+      try await local.rebuildIndex()
+      try await source.run(["copy", "--no-lock", "--", id])
+      exit = try await local.restore("latest", into: directory)
+    } catch {
+      if (error as? WarrenError)?.code != .dataLoss { failure = error }
+    }
+    // In a task of its own, so that it also runs after a cancellation.
+    _ = try await Task { try await ChildCommand("rm", ["-rf", path]).text(timeout: Self.longTimeout, limit: 4096) }
+      .value
+    if let failure { throw failure }
+    return exit
+  }
+
+  private func files(in id: String, needing blobs: [String]) async throws -> Set<String> {
+    var paths: Set<String> = []
+    for start in stride(from: 0, to: blobs.count, by: Self.mostArguments) {
+      let chosen = blobs[start...].prefix(Self.mostArguments)
+      let json = try await output(of: ["find", "--no-lock", "--json", "--snapshot=\(id)", "--blob"] + chosen)
+      // restic prints a note about each lost directory in the middle of the JSON.
+      for match in String(decoding: json, as: UTF8.self).matches(of: /"path":("(?:[^"\\]|\\.)*")/) {
+        paths.insert(try decode(Array(match.1.utf8)))
+      }
+    }
+    return paths
+  }
+}
