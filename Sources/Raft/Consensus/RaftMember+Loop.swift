@@ -129,8 +129,13 @@ extension RaftMember {
       for leaver in state.leavers where now >= leaver.until { state.answers.append { leaver.continuation.resume() } }
       state.leavers.removeAll { now >= $0.until }
     }
+    if state.keepsLeadership, !state.isAlone { state.keepsLeadership = false }
+    if state.keepsLeadership, state.leadership.isLeader { return }
     let term = state.node.hardState.term
-    let leadership = Leadership(term: term, isLeader: state.node.isLeader && state.node.log.term(state.applied) == term)
+    let hasWon = state.node.isLeader && state.node.log.term(state.applied) == term
+    // A single member that starts on a full disk cannot store a term, but its log holds all that was ever committed.
+    let leadsWithoutTerm = state.keepsLeadership && state.applied >= state.node.log.stable.lastIndex
+    let leadership = Leadership(term: term, isLeader: hasWon || leadsWithoutTerm)
     guard leadership != state.leadership else { return }
     state.leadership = leadership
     let readers = state.leadershipReaders.values

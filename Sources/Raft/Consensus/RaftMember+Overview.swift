@@ -23,6 +23,8 @@ package struct RaftOverview: Sendable {
   package var clocks: [MemberID: Timestamp] = [:]
   /// The leader that each other member named in a recent `PeerStatus`.
   package var reportedLeaders: [MemberID: MemberID] = [:]
+  /// Whether this member's last write failed for lack of space.
+  package var isDiskFull = false
 
   /// The overview of a cluster with a single manager.
   package static var alone: RaftOverview {
@@ -55,6 +57,8 @@ extension RaftMember {
         configuration: node.configuration.state, isChangingMembers: node.isChangingMembers, commit: node.log.committed,
         matches: matches,
         silence: state.heard.mapValues { tick * Int(state.now - $0.tick) })
+      if state.keepsLeadership { overview.leader = node.id }
+      overview.isDiskFull = state.isDiskFull
       overview.lost = state.lost
       let moment = now()
       overview.clocks = state.statuses.mapValues { $0.status.time + (moment - $0.at) }

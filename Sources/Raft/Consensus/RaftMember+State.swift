@@ -124,6 +124,9 @@ extension RaftMember {
 
     /// Whether the last write failed for lack of space. The member ignores messages until a write succeeds.
     var isDiskFull = false
+    /// Whether this member has been the only one since its disk was last full. It then counts as the leader of one
+    /// unbroken term, although it has to win a new one: no other member can have led in between.
+    var keepsLeadership = false
     /// Whether the member is shutting down: it refuses new proposals and transfers leadership.
     var isLeaving = false
     /// The callers that wait for this member to stop leading, each with its deadline in ticks.
@@ -177,7 +180,10 @@ extension RaftMember {
     }
 
     /// Whether a proposal that is bound to `term` may still be appended: this member must be the leader in that term.
-    func isCurrent(_ term: UInt64?) -> Bool { term == nil || node.isLeader && term == node.hardState.term }
+    func isCurrent(_ term: UInt64?) -> Bool {
+      guard let term else { return true }
+      return keepsLeadership ? term == leadership.term : node.isLeader && term == node.hardState.term
+    }
 
     /// Whether this member is the only one in the configuration.
     var isAlone: Bool { node.configuration.state == ConfigurationState(voters: [node.id]) }

@@ -58,7 +58,7 @@ extension RaftMember {
   }
 
   /// Handles a write that failed on a full disk. It rebuilds the `RawNode` from the durable state, as a restart would,
-  /// and the member takes no part until there is space.
+  /// and the member takes no part until there is space. A single member remains the leader for reads and sessions.
   ///
   /// A single member fails the proposals that were not stored, because no other member has them. One of several resends
   /// them to the next leader. Stored proposals get their outcome when they are applied.
@@ -67,10 +67,11 @@ extension RaftMember {
       // Log once when the disk fills up, not at every retry.
       if !state.isDiskFull {
         logger.error(
-          "log.write.refused", metadata: ["reason": "\(error)", "action": "step aside until the disk has room"])
+          "log.write.refused", metadata: ["reason": "\(error)", "action": "store nothing until the disk has room"])
       }
       state.held = []
       state.isDiskFull = true
+      state.keepsLeadership = state.isAlone
       state.incoming = nil
       // A follower that has the whole log can take over at once.
       if state.hasOtherVoters { handOver(&state) }

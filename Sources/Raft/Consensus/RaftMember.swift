@@ -16,8 +16,8 @@ package import RaftTransport
 /// - The snapshot thread encodes snapshots, after which the log is compacted.
 ///
 /// Any member accepts proposals and reads, forwards them to the leader, and retries them until they expire.
-/// `SessionTable` ensures that a retried proposal is applied only once. A full disk suspends the member until there is
-/// space; any other storage error stops it, and `run()` throws.
+/// `SessionTable` ensures that a retried proposal is applied only once. A full disk suspends the member's writes until
+/// there is space; any other storage error stops it, and `run()` throws.
 package final class RaftMember: ReplicatedLog, Sendable {
   package struct Limits: Sendable {
     /// The limits on the number and total size of pending proposals. Beyond either, new ones are refused.
@@ -72,7 +72,7 @@ package final class RaftMember: ReplicatedLog, Sendable {
   ///     without.
   ///   - now: the clock by which requests expire.
   /// - Throws: `.dataLoss` if the log is damaged or newer than this version of warren; `.failedPrecondition` if it has
-  ///   other members and there is no transport; `.resourceExhausted` if the disk has no room to start a term.
+  ///   other members and there is no transport.
   package static func start(
     storage: any MemberStorage, stateMachine: any ReplicatedStateMachine, transport: (any RaftTransport)? = nil,
     timing: RaftTiming = .lan,

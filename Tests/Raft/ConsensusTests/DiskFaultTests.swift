@@ -240,6 +240,38 @@ struct DiskFaultTests {
     try await cluster.close()
   }
 
+  /// A change of leadership would end the workers' sessions, and with them `logs` and `exec`.
+  @Test(arguments: [false, true])
+  func aSingleMemberLeadsThroughAFullDiskInOneTerm(startsOnFullDisk: Bool) async throws {
+    let (cluster, disks) = try await cluster(of: [1])
+    _ = try await #require(cluster.members[1]).propose([1])
+    if startsOnFullDisk {
+      try await cluster.kill(1)
+      cluster.disk = { id, log in
+        let disk = FailingStorage(log)
+        disk.fail(.noRoom)
+        disks.withLockedValue { $0[id] = disk }
+        return disk
+      }
+      try await cluster.start([1])
+    }
+    let member = try #require(cluster.members[1])
+    let leadership = member.leadership
+    #expect(leadership.isLeader)
+    disks.withLockedValue { $0[1] }?.fail(.noRoom)
+    let error = await #expect(throws: WarrenError.self) { try await member.propose([2], in: leadership.term) }
+    #expect(error?.code == .resourceExhausted)
+    #expect(try await member.readBarrier() > 0)
+    #expect(member.leadership == leadership && member.overview.leader == 1 && member.overview.isDiskFull)
+
+    disks.withLockedValue { $0[1] }?.fail(nil)
+    while member.overview.isDiskFull { await Task.yield() }
+    _ = try await member.propose([3], in: leadership.term)
+    #expect(member.leadership == leadership)
+    #expect(cluster.journals[1]?.commands == [[1], [3]])
+    try await cluster.close()
+  }
+
   /// A proposal that was written before the disk filled up succeeds, even if it is applied afterwards.
   @Test func aFullDiskFailsOnlyProposalsThatWereNotWritten() async throws {
     let (cluster, disks) = try await cluster(of: [1])

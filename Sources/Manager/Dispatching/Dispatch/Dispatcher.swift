@@ -43,6 +43,8 @@ package actor Dispatcher {
   package var connectedNodes: Set<NodeID> { Set(sessions.keys) }
   /// The running grace periods of nodes whose worker has no session.
   var absences: [NodeID: Absence] = [:]
+  /// The registrations of sessions that opened while the log had no room for them.
+  private var postponed: [NodeID: Registration] = [:]
   var reports = ReportQueue()
   /// Serializes the decisions to mark nodes down.
   let decisions = TurnQueue()
@@ -58,7 +60,14 @@ package actor Dispatcher {
     let grace: Duration
   }
 
+  private struct Registration {
+    let node: ClusterNode
+    let isHere: Bool
+    let isManager: Bool?
+  }
+
   enum Event: Sendable {
+    case registrationPostponed(NodeID)
     case sessionEnded(NodeID, number: UInt64)
     case absent(NodeID, Absence)
   }
@@ -101,9 +110,16 @@ package actor Dispatcher {
     silence: @escaping @Sendable () -> Duration = { .zero }
   ) async throws -> AsyncThrowingStream<Assignment, any Error> {
     // An earlier decision to mark the node down may commit after `register` has found it ready, so register again.
-    repeat {
-      try await register(node, isHere: isHere, isManager: isManager)
-    } while store.view.node(node.id)?.state == .down
+    do {
+      repeat {
+        try await register(node, isHere: isHere, isManager: isManager)
+      } while store.view.node(node.id)?.state == .down
+    } catch let error as WarrenError where error.code == .resourceExhausted && store.view.node(node.id) != nil {
+      // Logs and commands need the session, above all when the disk is full.
+      logger.warning("node.registration-postponed", metadata: ["node": "\(node.id)", "reason": "\(error)"])
+      postponed[node.id] = Registration(node: node, isHere: isHere, isManager: isManager)
+      eventSink.yield(.registrationPostponed(node.id))
+    }
     try checkRunning()
     // The role may have changed since the certificate was checked. A node learns of a new role by losing its session,
     // and this session would begin too late for that.
@@ -174,12 +190,16 @@ package actor Dispatcher {
       if registered != stored { try transaction.put(registered) }
       for other in NodeRegistration.expected(with: stored, in: transaction.view) { try transaction.put(other) }
     }
-    guard let faults = node.faults, faults != store.view.node(node.id)?.faults ?? NodeFaults() else { return }
-    do {
+    if let faults = node.faults, faults != store.view.node(node.id)?.faults ?? NodeFaults() {
       try await store.update { try NodeReports.record(faults, of: node.id, in: &$0) }
-    } catch let error as WarrenError where error.code == .resourceExhausted {
-      // The report of a full disk must not cost the worker its session.
-      logger.warning("node.faults-not-stored", metadata: ["node": "\(node.id)", "reason": "\(error)"])
+    }
+    postponed[node.id] = nil
+  }
+
+  /// Retries a postponed registration until one has been stored for the node, or its session has ended.
+  private func registerLater(_ id: NodeID) async {
+    while (try? await clock.sleep(for: .seconds(2))) != nil, let waiting = postponed[id], sessions[id] != nil {
+      try? await register(waiting.node, isHere: waiting.isHere, isManager: waiting.isManager)
     }
   }
 
@@ -210,6 +230,7 @@ extension Dispatcher: Service {
       group.addTask { await self.followStore() }
       for await event in events {
         switch event {
+        case .registrationPostponed(let node): group.addTask { await self.registerLater(node) }
         case .sessionEnded(let node, let number): sessionEnded(node, number: number)
         case .absent(let node, let absence): group.addTask { await self.waitForReturn(of: node, absence) }
         }

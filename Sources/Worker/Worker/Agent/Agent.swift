@@ -97,6 +97,9 @@ package actor Agent {
     outbox.latest(of: supervisor.id) ?? supervisor.firstStatus
   }
 
+  /// The node's tasks, ended ones included, as they were first assigned.
+  var tasks: [ClusterTask] { supervisors.values.map(\.firstTask) }
+
   /// The tasks that run, each with its latest status.
   var runningTasks: [ClusterTask] {
     supervisors.values.compactMap { supervisor in
@@ -282,7 +285,9 @@ package actor Agent {
       if updates.isEmpty { continue }
       do { try await session.report(configuration.node.id, updates) } catch {
         outbox.putBack(updates)
-        throw error
+        // A manager with a full disk can still serve logs and commands over this session.
+        guard (error as? WarrenError)?.code == .resourceExhausted else { throw error }
+        try await clock.sleep(for: .seconds(1))
       }
     }
   }
