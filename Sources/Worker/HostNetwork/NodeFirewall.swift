@@ -13,6 +13,8 @@ package actor NodeFirewall {
   private var published: [String: PublishedTask] = [:]
   /// The backends of mesh ports that are on other nodes.
   private var remote: [ServiceID: [PublishedTask]] = [:]
+  /// The local tasks that take their service's ports although they are not ready, because no task is.
+  private var unready: [ServiceID: [PublishedTask]] = [:]
   /// The containers that have ports or the host's network, whether they serve or not.
   private var portUsers: [String: ClusterTask] = [:]
   private var reservations = PortReservations()
@@ -105,7 +107,7 @@ package actor NodeFirewall {
   /// Leads the ports to the task unless another has one of them. Returns whether it did.
   package func publishFirst(_ id: String, address: String, ports: [PublishedPort]) async throws -> Bool {
     if ports.isEmpty { return true }
-    let taken = PortIndex(targets.flatMap(\.ports))
+    let taken = PortIndex(targets.filter { $0.address != address }.flatMap(\.ports))
     guard ports.allSatisfy({ taken.conflict(with: $0) == nil }) else { return false }
     try await publish(id, address: address, ports: ports)
     return true
@@ -140,20 +142,20 @@ package actor NodeFirewall {
   /// Makes the cluster network's rules those of this update.
   /// - Parameter isDeferred: leaves the writing to `restore`, before which the published ports are not known.
   package func apply(_ update: RoutingUpdate, isDeferred: Bool = false) async throws {
-    let before = remote
+    let remoteBefore = remote
+    let before = targets
     let departed = cluster.apply(update)
     for (id, route) in update.routes {
-      remote[id] = remoteTargets(of: route, node: update.node, known: before[id] ?? [])
+      unready[id] = unreadyTargets(of: route, node: update.node)
+      remote[id] = remoteTargets(of: route, node: update.node, known: remoteBefore[id] ?? [])
     }
-    if remote != before { updateReservations() }
+    if remote != remoteBefore { updateReservations() }
     if isDeferred { return }
-    try await write(ports: remote != before)
-    if remote != before {
-      let known = Self.udpPorts(of: Array(published.values) + before.values.joined())
-      await UDPFlows.forget(onPorts: udpPorts.subtracting(known))
-      let gone = Set(before.values.joined()).subtracting(remote.values.joined())
-      for task in gone where !Self.udpPorts(of: [task]).isEmpty { await UDPFlows.forget(to: task.address) }
-    }
+    let after = targets
+    try await write(ports: Set(after) != Set(before))
+    await UDPFlows.forget(onPorts: Self.udpPorts(of: after).subtracting(Self.udpPorts(of: before)))
+    let gone = Set(before).subtracting(after)
+    for task in gone where !Self.udpPorts(of: [task]).isEmpty { await UDPFlows.forget(to: task.address) }
     await UDPFlows.forget(departed, of: update.range.virtualIPs)
   }
 
@@ -182,8 +184,18 @@ package actor NodeFirewall {
     try await Tool.run("nft", ["list", "chain", "ip", configuration.table, "forward"]).succeeded
   }
 
+  /// The ingress proxy is left out: until it is ready it has no routes, and a client does better with another node.
+  private func unreadyTargets(of route: ServiceRoute, node: NodeID) -> [PublishedTask]? {
+    let tasks = route.fallback.filter { $0.node == node }.compactMap { endpoint -> PublishedTask? in
+      let task = portUsers.values.first { $0.id == endpoint.id }
+      guard let task, task.spec.network != .host, !task.isIngressProxy else { return nil }
+      return PublishedTask(address: endpoint.address.description, ports: task.spec.ports)
+    }
+    return tasks.isEmpty ? nil : tasks
+  }
+
   private func remoteTargets(of route: ServiceRoute, node: NodeID, known: [PublishedTask]) -> [PublishedTask]? {
-    let backends = route.backends.filter { $0.node != node && !$0.meshPorts.isEmpty }
+    let backends = route.targets.filter { $0.node != node && !$0.meshPorts.isEmpty }
     var open = Set(known.flatMap(\.ports))
     let added = Set(backends.flatMap(\.meshPorts)).subtracting(open)
     let listened = Set(added.isEmpty ? [] : HostPorts.listening().map(\.port))
@@ -199,14 +211,18 @@ package actor NodeFirewall {
       ? nil : backends.map { PublishedTask(address: $0.address.description, ports: $0.meshPorts.filter(open.contains)) }
   }
 
-  /// A mesh port leads to other nodes only when no task here serves it: a local task sees the client's address.
+  /// Each port leads to the first of these that has it: local tasks that serve, local tasks that are not ready, and
+  /// tasks on other nodes. A local task sees the client's address.
   private var targets: [PublishedTask] {
-    let local = published.sorted(on: \.key).map(\.value)
-    let served = PortIndex(remote.isEmpty ? [] : local.flatMap(\.ports))
-    return local
-      + remote.values.joined().map { task in
-        PublishedTask(address: task.address, ports: task.ports.filter { served.conflict(with: $0) == nil })
+    var targets = published.sorted(on: \.key).map(\.value)
+    for others in [unready, remote] where !others.isEmpty {
+      let served = PortIndex(targets.flatMap(\.ports))
+      targets += others.values.joined().compactMap { task in
+        let ports = task.ports.filter { served.conflict(with: $0) == nil }
+        return ports.isEmpty ? nil : PublishedTask(address: task.address, ports: ports)
       }
+    }
+    return targets
   }
 
   private var portScript: String {
@@ -305,6 +321,7 @@ package actor NodeFirewall {
 
   func remove() async throws {
     (published, remote, cluster, isRemoved) = ([:], [:], ClusterRules(configuration), true)
+    unready = [:]
     closeReservations()
     await lastRelayUpdate?.value
     try await RelaySupervisor(configuration).serve([])
@@ -343,7 +360,9 @@ package actor NodeFirewall {
       throw error
     }
     // Answers from a container to the node's loopback are routed only with this; see the guard chain in PortRules.
-    if !published.isEmpty { try? KernelFile.set("net/ipv4/conf/\(configuration.bridge)/route_localnet", to: "1") }
+    if !published.isEmpty || !unready.isEmpty {
+      try? KernelFile.set("net/ipv4/conf/\(configuration.bridge)/route_localnet", to: "1")
+    }
     guard wasStale else { return }
     let subnets = cluster.subnets.union([configuration.subnet])
     await recover { FlowRecovery($0, afterFlushOf: subnets, udpPorts: udpPorts) }

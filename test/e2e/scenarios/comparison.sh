@@ -5,8 +5,9 @@ source "$E2E/../comparison/host.sh"
 start_surroundings
 # One case of each topic. "make test-all PARTS=compose" runs all of them.
 cases=(
-  cli-run depends-on dns-names docker-socket env-files health-timings hooks limits mounts-bind networks-isolation
-  ordinary-forms override ports-common restart-failure secrets-file signals update-order users volumes-filled
+  cli-run depends-on dns-names docker-socket env-files health-timings health-wrong hooks limits mounts-bind
+  networks-isolation ordinary-forms override ports-common restart-failure secrets-file signals update-order users
+  volumes-filled
 )
 cases=("${cases[@]/#/$COMPARISON/cases/}")
 compare warren "${cases[@]/%/.txt}"

@@ -18,7 +18,7 @@ package struct ServiceRoute: Equatable, Sendable {
   package var backends: [TaskEndpoint] = []
   /// The local ones that are in internal networks only.
   package var confined: Set<TaskID> = []
-  /// In a stack, while no task is ready: those that run. Published ports never lead to them.
+  /// In a stack, while no task is ready: those that run.
   package var fallback: [TaskEndpoint] = []
   /// The local tasks of a stack that have no container, and the tasks of lost nodes. Connections to them are refused,
   /// so that they do not hang.
@@ -26,7 +26,7 @@ package struct ServiceRoute: Equatable, Sendable {
   /// The cluster addresses of the nodes of `endpoints`.
   var nodeAddresses: [NodeID: IPv4Address] = [:]
 
-  /// Where the service's name leads.
+  /// Where the service's name and its published ports lead.
   package var targets: [TaskEndpoint] { fallback.isEmpty ? backends : fallback }
 }
 
