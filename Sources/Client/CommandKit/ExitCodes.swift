@@ -48,6 +48,10 @@ package enum ExitCodes {
     let lines = root.fullMessage(for: error).split(separator: "\n").map(String.init)
     var message = root.message(for: error)
     if message.hasSuffix(".") { message.removeLast() }
+    // The parser suggests the nearest spelling, but who types `--env` wants to add a variable.
+    if let guess = message.firstMatch(of: /Unknown option '(--[a-z-]+)'\. Did you mean '\1-rm'/) {
+      message.replace("'\(guess.1)-rm'", with: "'\(guess.1)-add'")
+    }
     let help =
       lines.last { $0.hasPrefix("  See '") }.map { $0.trimmingPrefix("  See ").description }
       ?? "'\(root._commandName) --help' for more"

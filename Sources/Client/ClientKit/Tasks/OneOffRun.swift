@@ -23,6 +23,8 @@ package struct OneOffRun {
   package var detach = false
   package var removes = false
   package var passesInput = true
+  /// A detached command waits for input, and does not see its end.
+  package var keepsInputOpen = false
   package var tty = false
 
   package init(service: String, options: ClientSettings) {
@@ -79,6 +81,7 @@ package struct OneOffRun {
     var container = ContainerSpec(image: "")
     container.args = command
     container.entrypoint = try entrypoint.map(ShellWords.split)
+    container.options.keepsStdinOpen = keepsInputOpen
     container.user = user
     container.workingDirectory = workdir
     container.env = try ShellVariables.assignments(env).map(KeyValue.parseEnvironment)

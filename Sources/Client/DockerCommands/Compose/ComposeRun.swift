@@ -66,6 +66,7 @@ struct ComposeRun: AsyncParsableCommand {
     run.detach = detach
     run.removes = rm
     run.passesInput = !process.noInteractive && !detach
+    run.keepsInputOpen = !process.noInteractive && detach
     run.tty = process.usesTerminal && !detach
     return run
   }

@@ -33,7 +33,16 @@ struct ProjectFiles {
     return try ProjectFiles(common, naming: services)
   }
 
-  func declared() throws -> DocumentSet { try reader.readStack(project.name, from: sources) }
+  /// A fault in a service that the command does not need, such as a missing env file, does not stop the command.
+  func declared() throws -> DocumentSet {
+    do {
+      return try reader.readStack(project.name, from: sources)
+    } catch is DocumentError where !reader.namedServices.isEmpty {
+      var narrowed = reader
+      narrowed.onlyServices = try project.keys(reader.namedServices, withDependencies: true)
+      return try narrowed.readStack(project.name, from: sources)
+    }
+  }
 
   func json(of keys: Set<String>) throws -> String {
     try reader.mergedJSON(project.name, from: sources, services: Array(keys))

@@ -68,7 +68,7 @@ struct ComposeFile {
     let resources = ComposeResources(root, reading)
     var services: [ComposeService] = []
     for entry in all {
-      if try isEnabled(entry) {
+      if try isEnabled(entry), reading.reader.onlyServices?.contains(entry.key) != false {
         services.append(try ComposeService(entry, resources))
       } else {
         reading.set.disabledServices.append(resources.scoped(entry.key))

@@ -98,6 +98,7 @@ extension ComposeService {
     "mac_address": .unsupported("use network_mode: host"),
     "uts": .unsupported("use hostname: \"{{.Node.Hostname}}\""),
     "credential_spec": .unsupported("it is for Windows; use a secret"),
+    "pre_start": .unsupported("make the step a service, and wait for it with service_completed_successfully"),
     "provider": .unsupported("run it as a service with an image"),
     "models": .unsupported("run the model's server as a service"),
     "use_api_socket": .unsupported("mount the socket under volumes"),

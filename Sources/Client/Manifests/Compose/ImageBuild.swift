@@ -39,7 +39,8 @@ package struct ImageBuild: Sendable {
       case "tags": reading.warn(field.value, "has no effect: other services use this build by its service's image")
       case "platforms":
         reading.warn(field.value, "has no effect: the image is built for the service's platform, or this machine's")
-      case "additional_contexts", "secrets", "ssh", "extra_hosts", "entitlements", "privileged", "ulimits":
+      case "additional_contexts", "secrets", "ssh", "extra_hosts", "entitlements", "privileged", "ulimits",
+        "no_cache_filter":
         reading.leaveOut(field, "build the image yourself, load it with 'warren image load', and name it with image")
       default:
         throw DocumentError.unknown(

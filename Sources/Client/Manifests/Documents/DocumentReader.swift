@@ -15,6 +15,8 @@ package struct DocumentReader {
   package var profiles: [String] = []
   /// Services that a command names. Their profiles are selected too.
   package var namedServices: [String] = []
+  /// If set, the services with other keys are left unread, as if their profiles were not selected.
+  package var onlyServices: Set<String>?
   /// Instead of the directory of a stack's first file.
   package var projectDirectory: String?
 

@@ -90,6 +90,7 @@ package struct RunStart: Sendable {
     container.configs.removeAll { config in overrides.mounts.contains { config.target.isWithin($0.target) } }
     container.options.livePaths.removeAll { path in overrides.mounts.contains { path.target.isWithin($0.target) } }
     container.options.hasTTY = request.tty
+    if overrides.options.keepsStdinOpen { container.options.keepsStdinOpen = true }
     if request.attach { container.options.keepsStdinOpen = false }
   }
 

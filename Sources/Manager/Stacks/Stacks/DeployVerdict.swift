@@ -89,7 +89,9 @@ package struct DeployVerdict {
         judge(service, outcome, isDeclared: ids.contains(service.id))
       }
       if failures.count > before.failures { failed.insert(service.spec.name) }
-      guard watch != nil, !untilStarted || outcome != nil else { continue }
+      // Starting takes a moment, but waiting for a dependency to be healthy or to complete can take minutes.
+      let mayWaitLong = !Set(service.spec.startsAfter).isSubset(of: service.spec.startsAfterStart)
+      guard watch != nil, !untilStarted || outcome != nil || mayWaitLong else { continue }
       let tasks = awaitsOnlyReplicas ? replicaTasks(of: service) : currentTasks(of: service)
       let settled = tasks.filter { settledAt($0, of: service) != nil }
       let hasSucceeded = before == (failures.count, waiting.count)
