@@ -7,6 +7,7 @@ package enum Doctor {
   /// - Parameter settings: those on the command line; the others come from the data directory.
   package static func checks(dataDir: String, settings: DaemonSettings) async throws -> [DoctorCheck] {
     let probe = try probe(dataDir, settings)
+    guard probe.runsContainers else { return DoctorRules.managerOnlyChecks(await probe.facts()) }
     let machine = DoctorRules.checks(await probe.facts())
     return await machine + DockerCheck.checks(containerdSocket: probe.containerdSocket, dataDirectory: dataDir)
   }
@@ -33,6 +34,6 @@ package enum Doctor {
       dataDirectory: dataDir, containerdSocket: daemon.containerdAddress ?? own ?? "/run/containerd/containerd.sock",
       hasOwnContainerd: own != nil, network: try daemon.network(), ports: ports.map { [$0] } ?? [],
       clusterPorts: clusterPorts, meshPort: daemon.meshPort ?? Underlay.defaultPort, secondPorts: secondPorts,
-      yieldedPorts: daemon.defaultPorts.filter(daemon.hasYielded))
+      yieldedPorts: daemon.defaultPorts.filter(daemon.hasYielded), runsContainers: settings.managerOnly != true)
   }
 }

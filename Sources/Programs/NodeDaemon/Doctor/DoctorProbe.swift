@@ -20,6 +20,7 @@ struct DoctorProbe: Sendable {
   /// Those that other nodes have to reach before the first port is yielded.
   var secondPorts: [OwnPort] = []
   var yieldedPorts: [OwnPort] = []
+  var runsContainers = true
 
   func facts() async -> DoctorFacts {
     let isRoot = geteuid() == 0

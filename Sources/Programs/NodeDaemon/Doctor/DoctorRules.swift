@@ -5,6 +5,17 @@ enum DoctorRules {
     return facts.guest.map { checks(general, inGuest: $0, facts) } ?? general
   }
 
+  /// For a manager that runs no containers. It uses the mesh only to relay between workers, and has no peers of its own.
+  static func managerOnlyChecks(_ facts: DoctorFacts) -> [DoctorCheck] {
+    let relay = [wireGuard(facts)] + (facts.meshFilters.isEmpty ? [] : [mesh(facts)])
+    return [clusterPorts(facts)] + relay + [backups(facts), lego(facts)] + facts.ports.map(port)
+      + [disk(facts), clock(facts)]
+  }
+
+  private static func lego(_ facts: DoctorFacts) -> DoctorCheck {
+    program("lego", for: "certificates", otherwise: "a manager needs it to order HTTPS certificates", facts)
+  }
+
   private static func generalChecks(_ facts: DoctorFacts) -> [DoctorCheck] {
     [
       root(facts),
@@ -18,8 +29,7 @@ enum DoctorRules {
       clusterPorts(facts), secondPorts(facts), subnet(facts), clusterRange(facts), wireGuard(facts), mesh(facts),
       names(facts), backups(facts),
       program("rsync", for: "standbys", otherwise: "this node cannot send or keep standby copies", facts),
-      program("lego", for: "certificates", otherwise: "a manager needs it to order HTTPS certificates", facts),
-      floatingAddress(facts),
+      lego(facts), floatingAddress(facts),
     ] + facts.ports.map(port) + [kernelLimits(facts), disk(facts), clock(facts)]
   }
 
