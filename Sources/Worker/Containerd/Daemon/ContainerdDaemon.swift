@@ -14,6 +14,9 @@ package struct ContainerdDaemon: Sendable {
     package var systemSocket = "/run/containerd/containerd.sock"
     /// Holds the own containerd's files, and the note of which one this node uses.
     package var directory: String
+    /// A directory in memory for the own containerd's runtime state, without which no command can be started in a
+    /// container while the disk is full. Nil keeps that state in `directory`.
+    package var runDirectory: String?
     /// Where programs are looked for.
     package var searchPath: [String]
     /// Plugins of an own containerd to be left out, beside those that Warren has no use for:

@@ -8,6 +8,7 @@ import Logging
 struct OwnContainerd: Sendable {
   let socketPath: String
   private let directory: String
+  private let runDirectory: String?
   private let program: String
   private let searchPath: [String]
   private let withoutPlugins: [String]
@@ -33,6 +34,7 @@ struct OwnContainerd: Sendable {
   /// - Throws: `WarrenError` when containerd is not installed or the folder's path is too long for a socket.
   init(_ configuration: ContainerdDaemon.Configuration, logger: Logger) throws(WarrenError) {
     directory = configuration.directory
+    runDirectory = configuration.runDirectory
     searchPath = configuration.searchPath
     withoutPlugins = configuration.withoutPlugins
     clock = configuration.clock
@@ -96,17 +98,36 @@ struct OwnContainerd: Sendable {
   private func launch() throws -> DaemonProcess {
     try FileManager.default.createDirectory(
       atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o711])
-    try Self.keep(configuration, in: configFile)
+    var environment = ["PATH=" + searchPath.joined(separator: ":")]
+    if let runDirectory {
+      try FileManager.default.createDirectory(
+        atPath: runDirectory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o711])
+      // The shims hand each command to runc in a temporary file.
+      environment.append("TMPDIR=\(runDirectory)")
+    }
+    do { try Self.keep(configuration, in: configFile) } catch  where access(configFile, R_OK) == 0 {
+      logger.warning("containerd.configuration-not-renewed", metadata: ["error": "\(error)"])
+    }
     shortenLog()
     let process = try DaemonProcess(
-      launching: [program, "--config", configFile], output: logFile,
-      environment: ["PATH=" + searchPath.joined(separator: ":")])
+      launching: [program, "--config", configFile], output: logFile, environment: environment)
     do { try Self.keep("\(process.pid)", in: pidFile) } catch {
       // It runs all the same, and has to be watched.
       logger.warning("containerd.pid-not-kept", metadata: ["pid": "\(process.pid)", "error": "\(error)"])
     }
     logger.info("containerd.started", metadata: ["pid": "\(process.pid)", "socket": "\(socketPath)"])
     return process
+  }
+
+  /// Earlier versions kept the state on the disk. It moves when no shim works in it any more, as after a reboot.
+  private var stateDirectory: String {
+    let onDisk = directory + "/state"
+    guard let runDirectory else { return onDisk }
+    let resolved = URL(filePath: onDisk).resolvingSymlinksInPath().path
+    let isInUse = fileNames(in: "/proc").contains { process in
+      (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\(process)/cwd"))?.isWithin(resolved) == true
+    }
+    return isInUse ? onDisk : runDirectory + "/state"
   }
 
   /// Writes only what the file does not say already: for that there is room on a full disk, too.
@@ -156,7 +177,7 @@ struct OwnContainerd: Sendable {
     # Written by Warren at each start.
     version = 2
     root = "\(directory)/root"
-    state = "\(directory)/state"
+    state = "\(stateDirectory)"
     disabled_plugins = [
       "io.containerd.grpc.v1.cri", "io.containerd.cri.v1.images", "io.containerd.cri.v1.runtime",
       "io.containerd.snapshotter.v1.aufs", "io.containerd.snapshotter.v1.btrfs", "io.containerd.snapshotter.v1.devmapper",
