@@ -62,6 +62,7 @@ extension Target.Dependency {
   static let nioSSL = product(name: "NIOSSL", package: "swift-nio-ssl")
   static let nioTLS = product(name: "NIOTLS", package: "swift-nio")
   static let protobuf = product(name: "SwiftProtobuf", package: "swift-protobuf")
+  static let sqlite = product(name: "GRDBSQLite", package: "GRDB.swift")
   static let subprocess = product(name: "Subprocess", package: "swift-subprocess")
   static let systemPackage = product(name: "SystemPackage", package: "swift-system")
   static let toml = product(name: "TOMLKit", package: "TOMLKit")
@@ -152,6 +153,7 @@ let package = Package(
 
     library("Support/ChildProcess", ["ClusterModel", .subprocess, .systemPackage]),
     .target(name: "CLinux", path: "Sources/Support/CLinux"),
+    library("Support/DiskReserve", ["CLinux", .grdb, .sqlite], small),
     library("Support/FileCopy", ["ClusterModel", .systemPackage]),
     library(
       "Support/ImageArchives", ["ChildProcess", "ClusterModel", "OCI", .asyncAlgorithms, .crypto, .nioCore], small),
@@ -186,7 +188,7 @@ let package = Package(
         .nioPosix, .nioSSL, .nioTLS,
         .protobuf,
       ]),
-    library("Raft/RaftStorage", ["CLinux", "ClusterModel", "Raft", .grdb, .logging, .nioConcurrency]),
+    library("Raft/RaftStorage", ["CLinux", "ClusterModel", "DiskReserve", "Raft", .grdb, .logging, .nioConcurrency]),
     library(
       "Raft/Consensus",
       ["ClusterModel", "Raft", "RaftStorage", "RaftTransport", .lifecycle, .logging, .metrics, .nioConcurrency]),
@@ -307,7 +309,7 @@ let package = Package(
         "ClusterModel", "ClusterSecurity", "Containerd", "DockerAPI", "GRPCSupport", "HealthProbes", "HostNetwork",
         "LogFiles", "OCI", "FileCopy", "Listeners", "Orchestration", "Restic", "Sockets", "VolumeStorage", "WarrenAPI",
         "WarrenProto", .crypto, .grdb, .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency,
-        .protobuf, "HTTPServing", .httpTypes, .hummingbird,
+        .protobuf, "DiskReserve", "HTTPServing", .httpTypes, .hummingbird,
       ]),
 
     library("Client/Manifests", ["ClusterModel", "OCI", .yams], small),
@@ -382,7 +384,7 @@ let package = Package(
       "Programs/NodeDaemon",
       [
         "CLinux", "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "Containerd",
-        "DockerAPI",
+        "DiskReserve", "DockerAPI", "ImageArchives",
         "HostNetwork", "Listeners", "ManagerAPI", "Observability", "OCI", "Raft", "RaftStorage", "RaftTransport",
         "ManagerCore", "Ingress", "Protection", "NodeMembership", "Conditions", "Dispatching", "Leader", "DataRules",
         "ChildProcess", "ProgramSupport", "Restic", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto", "Worker",

@@ -18,7 +18,8 @@ package enum ClientCommandSet {
 
   package static var monitoring: [any ParsableCommand.Type] {
     [
-      StatusCommand.self, AlertCommand.self, EventsCommand.self, StatsCommand.self, DashboardCommand.self,
+      StatusCommand.self, AlertCommand.self, EventsCommand.self, StatsCommand.self, DfCommand.self,
+      DashboardCommand.self,
       TaskCommand.self, OperationCommand.self,
     ]
   }

@@ -21,13 +21,20 @@ package final class AuditedCall: TransactionReviewer {
   private let store: ClusterStore
   private let logger: Logger
   private let deployer: Deployer?
+  private let disks: DiskAdmission?
+  private let gap: AuditGap?
   private let recordsChanges: Bool
   private let state: NIOLockedValueBox<State>
 
   package var caller: String { state.withLockedValue { $0.hasEnded ? "" : $0.record.caller } }
 
   /// - Parameter recordsChanges: false for a call that only a deployer's limits or a refusal make of interest.
-  package init(_ record: AuditRecord, recordsChanges: Bool, deployer: Deployer?, store: ClusterStore, logger: Logger) {
+  package init(
+    _ record: AuditRecord, recordsChanges: Bool, deployer: Deployer?, disks: DiskAdmission? = nil, gap: AuditGap? = nil,
+    store: ClusterStore, logger: Logger
+  ) {
+    self.disks = disks
+    self.gap = gap
     self.store = store
     self.logger = logger
     self.deployer = deployer
@@ -39,6 +46,7 @@ package final class AuditedCall: TransactionReviewer {
     let current = state.withLockedValue { $0 }
     if current.hasEnded { return }
     try deployer?.review(transaction)
+    try disks?.review(transaction)
     guard recordsChanges, !current.isRecorded else { return }
     var record = current.record
     // These are named by a key or a file, which the request does not spell out.
@@ -111,6 +119,7 @@ package final class AuditedCall: TransactionReviewer {
     }
     if case .failure(let error) = await update.result {
       logger.warning("audit.not-stored", metadata: ["id": "\(record.id)", "reason": "\(error)"])
+      await gap?.add(record.id)
     }
   }
 

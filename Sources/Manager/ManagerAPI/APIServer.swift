@@ -1,3 +1,4 @@
+import AccessControl
 package import ClusterModel
 package import ClusterTLS
 import Consensus
@@ -86,7 +87,9 @@ package struct APIServer: Service {
     self.shutdownGrace = shutdownGrace
     node = api.identity.node
     trust = StoredTrust(api.store)
-    audit = AuditInterceptor(store: api.store, log: api.log, logger: logger)
+    audit = AuditInterceptor(
+      store: api.store, log: api.log, disks: DiskAdmission(node: api.identity.node, isOwnDiskFull: api.isDiskFull),
+      gap: AuditGap(node: api.identity.node, store: api.store), logger: logger)
     log = api.log
     overview = api.overview
     listener = try UnixListener(path: socketPath, group: Self.socketGroup)

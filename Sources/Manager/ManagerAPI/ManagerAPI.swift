@@ -54,6 +54,8 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   /// Nil for a manager that has no data directory.
   package var eventLog: EventLog?
   package var conditionReader: ConditionReader
+  /// Whether the disk of this manager's log is full now.
+  package var isDiskFull: @Sendable () -> Bool = { false }
   /// Two prunes at once could each rely on the copy that the other removes.
   let prunes = TurnQueue()
 

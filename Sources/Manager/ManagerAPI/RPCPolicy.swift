@@ -155,6 +155,7 @@ struct RPCPolicy: Sendable {
     "CheckSecondPort": RPCPolicy(.nodesOwnObjects, .forwardedToLeader),
     "ProbePorts": RPCPolicy(.adminsAndManagers),
     "ListUsage": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "MeasureDisks": RPCPolicy(.admins, .forwardedToLeader, .viewers),
 
     "PutBackupDestination": RPCPolicy(.admins, .forwardedToLeader, .changes("backup destination")),
     "DeleteBackupDestination": RPCPolicy(.admins, .forwardedToLeader, .changes("backup delete")),

@@ -98,8 +98,4 @@ extension LogDatabase {
       return (info, data)
     }
   }
-
-  func write<Result>(_ body: (Database) throws -> Result) throws(WarrenError) -> Result {
-    try location.translating { try queue.write(body) }
-  }
 }

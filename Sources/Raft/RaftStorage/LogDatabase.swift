@@ -1,4 +1,5 @@
 package import ClusterModel
+import DiskReserve
 import GRDB
 package import Logging
 import NIOConcurrencyHelpers
@@ -99,9 +100,24 @@ package final class LogDatabase: MemberStorage {
       return (queue, identity, mark, NIOLockedValueBox(State(snapshot: snapshot)))
     }
     try verifyComplete()
-    // Truncate the write-ahead log. Otherwise `WriteAheadLogScan` could mistake the remains of a torn transaction for
-    // corruption after the next power cut.
-    try checkpoint(.truncate)
+    try discardTornTransaction()
+  }
+
+  private var reserve: DatabaseReserve { DatabaseReserve(of: place.database) }
+
+  /// Empties the write-ahead log. Otherwise `WriteAheadLogScan` could mistake the remains of a torn transaction for
+  /// corruption after the next power cut.
+  private func discardTornTransaction() throws {
+    let mode = reserve.emptyingCheckpoint
+    // A file that is kept needs a new salt, which marks its frames as old. SQLite changes the salt only if the log had
+    // a complete transaction, so write one.
+    if mode == .restart { _ = try? write { try $0.execute(sql: "PRAGMA user_version = 0") } }
+    try checkpoint(mode)
+  }
+
+  /// Keeps room on the disk for further writes (`DatabaseReserve`). Call it now and then.
+  package func renewReserve() async throws {
+    try await queue.writeWithoutTransaction { [reserve] in try reserve.renew($0) }
   }
 
   package var location: LogLocation { place.among(snapshot.configuration != identity.alone) }
@@ -158,21 +174,15 @@ package final class LogDatabase: MemberStorage {
     let hardState = batch.contains { $0.hardState != nil } ? change.hardState : nil
     guard hardState != nil || batch.contains(where: { !$0.entries.isEmpty }) else { return }
     if change.keptIndex < before.lastIndex { mark.lower(to: change.keptIndex) }
-    try location.translating {
-      try queue.inDatabase { database in
-        try database.inTransaction(.immediate) {
-          try hardState?.insert(into: database)
-          var end = before.lastIndex
-          for entries in batch.map(\.entries) where !entries.isEmpty {
-            if entries[0].index <= end {
-              try database.execute(
-                sql: #"DELETE FROM entries WHERE "index" >= ?"#, arguments: [Int64(entries[0].index)])
-            }
-            for entry in entries { try entry.insert(into: database) }
-            end = entries[0].index + UInt64(entries.count) - 1
-          }
-          return .commit
+    try write { database in
+      try hardState?.insert(into: database)
+      var end = before.lastIndex
+      for entries in batch.map(\.entries) where !entries.isEmpty {
+        if entries[0].index <= end {
+          try database.execute(sql: #"DELETE FROM entries WHERE "index" >= ?"#, arguments: [Int64(entries[0].index)])
         }
+        for entry in entries { try entry.insert(into: database) }
+        end = entries[0].index + UInt64(entries.count) - 1
       }
     }
     mark.record(change.lastIndex)
@@ -181,6 +191,20 @@ package final class LogDatabase: MemberStorage {
       $0.lastIndex = change.lastIndex
       $0.hardState = change.hardState
       $0.unchecked += size + 3 * 4096
+    }
+  }
+
+  /// Runs `body` in a transaction. If the write-ahead log cannot grow, it is checkpointed, so that a second try can
+  /// reuse its space.
+  @discardableResult
+  func write<Result>(_ body: (Database) throws -> Result) throws(WarrenError) -> Result {
+    try location.translating {
+      do {
+        return try queue.write(body)
+      } catch DatabaseError.SQLITE_FULL {
+        try queue.inDatabase { _ = try $0.checkpoint(.passive) }
+        return try queue.write(body)
+      }
     }
   }
 
@@ -246,6 +270,7 @@ package final class LogDatabase: MemberStorage {
 
   /// Closes the database and releases the directory lock. Later reads and writes throw.
   package func close() throws(WarrenError) {
+    queue.inDatabase(reserve.retain)
     try location.translating { try queue.close() }
     lock.release()
   }

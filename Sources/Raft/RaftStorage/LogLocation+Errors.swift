@@ -9,8 +9,8 @@ extension LogLocation {
 
   package var full: WarrenError {
     WarrenError(
-      .resourceExhausted, "The disk that holds \(directory) is full: nothing was stored. Free some space and try again."
-    )
+      .resourceExhausted,
+      "the disk that holds \(directory) is full; nothing was stored; free some space, which 'warren df' helps to find")
   }
 
   func describe(_ error: any Error) -> WarrenError {

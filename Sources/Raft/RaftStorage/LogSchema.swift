@@ -1,4 +1,5 @@
 import ClusterModel
+import DiskReserve
 import FoundationEssentials
 import GRDB
 import Raft
@@ -16,6 +17,7 @@ enum LogSchema {
     configuration.label = "warren.log"
     configuration.foreignKeysEnabled = false
     configuration.prepareDatabase { database in
+      try DatabaseReserve(of: path).adopt(database)
       try database.execute(
         sql: "PRAGMA locking_mode = EXCLUSIVE; PRAGMA wal_autocheckpoint = 0; PRAGMA cache_size = -256")
     }

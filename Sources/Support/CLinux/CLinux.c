@@ -71,6 +71,21 @@ int clinux_sync_file_system(const char *folder) {
   return failure;
 }
 
+int clinux_probe_allocation(const char *directory, int64_t bytes) {
+  int file = open(directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+  if (file < 0) return errno;
+  int failure = posix_fallocate(file, 0, bytes);
+  close(file);
+  return failure;
+}
+
+void clinux_preallocate(const char *path, int64_t bytes) {
+  int file = open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+  if (file < 0) return;
+  fallocate(file, FALLOC_FL_KEEP_SIZE, 0, bytes);
+  close(file);
+}
+
 void clinux_make_thread_idle(void) {
   // On Linux both act on the thread alone. IOPRIO_WHO_PROCESS is 1 and IOPRIO_CLASS_IDLE is 3; see ioprio_set(2).
   setpriority(PRIO_PROCESS, 0, 19);

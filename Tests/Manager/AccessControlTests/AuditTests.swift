@@ -1,4 +1,5 @@
 import ClusterModel
+import TestKit
 import Testing
 
 @testable import AccessControl
@@ -34,6 +35,26 @@ import Testing
     log.fail(with: WarrenError(.resourceExhausted, "the disk is full"))
     await #expect(throws: WarrenError.self) { try await createNetwork() }
     #expect(store.view.auditRecords.isEmpty)
+  }
+
+  @Test func callsGoOnWithoutTheirRecordsAndTheGapIsRecordedLater() async throws {
+    let clock = ManualClock()
+    let gap = AuditGap(node: "m1", store: store, clock: clock)
+    log.fail(with: WarrenError(.resourceExhausted, "the disk is full"))
+    for id in ["a", "b"] {
+      let record = AuditRecord(id: Identifier(id), caller: "alice", action: "exec")
+      let call = AuditedCall(
+        record, recordsChanges: true, deployer: nil, gap: gap, store: store, logger: APIFixture.logger)
+      await call.begin()
+      await call.end(nil)
+    }
+    log.fail(with: nil)
+    while store.view.auditRecords.isEmpty {
+      clock.advance(by: .seconds(5))
+      await Task.yield()
+    }
+    #expect(
+      store.view.auditRecords.map { [$0.caller, $0.action, $0.object] } == [["node/m1", "audit gap", "2 calls"]])
   }
 
   @Test func theOldestRecordsGoAndRefusalsFlushNoOthers() async throws {

@@ -59,10 +59,7 @@ import Testing
     for _ in 0..<3 {
       let refused = try await create("meanwhile", manager)
       #expect(refused.code == 1 && refused.output.isEmpty, "\(refused)")
-      #expect(
-        refused.errors
-          == "error: The disk that holds \(data)/raft is full: nothing was stored. Free some space and try again.\n",
-        "\(refused)")
+      #expect(refused.errors.hasPrefix("error: the disk of n1 is full, so only commands that stop"), "\(refused)")
     }
     #expect(try await names(manager) == ["before"])
 

@@ -14,6 +14,36 @@ struct LogDiskFullTests {
     #expect(error?.code == .resourceExhausted)
   }
 
+  /// Another program takes all space that is released, also while the log is closed.
+  @Test func aLogWithItsReserveIsWrittenAndReopenedOnAFullDisk() async throws {
+    let scratch = ScratchLog()
+    try FileManager.default.createDirectory(atPath: scratch.directory, withIntermediateDirectories: true)
+    try #require(mount("tmpfs", scratch.directory, "tmpfs", 0, "size=32m") == 0, "run the tests as root")
+    defer { umount2(scratch.directory, Int32(MNT_DETACH)) }
+    func fill() {
+      let file = open(scratch.directory + "/filler", O_CREAT | O_WRONLY | O_APPEND, 0o600)
+      let zeros = [UInt8](repeating: 0, count: 4096)
+      while write(file, zeros, zeros.count) > 0 {}
+      close(file)
+    }
+    var log = try scratch.create()
+    try await log.renewReserve()
+    // The entries pass through the write-ahead log several times over.
+    for round in 0..<4 as Range<UInt64> {
+      for index in round * 300 + 1...round * 300 + 300 {
+        fill()
+        try log.append(entries(index...index, size: 3000))
+        try log.checkpointIfNeeded()
+      }
+      try log.close()
+      fill()
+      log = try scratch.open()
+      fill()
+    }
+    #expect(try log.everything() == entries(1...1200, size: 3000))
+    try log.close()
+  }
+
   @Test func refusesWhileFullAndRecoversByItself() throws {
     let scratch = ScratchLog()
     try FileManager.default.createDirectory(atPath: scratch.directory, withIntermediateDirectories: true)

@@ -53,6 +53,18 @@ struct CheckupTests {
     #expect(machine.handle(.probed(.readiness, attempt: 0, unwell()), now: at(22)).contains(.stop))
   }
 
+  @Test func aCheckThatCouldNotStartNeverRestartsTheContainer() {
+    var (machine, _) = running { $0.liveness = check { $0.retries = 1 } }
+    _ = machine.handle(.probed(.liveness, attempt: 0, well), now: at(1))
+    var outcome = unwell("could not start: no space left on device")
+    outcome.hasStarted = false
+    for second in [11.0, 21, 31] {
+      #expect(!machine.handle(.probed(.liveness, attempt: 0, outcome), now: at(second)).contains(.stop))
+    }
+    #expect(machine.record.status.health?.output == outcome.output)
+    #expect(machine.handle(.probed(.liveness, attempt: 0, unwell()), now: at(41)).contains(.stop))
+  }
+
   @Test func aTaskIsPublishedOnlyWhileItIsReady() {
     let readiness = check()
     var (machine, begun) = running { $0.readiness = readiness }

@@ -66,6 +66,9 @@ extension NodeFaults {
   init(wire: Warren_V1_NodeFaults) {
     self.init()
     isDiskLow = wire.diskLow
+    isDiskFull = wire.diskFull
+    lacksInodes = wire.lacksInodes
+    largestItems = wire.largestItems.map(DiskItem.init(wire:))
     isMeshDown = wire.meshDown
     isFirewallClosed = wire.firewallClosed
     dockerCopies = wire.dockerCopies
@@ -76,6 +79,9 @@ extension NodeFaults {
   var wire: Warren_V1_NodeFaults {
     .with {
       $0.diskLow = isDiskLow
+      $0.diskFull = isDiskFull
+      $0.lacksInodes = lacksInodes
+      $0.largestItems = largestItems.map(\.wire)
       $0.meshDown = isMeshDown
       $0.firewallClosed = isFirewallClosed
       $0.dockerCopies = dockerCopies

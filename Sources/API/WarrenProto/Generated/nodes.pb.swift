@@ -149,6 +149,76 @@ package nonisolated enum Warren_V1_PortUse: SwiftProtobuf.Enum, Swift.CaseIterab
 
 }
 
+package nonisolated enum Warren_V1_DiskItemKind: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+
+  /// a layer that images share counts for one of them
+  case image // = 1
+
+  /// the files that it has written outside its mounts
+  case container // = 2
+  case log // = 3
+  case volume // = 4
+  case path // = 5
+
+  /// a standby, a point-in-time copy, a dump, or the cache of backups
+  case copy // = 6
+  case trash // = 7
+
+  /// everything else on the disk
+  case other // = 8
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .image
+    case 2: self = .container
+    case 3: self = .log
+    case 4: self = .volume
+    case 5: self = .path
+    case 6: self = .copy
+    case 7: self = .trash
+    case 8: self = .other
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .image: return 1
+    case .container: return 2
+    case .log: return 3
+    case .volume: return 4
+    case .path: return 5
+    case .copy: return 6
+    case .trash: return 7
+    case .other: return 8
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_DiskItemKind] = [
+    .unspecified,
+    .image,
+    .container,
+    .log,
+    .volume,
+    .path,
+    .copy,
+    .trash,
+    .other,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_AddressState: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -669,11 +739,133 @@ package nonisolated struct Warren_V1_NodeFaults: Sendable {
   /// the node's services of which Docker runs a copy too
   package var dockerCopies: [String] = []
 
+  package var diskFull: Bool = false
+
+  /// largest_items are then those with the most files
+  package var lacksInodes: Bool = false
+
+  /// on the disks that are low; at most three
+  package var largestItems: [Warren_V1_DiskItem] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _certificateExpiresAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// One thing that takes space on a node's disk.
+package nonisolated struct Warren_V1_DiskItem: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var kind: Warren_V1_DiskItemKind = .unspecified
+
+  package var name: String = String()
+
+  /// the task of a container or a log; the data of a volume, a path or an entry of the trash
+  package var id: String = String()
+
+  /// the directory of a NodeDisk
+  package var disk: String = String()
+
+  package var bytes: Int64 = 0
+
+  package var files: Int64 = 0
+
+  /// the time ran out, so it is at least this large
+  package var partial: Bool = false
+
+  /// no task on the node uses the image or the volume
+  package var unused: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// A file system that holds a node's data directory, volumes or images.
+package nonisolated struct Warren_V1_NodeDisk: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the first of Warren's directories that is on it
+  package var directory: String = String()
+
+  package var totalBytes: Int64 = 0
+
+  package var freeBytes: Int64 = 0
+
+  /// 0 if the file system does not count them
+  package var totalInodes: Int64 = 0
+
+  package var freeInodes: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_DiskReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var nodeID: String = String()
+
+  package var disks: [Warren_V1_NodeDisk] = []
+
+  /// the largest first
+  package var items: [Warren_V1_DiskItem] = []
+
+  /// what could not be measured
+  package var notes: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_MeasureDisksRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// empty: all workers
+  package var node: String = String()
+
+  /// none: 10 seconds; at most 10 minutes
+  package var timeLimit: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_timeLimit ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_timeLimit = newValue}
+  }
+  /// Returns true if `timeLimit` has been explicitly set.
+  package var hasTimeLimit: Bool {self._timeLimit != nil}
+  /// Clears the value of `timeLimit`. Subsequent reads from it will return its default value.
+  package mutating func clearTimeLimit() {self._timeLimit = nil}
+
+  package var containersOnly: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _timeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+/// A node that did not answer has a report with only a note.
+package nonisolated struct Warren_V1_MeasureDisksResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var reports: [Warren_V1_DiskReport] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// A task's recent crashes, by the managers' clock.
@@ -959,6 +1151,10 @@ nonisolated extension Warren_V1_Availability: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_PortUse: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PORT_USE_UNSPECIFIED\0\u{1}PORT_USE_API\0\u{1}PORT_USE_RAFT\0\u{1}PORT_USE_METRICS\0\u{1}PORT_USE_MESH\0")
+}
+
+nonisolated extension Warren_V1_DiskItemKind: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0DISK_ITEM_KIND_UNSPECIFIED\0\u{1}DISK_ITEM_KIND_IMAGE\0\u{1}DISK_ITEM_KIND_CONTAINER\0\u{1}DISK_ITEM_KIND_LOG\0\u{1}DISK_ITEM_KIND_VOLUME\0\u{1}DISK_ITEM_KIND_PATH\0\u{1}DISK_ITEM_KIND_COPY\0\u{1}DISK_ITEM_KIND_TRASH\0\u{1}DISK_ITEM_KIND_OTHER\0")
 }
 
 nonisolated extension Warren_V1_AddressState: SwiftProtobuf._ProtoNameProviding {
@@ -1652,7 +1848,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeFaults"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0\u{3}disk_full\0\u{3}lacks_inodes\0\u{3}largest_items\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1666,6 +1862,9 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
       case 4: try { try decoder.decodeSingularBoolField(value: &self.meshDown) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.firewallClosed) }()
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.dockerCopies) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.diskFull) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.lacksInodes) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.largestItems) }()
       default: break
       }
     }
@@ -1694,6 +1893,15 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if !self.dockerCopies.isEmpty {
       try visitor.visitRepeatedStringField(value: self.dockerCopies, fieldNumber: 6)
     }
+    if self.diskFull != false {
+      try visitor.visitSingularBoolField(value: self.diskFull, fieldNumber: 7)
+    }
+    if self.lacksInodes != false {
+      try visitor.visitSingularBoolField(value: self.lacksInodes, fieldNumber: 8)
+    }
+    if !self.largestItems.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.largestItems, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1704,6 +1912,243 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.meshDown != rhs.meshDown {return false}
     if lhs.firewallClosed != rhs.firewallClosed {return false}
     if lhs.dockerCopies != rhs.dockerCopies {return false}
+    if lhs.diskFull != rhs.diskFull {return false}
+    if lhs.lacksInodes != rhs.lacksInodes {return false}
+    if lhs.largestItems != rhs.largestItems {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DiskItem: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DiskItem"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}id\0\u{1}disk\0\u{1}bytes\0\u{1}files\0\u{1}partial\0\u{1}unused\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.disk) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.bytes) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.files) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.unused) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.kind != .unspecified {
+      try visitor.visitSingularEnumField(value: self.kind, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 3)
+    }
+    if !self.disk.isEmpty {
+      try visitor.visitSingularStringField(value: self.disk, fieldNumber: 4)
+    }
+    if self.bytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.bytes, fieldNumber: 5)
+    }
+    if self.files != 0 {
+      try visitor.visitSingularInt64Field(value: self.files, fieldNumber: 6)
+    }
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 7)
+    }
+    if self.unused != false {
+      try visitor.visitSingularBoolField(value: self.unused, fieldNumber: 8)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DiskItem, rhs: Warren_V1_DiskItem) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.id != rhs.id {return false}
+    if lhs.disk != rhs.disk {return false}
+    if lhs.bytes != rhs.bytes {return false}
+    if lhs.files != rhs.files {return false}
+    if lhs.partial != rhs.partial {return false}
+    if lhs.unused != rhs.unused {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_NodeDisk: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NodeDisk"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}directory\0\u{3}total_bytes\0\u{3}free_bytes\0\u{3}total_inodes\0\u{3}free_inodes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.directory) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.totalBytes) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.freeBytes) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.totalInodes) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.freeInodes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.directory.isEmpty {
+      try visitor.visitSingularStringField(value: self.directory, fieldNumber: 1)
+    }
+    if self.totalBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.totalBytes, fieldNumber: 2)
+    }
+    if self.freeBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.freeBytes, fieldNumber: 3)
+    }
+    if self.totalInodes != 0 {
+      try visitor.visitSingularInt64Field(value: self.totalInodes, fieldNumber: 4)
+    }
+    if self.freeInodes != 0 {
+      try visitor.visitSingularInt64Field(value: self.freeInodes, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_NodeDisk, rhs: Warren_V1_NodeDisk) -> Bool {
+    if lhs.directory != rhs.directory {return false}
+    if lhs.totalBytes != rhs.totalBytes {return false}
+    if lhs.freeBytes != rhs.freeBytes {return false}
+    if lhs.totalInodes != rhs.totalInodes {return false}
+    if lhs.freeInodes != rhs.freeInodes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DiskReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DiskReport"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}disks\0\u{1}items\0\u{1}notes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.disks) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.items) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.notes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 1)
+    }
+    if !self.disks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.disks, fieldNumber: 2)
+    }
+    if !self.items.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.items, fieldNumber: 3)
+    }
+    if !self.notes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.notes, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DiskReport, rhs: Warren_V1_DiskReport) -> Bool {
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.disks != rhs.disks {return false}
+    if lhs.items != rhs.items {return false}
+    if lhs.notes != rhs.notes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_MeasureDisksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".MeasureDisksRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}time_limit\0\u{3}containers_only\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._timeLimit) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.containersOnly) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.node.isEmpty {
+      try visitor.visitSingularStringField(value: self.node, fieldNumber: 1)
+    }
+    try { if let v = self._timeLimit {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.containersOnly != false {
+      try visitor.visitSingularBoolField(value: self.containersOnly, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_MeasureDisksRequest, rhs: Warren_V1_MeasureDisksRequest) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs._timeLimit != rhs._timeLimit {return false}
+    if lhs.containersOnly != rhs.containersOnly {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_MeasureDisksResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".MeasureDisksResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reports\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.reports) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.reports.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.reports, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_MeasureDisksResponse, rhs: Warren_V1_MeasureDisksResponse) -> Bool {
+    if lhs.reports != rhs.reports {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -560,6 +560,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "MeasureDisks" metadata.
+        package enum MeasureDisks: Sendable {
+            /// Request type for "MeasureDisks".
+            package typealias Input = Warren_V1_MeasureDisksRequest
+            /// Response type for "MeasureDisks".
+            package typealias Output = Warren_V1_MeasureDisksResponse
+            /// Descriptor for "MeasureDisks".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "MeasureDisks",
+                type: .unary
+            )
+        }
         /// Namespace for "LoadImage" metadata.
         package enum LoadImage: Sendable {
             /// Request type for "LoadImage".
@@ -1487,6 +1500,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             ListProcesses.descriptor,
             SignalTask.descriptor,
             ListUsage.descriptor,
+            MeasureDisks.descriptor,
             LoadImage.descriptor,
             FindLayer.descriptor,
             PullImage.descriptor,
@@ -2265,6 +2279,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_ListUsageRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListUsageResponse>
+
+        /// Handle the "MeasureDisks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks workers what takes the space of their disks. It works on a full disk.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_MeasureDisksRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_MeasureDisksResponse` messages.
+        func measureDisks(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_MeasureDisksRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_MeasureDisksResponse>
 
         /// Handle the "LoadImage" method.
         ///
@@ -4023,6 +4055,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_ListUsageRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListUsageResponse>
+
+        /// Handle the "MeasureDisks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks workers what takes the space of their disks. It works on a full disk.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_MeasureDisksRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_MeasureDisksResponse` message.
+        func measureDisks(
+            request: GRPCCore.ServerRequest<Warren_V1_MeasureDisksRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_MeasureDisksResponse>
 
         /// Handle the "LoadImage" method.
         ///
@@ -5785,6 +5835,24 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_ListUsageResponse
 
+        /// Handle the "MeasureDisks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks workers what takes the space of their disks. It works on a full disk.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_MeasureDisksRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_MeasureDisksResponse` to respond with.
+        func measureDisks(
+            request: Warren_V1_MeasureDisksRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_MeasureDisksResponse
+
         /// Handle the "LoadImage" method.
         ///
         /// > Source IDL Documentation:
@@ -7319,6 +7387,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.MeasureDisks.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_MeasureDisksRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_MeasureDisksResponse>(),
+            handler: { request, context in
+                try await self.measureDisks(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.LoadImage.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_LoadImageRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_LoadImageResponse>(),
@@ -8495,6 +8574,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListUsageResponse> {
         let response = try await self.listUsage(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func measureDisks(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_MeasureDisksRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_MeasureDisksResponse> {
+        let response = try await self.measureDisks(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -9799,6 +9889,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListUsageResponse> {
         return GRPCCore.ServerResponse<Warren_V1_ListUsageResponse>(
             message: try await self.listUsage(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func measureDisks(
+        request: GRPCCore.ServerRequest<Warren_V1_MeasureDisksRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_MeasureDisksResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_MeasureDisksResponse>(
+            message: try await self.measureDisks(
                 request: request.message,
                 context: context
             ),
@@ -11636,6 +11739,29 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListUsageResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListUsageResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "MeasureDisks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks workers what takes the space of their disks. It works on a full disk.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_MeasureDisksRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_MeasureDisksRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_MeasureDisksResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func measureDisks<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_MeasureDisksRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_MeasureDisksRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_MeasureDisksResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_MeasureDisksResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "LoadImage" method.
@@ -14383,6 +14509,40 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.ListUsage.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "MeasureDisks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks workers what takes the space of their disks. It works on a full disk.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_MeasureDisksRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_MeasureDisksRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_MeasureDisksResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func measureDisks<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_MeasureDisksRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_MeasureDisksRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_MeasureDisksResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_MeasureDisksResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.MeasureDisks.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -17649,6 +17809,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "MeasureDisks" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Asks workers what takes the space of their disks. It works on a full disk.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_MeasureDisksRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func measureDisks<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_MeasureDisksRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_MeasureDisksResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.measureDisks(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_MeasureDisksRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_MeasureDisksResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "LoadImage" method.
     ///
     /// > Source IDL Documentation:
@@ -20728,6 +20917,39 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.listUsage(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "MeasureDisks" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Asks workers what takes the space of their disks. It works on a full disk.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func measureDisks<Result>(
+        _ message: Warren_V1_MeasureDisksRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_MeasureDisksResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_MeasureDisksRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.measureDisks(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -19,8 +19,8 @@ struct DockerImageGroup: AsyncParsableCommand {
 
 struct DockerSystemGroup: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "system", abstract: "Remove what the cluster no longer uses.",
-    discussion: example("warren docker system prune"), subcommands: [DockerSystemPrune.self])
+    commandName: "system", abstract: "Show disk usage, and remove what the cluster no longer uses.",
+    discussion: example("warren docker system prune"), subcommands: [DockerSystemDf.self, DockerSystemPrune.self])
 }
 
 struct PruneOptions: ParsableArguments {

@@ -1,6 +1,10 @@
 import ArgumentParser
+import ClientKit
 import ClusterModel
 import CommandKit
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
 
 struct DockerPs: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -8,20 +12,37 @@ struct DockerPs: AsyncParsableCommand {
     discussion: example("warren docker ps", "warren docker ps -aqf name=db"))
 
   @Flag(name: .shortAndLong, help: "Include stopped containers.") var all = false
+  @Flag(name: .shortAndLong, help: "Show the size of the files that each container has written.") var size = false
   @OptionGroup var list: ListOptions
 
   func run() async throws {
     try await ContainerIndex.connected { index in
       let showsAll = all || list.hasFilter("status") || list.hasFilter("exited")
       let shown = index.containers.filter { showsAll || [.running, .restarting].contains($0.state) }
-      try list.print(
-        shown.map { row($0, isAway: index.isAway($0)) },
-        filters: ["name", "id", "label", "status", "exited", "health", "ancestor", "volume", "network"],
-        columns: [
-          "ID": "CONTAINER ID", "Image": "IMAGE", "Command": "COMMAND", "RunningFor": "CREATED", "Status": "STATUS",
-          "Ports": "PORTS", "Names": "NAMES",
-        ])
+      var rows = shown.map { row($0, isAway: index.isAway($0)) }
+      var columns = Self.columns
+      if size || list.format.contains(".Size") {
+        let sizes = try await sizes(index.client)
+        for (position, container) in shown.enumerated() {
+          rows[position].record["Size"] = .init(sizes[container.task.id.rawValue]?.sizeText ?? "-")
+        }
+        columns.append(("Size", "SIZE"))
+      }
+      let filters = ["name", "id", "label", "status", "exited", "health", "ancestor", "volume", "network"]
+      try list.print(rows, filters: filters, columns: columns)
     }
+  }
+
+  private static let columns = [
+    ("ID", "CONTAINER ID"), ("Image", "IMAGE"), ("Command", "COMMAND"), ("RunningFor", "CREATED"),
+    ("Status", "STATUS"), ("Ports", "PORTS"), ("Names", "NAMES"),
+  ]
+
+  /// By the id of the task.
+  private func sizes(_ client: WarrenClient) async throws -> [String: [DiskItem]] {
+    let reports = try await client.measureDisks(DiskQuery(containersOnly: true))
+    try MeasurementGaps.report(in: reports)
+    return Dictionary(grouping: reports.flatMap(\.items).map(DiskItem.init(wire:)), by: \.id)
   }
 
   private func row(_ container: ProjectContainer, isAway: Bool) -> ListOptions.Row {

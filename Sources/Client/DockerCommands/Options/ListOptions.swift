@@ -9,7 +9,7 @@ import Takeover
 struct ListOptions: ParsableArguments {
   /// One line of a list.
   struct Row {
-    let record: Google_Protobuf_Struct
+    var record: Google_Protobuf_Struct
     /// What each filter compares its value with.
     let attributes: [String: [String]]
   }
@@ -28,6 +28,10 @@ struct ListOptions: ParsableArguments {
   func print(
     _ rows: [Row], filters keys: [String], id: String = "ID", columns: KeyValuePairs<String, String>
   ) throws {
+    try print(rows, filters: keys, id: id, columns: columns.map { ($0.key, $0.value) })
+  }
+
+  func print(_ rows: [Row], filters keys: [String], id: String = "ID", columns: [(key: String, value: String)]) throws {
     let table = "table " + columns.map { "{{.\($0.key)}}" }.joined(separator: "\t")
     let template = quiet ? "{{.\(id)}}" : ["table": table, "": table, "json": "{{json .}}"][format] ?? format
     let titles = Dictionary(columns.map { ($0.key, $0.value) }) { $1 }

@@ -185,6 +185,12 @@ enum FieldAccess {
       own_ports data_directory floating_address devices
     NodeDevices: paths cdi problems
     NodeFaults: disk_low certificate_expires_at unreachable_peers mesh_down firewall_closed docker_copies
+      disk_full lacks_inodes largest_items
+    DiskItem: kind name id disk bytes files partial unused
+    DiskReport: node_id disks items notes
+    MeasureDisksRequest: node time_limit containers_only
+    MeasureDisksResponse: reports
+    NodeDisk: directory total_bytes free_bytes total_inodes free_inodes
     ObjectName: kind name
     Operation: id meta kind subject state step findings error_code error requested_node_id target_node_id volumes
       attempts drain_grace service_ids pruned deletes_volumes skips_trash restore staged_paths switched_paths failover

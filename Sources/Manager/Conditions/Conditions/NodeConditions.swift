@@ -12,7 +12,7 @@ enum NodeConditions {
       for node in ServiceSlots(service, in: view).downNodes { stranded[node, default: []].insert(service.spec.name) }
     }
     return down.compactMap { outage(of: $0, stranded: stranded[$0.id] ?? [], in: view) }
-      + view.nodes.filter { $0.state == .ready }.flatMap { faults(of: $0, in: view) }
+      + view.nodes.filter { $0.state == .ready }.flatMap { faults(of: $0, inputs) }
       + view.nodes.compactMap { slowRestart(of: $0, now: inputs.now) }
   }
 
@@ -45,12 +45,9 @@ enum NodeConditions {
     return condition
   }
 
-  private static func faults(of node: ClusterNode, in view: StoreView) -> [Condition] {
-    var found: [Condition] = []
-    if !node.diskPressure.isEmpty || node.reportedFaults.isDiskLow {
-      let next = "free space on \(node.id); see 'warren volume list' and 'warren image prune'"
-      found.append(node.warning("disk-low", "has a disk that is nearly full", next: next, detail: node.diskPressure))
-    }
+  private static func faults(of node: ClusterNode, _ inputs: ConditionInputs) -> [Condition] {
+    let view = inputs.view
+    var found = [DiskCondition.find(for: node, inputs)].compactMap(\.self)
     if !node.runtimeProblem.isEmpty {
       found.append(node.warning("runtime-down", "cannot use its container runtime", detail: node.runtimeProblem))
     }

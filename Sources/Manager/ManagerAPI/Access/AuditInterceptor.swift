@@ -11,6 +11,8 @@ import WarrenAPI
 struct AuditInterceptor: ServerInterceptor {
   let store: ClusterStore
   let log: any ReplicatedLog
+  let disks: DiskAdmission
+  let gap: AuditGap
   let logger: Logger
 
   func intercept<Input: Sendable, Output: Sendable>(
@@ -77,7 +79,7 @@ struct AuditInterceptor: ServerInterceptor {
   func record(_ refusal: WarrenError, of method: String, by caller: String, serial: String) async {
     var record = AuditRecord(id: .random(), caller: caller, action: RPCPolicy.action(of: method))
     record.serial = serial
-    let call = AuditedCall(record, recordsChanges: false, deployer: nil, store: store, logger: logger)
+    let call = AuditedCall(record, recordsChanges: false, deployer: nil, gap: gap, store: store, logger: logger)
     await call.end(WarrenError(.permissionDenied, refusal.message))
   }
 
@@ -87,7 +89,8 @@ struct AuditInterceptor: ServerInterceptor {
     record.serial = call.serial ?? ""
     subject.describe(in: &record, store.view)
     return AuditedCall(
-      record, recordsChanges: policy.action != nil, deployer: call.deployer, store: store, logger: logger)
+      record, recordsChanges: policy.action != nil, deployer: call.deployer, disks: disks, gap: gap, store: store,
+      logger: logger)
   }
 }
 

@@ -114,6 +114,12 @@ struct RemoteNode: NodeOperations {
     }
   }
 
+  func measureDisks(_ query: DiskQuery) async throws -> DiskReport {
+    try await answer(to: .measureDisks(query.wire)) {
+      if case .diskReport(let report) = $0 { DiskReport(wire: report) } else { nil }
+    }
+  }
+
   func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64) {
     try await answer(to: .pruneImages(.with { $0.references = references })) {
       if case .pruned(let pruned) = $0 { (pruned.references, pruned.freedBytes) } else { nil }

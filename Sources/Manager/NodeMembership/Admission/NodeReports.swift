@@ -19,6 +19,13 @@ package enum NodeReports {
     faults.dockerCopies = faults.dockerCopies.prefix(NodeFaults.mostDockerCopies).filter {
       transaction.view.service(named: $0) != nil
     }
+    faults.largestItems = faults.largestItems.prefix(NodeFaults.mostLargestItems).map { item in
+      var item = item
+      item.name = item.name.clipped(toBytes: 200)
+      item.id = item.id.clipped(toBytes: 64)
+      item.disk = item.disk.clipped(toBytes: 200)
+      return item
+    }
     node.faults = faults == NodeFaults() ? nil : faults
     if node != transaction.view.node(id) { try transaction.put(node) }
   }

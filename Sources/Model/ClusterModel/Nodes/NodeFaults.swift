@@ -1,11 +1,18 @@
-/// The faults that only the node itself can detect. The value holds no measurements, so it stays unchanged, and causes
-/// no writes, while the node is healthy.
+/// The faults that only the node itself can detect. A healthy node reports no measurements, so its value stays
+/// unchanged and causes no writes.
 package struct NodeFaults: Hashable, Sendable {
   package static let mostPeers = 32
   package static let mostDockerCopies = 32
+  package static let mostLargestItems = 3
 
-  /// The file system of the node's data directory or of its volumes is nearly full.
+  /// One of the node's disks is nearly full.
   package var isDiskLow = false
+  /// One of the node's disks has no space or no inodes left.
+  package var isDiskFull = false
+  /// A disk is low on inodes, so `largestItems` are those with the most files.
+  package var lacksInodes = false
+  /// The largest items on the disks that are low, the largest first.
+  package var largestItems: [DiskItem] = []
   /// When the node's certificate expires. Set only if the expiry is near.
   package var certificateExpiresAt: Timestamp?
   package var unreachablePeers: [NodeID] = []

@@ -40,6 +40,8 @@ package struct ProbeOutcome: Hashable, Sendable {
   package var output: String
   /// The last lines of the container's log, if the probe failed.
   package var lastLines: [String] = []
+  /// False if the node could not start the check's command. That says nothing about the container.
+  package var hasStarted = true
 
   package static let longestOutput = 1024
 

@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterSecurity
 import ClusterTLS
 import Conditions
+import DiskReserve
 import Dispatching
 import DockerAPI
 import Ingress
@@ -62,6 +63,8 @@ struct ManagerRole: NodeRole {
     apiPorts =
       control.credentials == nil ? nil : try membership.configuration.listen(on: .api, for: .api, logger: logger)
   }
+
+  func renewReserve() async throws { try await membership.storage.renewReserve() }
 
   func session(over network: NetworkSession) -> any ManagerSession {
     LocalFirstSession(
@@ -151,6 +154,7 @@ struct ManagerRole: NodeRole {
     api.conditionReader = control.duties.conditionReader
     api.alertSender = control.duties.alertSender
     api.eventLog = control.events
+    api.isDiskFull = { [directory = membership.storage.location.directory] in Allocation.isFull(at: directory) }
     control.duties.attach(to: api.copier)
     control.duties.attach(images: { [api] in try await api.provideImage(of: $0, on: $1) })
     control.duties.attach(workers: { [api] in try? api.operations(on: $0, for: "") })

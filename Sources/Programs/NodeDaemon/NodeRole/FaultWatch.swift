@@ -10,10 +10,13 @@ import ServiceLifecycle
 import Worker
 
 /// Checks what only this node can see: its disk, its certificate, its firewall, its paths in the mesh, and Docker.
+/// It also renews the node's reserves for a full disk.
 struct FaultWatch: Service {
   private static let interval = Duration.seconds(10)
 
   private let role: any NodeRole
+  /// Nil on a manager that runs no containers.
+  private let worker: WorkerOperations?
   /// Nil when the mesh does not work on this node.
   private let peers: @Sendable () async -> [MeshPeerStatus]?
   private let isFirewallClosed: @Sendable (_ hasPeers: Bool) async -> Bool
@@ -23,6 +26,7 @@ struct FaultWatch: Service {
 
   init(_ role: any NodeRole, worker: WorkerNode) {
     self.role = role
+    self.worker = worker.operations
     peers = { try? await worker.operations.listPeers() }
     isFirewallClosed = { await worker.firewall.isBlocked(hasPeers: $0) }
     serviceNames = { await worker.agent.serviceNames }
@@ -33,6 +37,7 @@ struct FaultWatch: Service {
   init(_ role: any NodeRole, store: ClusterStore) {
     let id = role.configuration.nodeID
     self.role = role
+    worker = nil
     peers = { [] }
     isFirewallClosed = { _ in false }
     serviceNames = { [] }
@@ -44,15 +49,17 @@ struct FaultWatch: Service {
   }
 
   func run() async {
-    let dataDirectory = role.configuration.dataDirectory
     try? await cancelWhenGracefulShutdown {
+      var disks = DiskWatch(dataDirectory: role.configuration.dataDirectory, worker: worker)
       // Nil at first, so that a restart does not withdraw the report of a path that is still broken.
       var suspects: Set<NodeID>?
       while true {
+        // The next round tries again.
+        try? await role.renewReserve()
+        try? await worker?.renewReserve()
         try await ContinuousClock().tick(every: Self.interval)
         var faults = NodeFaults()
-        let disks = [dataDirectory, "\(dataDirectory)/volumes"].compactMap(DiskSpace.init(of:))
-        faults.isDiskLow = disks.contains { $0.isLow }
+        await disks.check(&faults, services: await serviceNames())
         faults.certificateExpiresAt = role.credentials.value.flatMap {
           CertificateConditions.nearExpiry(of: $0.certificate, now: .now)
         }

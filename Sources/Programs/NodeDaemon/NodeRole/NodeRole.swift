@@ -19,6 +19,8 @@ protocol NodeRole: Sendable {
   /// Its ports that tasks can have.
   var yieldingListeners: [YieldingListener] { get }
 
+  /// Keeps room on the disk for what the role has to write while the disk is full.
+  func renewReserve() async throws
   /// The session that this node's agent uses.
   func session(over network: NetworkSession) -> any ManagerSession
   /// - Parameter worker: nil when the node runs no containers.

@@ -4,6 +4,7 @@ import ClusterSecurity
 import Containerd
 import DockerAPI
 import HostNetwork
+import ImageArchives
 import Listeners
 import Logging
 import OCI
@@ -51,6 +52,8 @@ struct WorkerNode: Service {
     let searchPath = SearchPath(environment["PATH"]).directories
     var daemon = ContainerdDaemon.Configuration(directory: "\(data)/containerd", searchPath: searchPath)
     daemon.socketPath = configuration.containerdAddress
+    // By the data directory, because containers outlive the node's membership in a cluster.
+    daemon.runDirectory = "/run/warren/containerd/\("\(Digest(of: Array(data.utf8)))".suffix(12))"
     containerd = try await ContainerdDaemon.find(daemon, logger: logger)
     client = try ContainerdClient(
       socketPath: containerd.socketPath, namespace: configuration.containerdNamespace, logger: logger)

@@ -38,6 +38,8 @@ struct WorkerRole: NodeRole {
     credentials = CurrentCredentials(membership.credentials)
   }
 
+  func renewReserve() {}
+
   func session(over network: NetworkSession) -> any ManagerSession { network }
 
   func parts(worker: WorkerNode?, doubts: Doubts) throws -> RoleParts {

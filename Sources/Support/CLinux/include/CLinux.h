@@ -3,6 +3,7 @@
 // What the Glibc module leaves out, or attributes to other modules depending on what else is imported (struct stat, struct timespec).
 
 #include <malloc.h>
+#include <fts.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/timex.h>
@@ -89,6 +90,12 @@ int clinux_take_descriptor(int pid, int descriptor);
 /// An O_PATH descriptor for the root of a process's mount namespace. Unlike /proc/PID/root, chroot(2) does not move it.
 /// Minus errno on failure.
 int clinux_open_namespace_root(int pid);
+
+/// Allocates a nameless file of this size in the directory, and releases it again. 0, or errno.
+int clinux_probe_allocation(const char *directory, int64_t bytes);
+
+/// Allocates the first bytes of a file without changing its size, if its file system can; see fallocate(2).
+void clinux_preallocate(const char *path, int64_t bytes);
 
 /// Gives the calling thread, for good, the lowest priority for the processor and the idle class for disks.
 void clinux_make_thread_idle(void);

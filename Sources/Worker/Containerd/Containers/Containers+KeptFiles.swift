@@ -11,6 +11,19 @@ extension Containers {
     Dictionary(try await snapshots(labelled: Self.keptFilesLabel).map { ($0.name, $0.labels) }) { $1 }
   }
 
+  /// The directory with what the containers of `name` have written; nil if they have none. With the native snapshotter
+  /// it also holds a copy of the image.
+  package func keptFilesDirectory(_ name: String) async throws -> String? {
+    for snapshotter in Self.snapshotters {
+      do {
+        return LayeredFiles(try await mounts(of: name, in: snapshotter)).layers.first
+      } catch let error as WarrenError where error.code == .notFound || error.code == .invalidArgument {
+        continue
+      }
+    }
+    return nil
+  }
+
   /// Safe to repeat. No container may use them.
   package func deleteKeptFiles(_ name: String) async throws { try await deleteSnapshot(name) }
 

@@ -9,7 +9,7 @@ package actor ImageStore {
   let logger: Logger
   let pulls = SharedPulls()
   private let turns = DownloadTurns()
-  private let leases: Leases
+  let leases: Leases
   /// overlayfs, or native where that does not work.
   private var snapshotter: String?
   /// What images were found to be, by name: their documents need not be read again while the name means the same
@@ -302,7 +302,7 @@ package actor ImageStore {
     }
   }
 
-  private func installer() async throws -> ImageInstaller {
+  func installer() async throws -> ImageInstaller {
     if snapshotter == nil { snapshotter = try await Unpacker.choose(client, leases: leases) }
     let name = snapshotter ?? "overlayfs"
     return ImageInstaller(client: client, leases: leases, platform: .current, snapshotter: name)

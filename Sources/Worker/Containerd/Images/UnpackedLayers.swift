@@ -11,13 +11,24 @@ struct UnpackedLayers: Sendable {
     var total: Int64 = 0
     for snapshotter in Containers.snapshotters {
       do {
-        for name in try await names(snapshotter) { total += try await size(of: name, snapshotter) ?? 0 }
+        for name in try await names(snapshotter) { total += try await usage(of: name, snapshotter)?.size ?? 0 }
       } catch let error as WarrenError where error.code == .invalidArgument || error.code == .notFound {
         // This containerd has no such snapshotter.
         continue
       }
     }
     return total
+  }
+
+  /// The space and the inodes of one layer; nil if it is not unpacked.
+  func usage(of name: String, _ snapshotter: String) async throws -> (size: Int64, inodes: Int64)? {
+    let usage = try await unlessMissing {
+      try await client.unary("measure snapshot \(name)", client.snapshots.usage) {
+        $0.snapshotter = snapshotter
+        $0.key = name
+      }
+    }
+    return usage.map { ($0.size, $0.inodes) }
   }
 
   private func names(_ snapshotter: String) async throws -> [String] {
@@ -30,16 +41,6 @@ struct UnpackedLayers: Sendable {
         }
         return names
       }
-    }
-  }
-
-  /// Nil when it has been removed meanwhile.
-  private func size(of name: String, _ snapshotter: String) async throws -> Int64? {
-    try await unlessMissing {
-      try await client.unary("measure snapshot \(name)", client.snapshots.usage) {
-        $0.snapshotter = snapshotter
-        $0.key = name
-      }.size
     }
   }
 }

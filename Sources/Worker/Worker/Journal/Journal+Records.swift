@@ -77,7 +77,7 @@ extension Journal {
       try await self.save(changes, in: table) { Data(try keys.seal(encode($0).serializedBytes(), for: purpose($0.id))) }
       // `secure_delete` zeroes old rows in the database, but the write-ahead log keeps its copies until it is
       // truncated. That fails while another process reads the journal; the next change tries again.
-      _ = try? await self.database.writeWithoutTransaction { try $0.checkpoint(.truncate) }
+      await self.emptyWriteAheadLog()
     }
   }
 

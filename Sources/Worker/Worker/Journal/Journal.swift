@@ -1,5 +1,6 @@
 package import ClusterModel
 import ClusterSecurity
+import DiskReserve
 import Foundation
 import GRDB
 import SwiftProtobuf
@@ -10,6 +11,7 @@ import WarrenProto
 /// worker resume after a crash or a reboot, even when no manager can be reached.
 package final class Journal: Sendable {
   let database: DatabaseQueue
+  private let reserve: DatabaseReserve
   /// The file with the key that seals the journal's secrets. It is separate from the node's sealing keys, which change
   /// with the node's role.
   let keyFile: PrivateFile
@@ -19,9 +21,11 @@ package final class Journal: Sendable {
   ///   Warren wrote it.
   package init(path: String) throws {
     keyFile = PrivateFile("\(URL(filePath: path).deletingLastPathComponent().path)/security/journal-key")
+    reserve = DatabaseReserve(of: path)
     do {
       var configuration = Configuration()
       configuration.label = "warren.journal"
+      configuration.prepareDatabase { [reserve] in try reserve.adopt($0) }
       database = try DatabaseQueue(path: path, configuration: configuration)
       try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: path)
       try database.writeWithoutTransaction {
@@ -41,6 +45,16 @@ package final class Journal: Sendable {
         "The worker's journal \(path) cannot be read; move it away and start again: the manager reassigns its tasks",
         cause: error)
     }
+  }
+
+  /// Keeps room on the disk for further writes (`DatabaseReserve`). Call it now and then.
+  package func renewReserve() async throws {
+    try await database.writeWithoutTransaction { [reserve] in try reserve.renew($0) }
+  }
+
+  /// Removes old rows from the write-ahead log. On a full disk they stay there until they are overwritten.
+  func emptyWriteAheadLog() async {
+    _ = try? await database.writeWithoutTransaction { [reserve] in try $0.checkpoint(reserve.emptyingCheckpoint) }
   }
 
   private static var migrations: DatabaseMigrator {
@@ -89,7 +103,7 @@ package final class Journal: Sendable {
         sql: "INSERT OR REPLACE INTO task (id, body, progress) VALUES (?, ?, ?)", arguments: [id, body, progress])
     }
     // The write-ahead log may still have the row from before its credentials were sealed.
-    if !task.sealedVolumes.isEmpty { _ = try? await database.writeWithoutTransaction { try $0.checkpoint(.truncate) } }
+    if !task.sealedVolumes.isEmpty { await emptyWriteAheadLog() }
   }
 
   package func remove(_ task: TaskID) async throws {

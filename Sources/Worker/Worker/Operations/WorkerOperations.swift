@@ -142,6 +142,21 @@ package struct WorkerOperations: NodeOperations {
     return usage
   }
 
+  package func measureDisks(_ query: DiskQuery) async -> DiskReport {
+    await DiskSurvey(runtime: runtime, volumes: volumes.directories, tasks: await agent.tasks) {
+      try await imagesInUse()
+    }.report(query)
+  }
+
+  /// The directories whose disks the node needs.
+  package func directories() async -> [String] { await runtime.directories().all }
+
+  /// Keeps room for the journal and for containerd, so that tasks can be stopped and removed on a full disk.
+  package func renewReserve() async throws {
+    await runtime.renewReserve()
+    try await agent.journal.renewReserve()
+  }
+
   package func listVolumes(_ data: String?, withSizes: Bool) async -> [VolumeCopy] {
     await volumes.directories.list(data, withSizes: withSizes)
   }

@@ -4,6 +4,7 @@ import ClusterModel
 /// reads no clock.
 ///
 /// - A check passes on one success, and fails after `retries` counted failures in a row.
+/// - A probe that the node could not start, as on a full disk, never counts.
 /// - Until a check's first success, failures in its start period are ignored, and later ones count once per interval.
 /// - A failed readiness check takes the task out of service. A failed liveness check restarts the container.
 /// - The image's check, or one with `waitsForFirstSuccess`, restarts the container only after it has once succeeded.
@@ -74,7 +75,7 @@ package struct Checkup: Sendable {
     finding.output = outcome.isSuccess ? "" : outcome.output
     if outcome.isSuccess {
       (finding.hasSucceeded, finding.isWell, finding.failures) = (true, true, 0)
-    } else if finding.hasSucceeded || now >= finding.countedUntil + finding.check.interval {
+    } else if outcome.hasStarted, finding.hasSucceeded || now >= finding.countedUntil + finding.check.interval {
       finding.countedUntil = now
       finding.failures += 1
       if finding.failures >= finding.check.retries { finding.isWell = false }

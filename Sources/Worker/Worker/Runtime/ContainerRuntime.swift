@@ -11,6 +11,8 @@ package protocol ContainerRuntime: Sendable {
   func isAbsence(_ error: any Error) -> Bool
   /// Whether the error means that the container can never run on this node, though it might on another.
   func isUnsuitable(_ error: any Error) -> Bool
+  /// Whether a disk that containers need is full, so that a failure to start one is not the container's fault.
+  func isDiskFull() async -> Bool
   /// Fetches the image if it is not on the node. Callers that want the same one share its download.
   func image(
     for container: TaskContainer, login: RegistryLogin?, progress: @escaping @Sendable (String) -> Void

@@ -8,34 +8,37 @@ extension ContainerdRuntime {
     command.user = hook.user
     command.workingDirectory = hook.workingDirectory
     command.env = hook.env
-    return try await run(command, in: container, isPrivileged: hook.isPrivileged)
-  }
-
-  /// Runs a command in the container, and keeps only the beginning of its output.
-  /// - Throws: when containerd is unreachable, which says nothing about the container.
-  func run(
-    _ command: ExecCommand, in container: TaskContainer, isPrivileged: Bool = false, started: () -> Void = {}
-  ) async throws -> ProbeOutcome {
-    let program = command.arguments.first ?? ""
-    var output: [UInt8] = []
     do {
-      let parts = try await containerStore.exec(
-        in: container.id, command, input: AsyncStream { $0.finish() }, leavesNoZombies: true,
-        isPrivileged: isPrivileged)
-      started()
-      for try await part in parts {
-        switch part {
-        case .stdout(let bytes), .stderr(let bytes): output += bytes.prefix(ProbeOutcome.longestOutput - output.count)
-        case .exit(0): return ProbeOutcome(isSuccess: true, output: "")
-        case .exit(let code):
-          let words = ProbeOutcome.line(String(decoding: output, as: UTF8.self))
-          let text = words.isEmpty ? "\(program) exited with \(code)" : "exited with \(code): \(words)"
-          return ProbeOutcome(isSuccess: false, output: text)
-        }
-      }
-      return ProbeOutcome(isSuccess: false, output: "\(program) ended without an exit code")
+      let output = try await start(command, in: container, isPrivileged: hook.isPrivileged)
+      return try await outcome(of: command, output)
     } catch let error as WarrenError where !isAbsence(error) {
       return ProbeOutcome(isSuccess: false, output: ProbeOutcome.line(error.message))
     }
+  }
+
+  func start(_ command: ExecCommand, in container: TaskContainer, isPrivileged: Bool = false) async throws
+    -> AsyncThrowingStream<ExecOutput, any Error>
+  {
+    try await containerStore.exec(
+      in: container.id, command, input: AsyncStream { $0.finish() }, leavesNoZombies: true, isPrivileged: isPrivileged)
+  }
+
+  /// Waits for the command's end, and keeps only the beginning of its output.
+  func outcome(of command: ExecCommand, _ parts: AsyncThrowingStream<ExecOutput, any Error>) async throws
+    -> ProbeOutcome
+  {
+    let program = command.arguments.first ?? ""
+    var output: [UInt8] = []
+    for try await part in parts {
+      switch part {
+      case .stdout(let bytes), .stderr(let bytes): output += bytes.prefix(ProbeOutcome.longestOutput - output.count)
+      case .exit(0): return ProbeOutcome(isSuccess: true, output: "")
+      case .exit(let code):
+        let words = ProbeOutcome.line(String(decoding: output, as: UTF8.self))
+        let text = words.isEmpty ? "\(program) exited with \(code)" : "exited with \(code): \(words)"
+        return ProbeOutcome(isSuccess: false, output: text)
+      }
+    }
+    return ProbeOutcome(isSuccess: false, output: "\(program) ended without an exit code")
   }
 }

@@ -2,7 +2,6 @@ package import ClusterModel
 import Containerd
 import HealthProbes
 import HostNetwork
-import NIOConcurrencyHelpers
 import OCI
 
 extension ContainerdRuntime {
@@ -37,24 +36,27 @@ extension ContainerdRuntime {
       question, in: isShared ? nil : network.namespacePath(container.id), at: addresses, timeout: check.timeout)
   }
 
-  private func probe(_ container: TaskContainer, _ command: [String], within limit: Duration) async throws
+  private func probe(_ container: TaskContainer, _ arguments: [String], within limit: Duration) async throws
     -> ProbeOutcome
   {
-    try await checkStarts.enter()
-    // The place is given back as soon as the command runs, so that a slow check delays no other.
-    let holdsPlace = NIOLockedValueBox(true)
-    let leave: @Sendable () -> Void = {
-      if holdsPlace.withLockedValue({ exchange(&$0, with: false) }) { checkStarts.leave() }
-    }
-    defer { leave() }
+    let command = ExecCommand(arguments: arguments)
+    let output: AsyncThrowingStream<ExecOutput, any Error>
     do {
-      return try await withDeadline(limit) {
-        try await run(ExecCommand(arguments: command), in: container, started: leave)
-      }
+      try await checkStarts.enter()
+      defer { checkStarts.leave() }
+      output = try await start(command, in: container)
+    } catch let error as WarrenError where !isAbsence(error) {
+      var outcome = ProbeOutcome(isSuccess: false, output: ProbeOutcome.line("could not start: \(error.message)"))
+      outcome.hasStarted = false
+      return outcome
+    }
+    // The timeout begins only now, because a busy node is slow to start a command.
+    do {
+      return try await withDeadline(limit) { try await outcome(of: command, output) }
     } catch is DeadlineExceeded {
       // If containerd itself hangs, this throws, so that the timeout does not count against the container.
       _ = try await client.version(timeout: .seconds(2))
-      return ProbeOutcome(isSuccess: false, output: "\(command[0]) took longer than \(limit)")
+      return ProbeOutcome(isSuccess: false, output: "\(arguments[0]) took longer than \(limit)")
     }
   }
 }

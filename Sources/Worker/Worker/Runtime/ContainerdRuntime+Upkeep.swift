@@ -1,8 +1,33 @@
 import ClusterModel
 import Containerd
+import DiskReserve
 
-/// Garbage collection of images.
+/// The space on the runtime's disks: garbage collection of images, and containerd's reserve.
 extension ContainerdRuntime {
+  /// containerd's databases, below its root directory. It cannot remove a container without writing to them.
+  private static let databases = [
+    "io.containerd.metadata.v1.bolt/meta.db", "io.containerd.snapshotter.v1.overlayfs/metadata.db",
+    "io.containerd.snapshotter.v1.native/metadata.db",
+  ]
+  private static let reserveBytes: Int64 = 2 << 20
+
+  /// The directories that the node writes to. That of containerd is unknown until it has answered once.
+  func directories() async -> (all: [String], containerd: String?) {
+    let root = try? await images.directory()
+    let data = configuration.dataDirectory
+    return ([data, "\(data)/volumes"] + [root].compactMap(\.self), root)
+  }
+
+  package func isDiskFull() async -> Bool { await directories().all.contains(where: Allocation.isFull) }
+
+  /// Allocates room in containerd's databases. They are sparse files, and reuse the pages of deleted records.
+  func renewReserve() async {
+    guard let root = await directories().containerd else { return }
+    for file in Self.databases.map({ "\(root)/\($0)" }) {
+      Allocation.reserve(Allocation.size(of: file) + Self.reserveBytes, in: file)
+    }
+  }
+
   package func collectImages(keeping needed: @Sendable () async -> Set<String>) async throws -> String {
     await images.noteUse(of: needed())
     let directory = try await images.directory()

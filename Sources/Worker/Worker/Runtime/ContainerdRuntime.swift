@@ -39,7 +39,7 @@ package struct ContainerdRuntime: ContainerRuntime {
   let logs: DirectoryEntries
   let attachments = Attachments()
   /// Limits how many commands of health checks are being started. Each start runs runc. Hundreds at once would starve
-  /// containerd, and would use up their own timeouts while they compete.
+  /// containerd.
   let checkStarts = Gate(limit: 4)
   let logger: Logger
 
@@ -212,6 +212,8 @@ package struct ContainerdRuntime: ContainerRuntime {
 
   package func removeFiles(of task: TaskID) async throws {
     try await containerStore.deleteKeptFiles(Self.keptFiles(of: task))
+    // The command that removed the task should not return before there is room for the next.
+    if await isDiskFull() { try? await images.collectGarbage() }
   }
 
   package func forget(_ task: TaskID) async throws { try logs.remove(task.rawValue) }

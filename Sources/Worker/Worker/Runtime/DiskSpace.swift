@@ -2,14 +2,20 @@ import Glibc
 
 /// The free space of a file system, and whether images should be removed from it.
 package struct DiskSpace {
-  var freeBytes: UInt64
-  var totalBytes: UInt64
+  package var freeBytes: UInt64
+  package var totalBytes: UInt64
   var freeInodes: UInt64
   /// Zero when the file system does not count inodes.
   var totalInodes: UInt64
+  /// Less than `totalBytes - freeBytes` where the file system keeps blocks for root.
+  var usedBytes: UInt64 = 0
 
   /// Whether the disk is under pressure. Image removal starts at this threshold.
   package var isLow: Bool { freeBytes < min(totalBytes / 100 * 15, 10 << 30) || freeInodes < totalInodes / 20 }
+  /// Whether inodes are what the disk is low on. XFS has few free inodes whenever it has little space.
+  package var lacksInodes: Bool { freeInodes < totalInodes / 20 && freeBytes >= totalBytes / 50 }
+  /// Whether the programs of containers can write nothing more.
+  package var isFull: Bool { freeBytes < 1 << 20 || (totalInodes > 0 && freeInodes < 16) }
   /// Whether image removal can stop. This threshold is a little higher, so that the next pull does not restart it.
   var isAmple: Bool { freeBytes >= min(totalBytes / 5, 12 << 30) && freeInodes >= totalInodes / 10 }
 }
@@ -21,6 +27,7 @@ extension DiskSpace {
     self.init(
       freeBytes: UInt64(status.f_bavail) * UInt64(status.f_frsize),
       totalBytes: UInt64(status.f_blocks) * UInt64(status.f_frsize),
-      freeInodes: UInt64(status.f_favail), totalInodes: UInt64(status.f_files))
+      freeInodes: UInt64(status.f_favail), totalInodes: UInt64(status.f_files),
+      usedBytes: UInt64(status.f_blocks - min(status.f_bfree, status.f_blocks)) * UInt64(status.f_frsize))
   }
 }

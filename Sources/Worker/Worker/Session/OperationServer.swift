@@ -166,6 +166,10 @@ struct OperationServer: Sendable {
     case .listUsage:
       let usage = try await operations.usage()
       try await writer.write(.with { $0.usage.usage = usage.map { $0.wire(on: node) } })
+    case .measureDisks(let query):
+      try await started(writer)
+      let report = try await operations.measureDisks(DiskQuery(wire: query))
+      try await writer.write(.with { $0.diskReport = report.wire(on: node) })
     case .listVolumes(let volume):
       for copy in try await operations.listVolumes(volume.dataID.isEmpty ? nil : volume.dataID, withSizes: volume.sizes)
       {

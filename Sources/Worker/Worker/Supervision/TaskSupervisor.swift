@@ -186,9 +186,22 @@ package final class TaskSupervisor: Sendable {
       send(.created(try await around.lifecycle.create(request)))
     } catch {
       warn("task.create-failed", container, error)
-      send(failure(error))
+      let event = await failure(error)
+      await waitForRoom()
+      send(event)
     }
   }
+
+  /// Waits while the disk is full. Each further attempt would fail, and would use up the room that the managers' log
+  /// has left.
+  private func waitForRoom() async {
+    while await around.runtime.isDiskFull() {
+      send(.progress(Self.diskFullMessage))
+      guard (try? await around.clock.sleep(for: .seconds(2))) != nil else { return }
+    }
+  }
+
+  private static let diskFullMessage = "waiting for room on the node's disk; see: warren df"
 
   private func fetch(_ request: ImageRequest) async {
     await persistently("image.fetch-interrupted") { [self] in
@@ -233,7 +246,7 @@ package final class TaskSupervisor: Sendable {
       send(.started(pid: pid))
     } catch {
       warn("task.start-failed", container, error)
-      send(failure(error))
+      send(await failure(error))
     }
   }
 
@@ -244,11 +257,12 @@ package final class TaskSupervisor: Sendable {
     }
   }
 
-  /// Maps an error of creating or starting to an event. An unreachable engine is an interruption, and does not count
-  /// against the container.
-  private func failure(_ error: any Error) -> TaskMachine.Event {
+  /// Maps an error of creating or starting to an event. An unreachable engine or a full disk is an interruption, and
+  /// does not count against the container.
+  private func failure(_ error: any Error) async -> TaskMachine.Event {
     let message = WarrenError.message(of: error)
     if around.runtime.isUnsuitable(error) { return .rejected(message: message) }
+    if await around.runtime.isDiskFull() { return .interrupted(message: "the node's disk is full; \(message)") }
     return around.runtime.isAbsence(error) ? .interrupted(message: message) : .failed(message: message)
   }
 

@@ -33,7 +33,8 @@ package struct TaskMachine: Sendable {
     case failed(message: String)
     /// This node can never run the task, so retrying is pointless.
     case rejected(message: String)
-    /// The engine became unreachable while creating or starting the container. That is not the container's fault.
+    /// The engine became unreachable or the disk was full while creating or starting the container. That is not the
+    /// container's fault.
     case interrupted(message: String)
     case timer
     case fetched(ImageFetch)
@@ -358,7 +359,7 @@ package struct TaskMachine: Sendable {
       record.status.nextAttemptAt = nil
       let final = report(state, message, now)
       let cleanup = isWanted ? [] : filesRemoval
-      return [.save, final] + cleanup + (isForgotten ? [.forget] : [])
+      return [.save] + cleanup + [final] + (isForgotten ? [.forget] : [])
     }
   }
 

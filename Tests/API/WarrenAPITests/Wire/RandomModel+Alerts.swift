@@ -26,11 +26,24 @@ extension RandomModel {
   mutating func nodeFaults() -> NodeFaults {
     var value = NodeFaults()
     value.isDiskLow = bool()
+    value.isDiskFull = bool()
+    value.lacksInodes = bool()
+    value.largestItems = texts().map { diskItem(named: $0) }
     value.isMeshDown = bool()
     value.isFirewallClosed = bool()
     value.dockerCopies = texts()
     value.certificateExpiresAt = optional { $0.time() }
     value.unreachablePeers = texts().map { NodeID($0) }
+    return value
+  }
+
+  private mutating func diskItem(named name: String) -> DiskItem {
+    var value = DiskItem(pick(DiskItem.Kind.allCases), name: name, id: text())
+    value.disk = text()
+    value.bytes = pick([0, 1, 1 << 40])
+    value.files = pick([0, 1, 1 << 33])
+    value.isPartial = bool()
+    value.isUnused = bool()
     return value
   }
 

@@ -188,6 +188,7 @@ struct WireRoundTripTests {
     same(RandomModel.operationStates, Warren_V1_OperationState.self)
     same(RandomModel.operationSteps, Warren_V1_OperationStep.self)
     for kind in RandomModel.objectKinds { #expect("\(ObjectName(kind, "").wire.kind)" == "\(kind)") }
+    same(DiskItem.Kind.allCases, Warren_V1_DiskItemKind.self)
     same(MeshPeerStatus.Path.allCases, Warren_V1_PeerPath.self)
     same([TaskEndpoint.State.notReady, .serving, .stopping, .onBridge], Warren_V1_TaskEndpoint.State.self)
   }

@@ -262,4 +262,5 @@ private final class EndlessNode: NodeOperations, WithoutVolumes, WithoutContaine
   func probeAddress(_ ip: IPv4Address) -> AddressProbe { AddressProbe() }
   func listPeers() -> [MeshPeerStatus] { [] }
   func usage() -> [ResourceUsage] { [] }
+  func measureDisks(_ query: DiskQuery) -> DiskReport { DiskReport() }
 }

@@ -102,6 +102,8 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
     }
   }
 
+  func measureDisks(_ query: DiskQuery) -> DiskReport { DiskReport() }
+
   func usage() -> [ResourceUsage] {
     var usage = ResourceUsage()
     usage.owner = ResourceUsage.Owner(

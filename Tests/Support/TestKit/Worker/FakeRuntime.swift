@@ -49,6 +49,7 @@ package struct FakeRuntime: ContainerRuntime {
   }
   package func stop(_ container: TaskContainer) async throws -> ExitStatus? { try await engine.stop(container, life) }
   package func remove(_ containerID: String) async throws { try await engine.remove(containerID, life) }
+  package func isDiskFull() async -> Bool { false }
   package func removeFiles(of task: TaskID) async throws {}
   package func forget(_ task: TaskID) async throws { try await engine.forget(task, life) }
   package func lastLines(of task: TaskID) async -> [String] { engine.lastLines }

@@ -1,0 +1,82 @@
+import ArgumentParser
+import ClientKit
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct DfCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "df", abstract: "Show what takes the disk space of each node.",
+    discussion: example(
+      "warren df", "warren df edge-1 --all", "warren df --time-limit 2m -o json",
+      note: "It measures now, and works on a full disk. A size with '>' was not measured to its end."))
+
+  private static let shownPerKind = 3
+
+  @Argument(help: "Only this node.", completion: .nodeNames) var node: String?
+  @Flag(name: .shortAndLong, help: "List every item, and not only the largest of each kind.") var all = false
+  @Option(durationHelp: "How long each node may measure (default: 10s).") var timeLimit: Duration?
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  private struct Row: ListDisplayable {
+    static let header = ["NODE"]
+    static let emptyText = "No nodes found"
+    let identifier: String
+
+    var cells: [String] { [identifier] }
+  }
+
+  func run() async throws {
+    let query = DiskQuery(timeLimit: timeLimit ?? DiskQuery.defaultTimeLimit)
+    let reports = try await options.withClient { try await $0.measureDisks(query, on: node) }
+    if format.isText, !reports.isEmpty {
+      Terminal.write(reports.map(text).joined(separator: "\n"))
+    } else {
+      try format.print(reports, rows: reports.map { Row(identifier: $0.nodeID) })
+    }
+    try MeasurementGaps.report(in: reports)
+  }
+
+  private func text(of wire: Warren_V1_DiskReport) -> String {
+    let report = DiskReport(wire: wire)
+    if report.disks.isEmpty { return "" }
+    let disks = report.disks.map { disk in
+      var line = "\(wire.nodeID): \(ByteCount.text(disk.freeBytes)) of \(ByteCount.text(disk.totalBytes)) free"
+      if disk.freeInodes < disk.totalInodes / 10 { line += ", \(disk.freeInodes) of \(disk.totalInodes) inodes free" }
+      return TextTable.singleLine("\(line) on the disk of \(disk.directory)") + "\n"
+    }
+    let rows = DiskItem.Kind.allCases.flatMap { kind in
+      self.rows(of: kind, report.items.filter { $0.kind == kind })
+    }
+    let header = ["WHAT", "SIZE", "FILES"]
+    return disks.joined() + TextTable.render(header: header, rows: rows, bold: Terminal.Stream.output.takesStyles)
+  }
+
+  /// The kind's total, and below it the largest items.
+  private func rows(of kind: DiskItem.Kind, _ items: [DiskItem]) -> [[String]] {
+    func row(_ title: String, _ items: [DiskItem]) -> [String] {
+      [title, items.sizeText, "\(items.map(\.files).reduce(0, +))"]
+    }
+    if kind == .other { return items.isEmpty ? [] : [row(kind.heading, items)] }
+    let shown = items.prefix(all ? .max : Self.shownPerKind)
+    return [row("\(kind.heading) (\(items.count))", items)]
+      + shown.map { row("  \($0.name)\($0.isUnused ? " (unused)" : "")", [$0]) }
+  }
+}
+
+extension DiskItem.Kind {
+  fileprivate var heading: String {
+    switch self {
+    case .image: "images"
+    case .container: "containers' own files"
+    case .log: "logs"
+    case .volume: "volumes"
+    case .path: "paths"
+    case .copy: "copies"
+    case .trash: "trash"
+    case .other: "other files"
+    }
+  }
+}

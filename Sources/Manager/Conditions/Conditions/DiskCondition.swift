@@ -1,0 +1,71 @@
+import ClusterModel
+import ClusterStore
+import Consensus
+import ManagerCore
+import Raft
+
+/// A disk that is nearly or completely full: what fills it, and the command that makes room.
+enum DiskCondition {
+  static func find(for node: ClusterNode, _ inputs: ConditionInputs) -> Condition? {
+    let faults = node.reportedFaults
+    // A manager whose log has no room cannot store its own report.
+    let isFull = faults.isDiskFull || (inputs.raft.isDiskFull && node.memberID == inputs.raft.own.rawValue)
+    guard isFull || faults.isDiskLow || !node.diskPressure.isEmpty else { return nil }
+    var predicate = isFull ? "has a full disk" : "has a disk that is nearly full"
+    if faults.lacksInodes { predicate += " (of inodes)" }
+    let largest = faults.largestItems.map { "\($0.title) (\(size(of: $0, inFiles: faults.lacksInodes)))" }
+    if !largest.isEmpty { predicate += "; largest: \(largest.joined(separator: ", "))" }
+    let remedy = faults.largestItems.lazy.compactMap { self.remedy(for: $0, on: node.id, in: inputs.view) }.first
+    let next = "\(remedy ?? "free space on \(node.id)"); see 'warren df \(node.id)'"
+    var condition = node.warning("disk-low", predicate, next: next, detail: node.diskPressure)
+    if isFull { condition.severity = .critical }
+    return condition
+  }
+
+  private static func size(of item: DiskItem, inFiles: Bool) -> String {
+    (item.isPartial ? "at least " : "") + (inFiles ? "\(item.files) files" : ByteCount.text(item.bytes))
+  }
+
+  /// Nil for an item that is needed, or that Warren removes by itself. No remedy deletes a volume or a path in use.
+  private static func remedy(for item: DiskItem, on node: NodeID, in view: StoreView) -> String? {
+    switch item.kind {
+    case .container, .log:
+      return view.task(TaskID(item.id)).flatMap { removal(of: $0, in: view) }.map {
+        "to discard \(item.title), run \($0)"
+      }
+    case .volume, .path:
+      let users = view.tasks(onNode: node).filter { $0.isMeantToRun && $0.uses(data: item.id) }
+      guard let user = users.map(\.serviceName).min() else { return "delete what is not needed in \(item.title)" }
+      return "delete what is not needed in \(item.title), for example from 'warren service exec \(user) -it -- sh'"
+    case .trash:
+      return "to delete \(item.title) for good, run 'warren volume delete --now \(item.id)\(VolumeCopy.idSuffix)'"
+    case .image: return item.isUnused ? "run 'warren image prune'" : nil
+    case .other: return "delete files that are not Warren's; 'du -xh -d 2 /' on \(node) finds them"
+    case .copy: return nil
+    }
+  }
+
+  /// The commands that remove the task with its files and logs, and leave its volumes and paths.
+  private static func removal(of task: ClusterTask, in view: StoreView) -> String? {
+    guard let spec = view.service(task.serviceID)?.spec else { return nil }
+    if task.run != nil { return task.status.state.isTerminal ? nil : "'warren task stop \(task.id)'" }
+    guard let replicas = spec.mode.replicas else { return "'warren service delete \(spec.name)', then deploy it again" }
+    let scale = "warren service scale \(spec.name) --replicas"
+    return "'\(scale) 0', then '\(scale) \(replicas)'"
+  }
+}
+
+extension DiskItem {
+  fileprivate var title: String {
+    switch kind {
+    case .image: "image \(name)"
+    case .container: "the files of container \(name)"
+    case .log: "the log of \(name)"
+    case .volume: "volume \(name)"
+    case .path: "path \(name)"
+    case .copy: "a copy of \(name)"
+    case .trash: "the deleted volume \(name)"
+    case .other: "files outside Warren"
+    }
+  }
+}

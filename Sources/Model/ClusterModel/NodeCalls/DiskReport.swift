@@ -1,0 +1,81 @@
+/// One thing that takes space on a node's disk.
+package struct DiskItem: Hashable, Sendable {
+  package enum Kind: UInt8, Sendable, CaseIterable {
+    /// An image's content and unpacked layers. A layer that images share counts for one of them.
+    case image = 1
+    /// The files that a task's container has written outside its mounts.
+    case container
+    case log
+    case volume
+    case path
+    /// A standby, a point-in-time copy, a dump, or the cache of backups.
+    case copy
+    case trash
+    /// Everything else on the disk.
+    case other
+  }
+
+  package var kind: Kind
+  package var name: String
+  /// The task of a container or a log, or the data of a volume, a path or an entry of the trash.
+  package var id = ""
+  /// The `NodeDisk.directory` of the disk that holds the item.
+  package var disk = ""
+  package var bytes: Int64 = 0
+  package var files: Int64 = 0
+  /// The time ran out before the whole item was measured, so it is at least this large.
+  package var isPartial = false
+  /// No task on the node uses the image or the volume.
+  package var isUnused = false
+
+  package init(_ kind: Kind, name: String, id: String = "") {
+    self.kind = kind
+    self.name = name
+    self.id = id
+  }
+}
+
+extension [DiskItem] {
+  /// The sum of the items' sizes, after `>` if one of them was not measured to its end.
+  package var sizeText: String {
+    (contains(where: \.isPartial) ? ">" : "") + ByteCount.text(map(\.bytes).reduce(0, +))
+  }
+}
+
+/// A file system that holds a node's data directory, volumes or images.
+package struct NodeDisk: Hashable, Sendable {
+  /// The first of Warren's directories that is on it.
+  package var directory: String
+  package var totalBytes: Int64 = 0
+  package var freeBytes: Int64 = 0
+  /// Zero when the file system does not count inodes.
+  package var totalInodes: Int64 = 0
+  package var freeInodes: Int64 = 0
+
+  package init(directory: String) { self.directory = directory }
+}
+
+/// What takes the space of a node's disks.
+package struct DiskReport: Hashable, Sendable {
+  package var disks: [NodeDisk] = []
+  /// The largest first.
+  package var items: [DiskItem] = []
+  /// What could not be measured, and why.
+  package var notes: [String] = []
+
+  package init() {}
+}
+
+package struct DiskQuery: Hashable, Sendable {
+  package static let defaultTimeLimit = Duration.seconds(10)
+  package static let longestTimeLimit = Duration.seconds(600)
+
+  package var timeLimit: Duration
+  /// Measure only the files of containers.
+  package var containersOnly: Bool
+
+  package init(timeLimit: Duration = defaultTimeLimit, containersOnly: Bool = false) {
+    self.timeLimit = timeLimit
+    self.containersOnly = containersOnly
+  }
+}

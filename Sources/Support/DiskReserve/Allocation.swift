@@ -1,0 +1,53 @@
+import CLinux
+import Glibc
+
+/// Allocates disk blocks ahead of their use.
+///
+/// A container that fills a disk takes all space that is released, so a reserve cannot be a file to delete. It has to
+/// belong to the file that will be written. Copy-on-write file systems such as Btrfs and ZFS keep no such promise.
+package enum Allocation {
+  /// A disk that cannot take a new file of this size counts as full.
+  private static let probeBytes: Int64 = 1 << 20
+  /// Below this, space that is released may not be allocated again.
+  private static let scarceBytes: Int64 = 64 << 20
+  private static let scarceInodes: UInt64 = 256
+
+  /// Whether the disk of `path` is close to full.
+  package static func isScarce(at path: String) -> Bool {
+    var status = statvfs()
+    guard statvfs(path, &status) == 0 else { return false }
+    let lacksInodes = status.f_files > 0 && status.f_favail < scarceInodes
+    return lacksInodes || Int64(clamping: status.f_bavail) * Int64(status.f_frsize) < scarceBytes
+  }
+
+  /// Whether this process can create no further file in `directory`. Free counts do not tell: ext4 keeps blocks that
+  /// only root may use, and others that nobody may.
+  package static func isFull(at directory: String) -> Bool {
+    guard isScarce(at: directory) else { return false }
+    return [ENOSPC, EDQUOT].contains(clinux_probe_allocation(directory, probeBytes))
+  }
+
+  /// Whether `bytes` can be reserved without filling the disk of `path`.
+  static func hasRoom(for bytes: Int64, at path: String) -> Bool {
+    var status = statvfs()
+    guard statvfs(path, &status) == 0 else { return false }
+    return Int64(clamping: status.f_bavail) * Int64(status.f_frsize) >= bytes + 8 * probeBytes
+  }
+
+  /// Allocates the first `bytes` of an existing file, without changing its size or content. Does nothing if the file
+  /// has that many blocks, or if the disk has no room.
+  ///
+  /// This process must hold no POSIX lock on the file, because closing any descriptor of a file releases those.
+  package static func reserve(_ bytes: Int64, in file: String) {
+    var status = stat()
+    guard stat(file, &status) == 0 else { return }
+    let missing = bytes - Int64(status.st_blocks) * 512
+    if missing > 0, hasRoom(for: missing, at: file) { clinux_preallocate(file, bytes) }
+  }
+
+  /// Zero for a file that does not exist.
+  package static func size(of file: String) -> Int64 {
+    var status = stat()
+    return stat(file, &status) == 0 ? Int64(status.st_size) : 0
+  }
+}

@@ -1,0 +1,65 @@
+package import GRDB
+import GRDBSQLite
+
+/// Keeps room in the files of an SQLite database in WAL mode, so that it can be written while its disk is full.
+///
+/// SQLite reuses its write-ahead log after each checkpoint, and the pages of deleted rows. A database whose content
+/// does not grow can therefore be written for any length of time. File controls:
+/// https://www.sqlite.org/c3ref/c_fcntl_begin_atomic_write.html
+package struct DatabaseReserve: Sendable {
+  /// More than the write-ahead log holds between two checkpoints.
+  private static let logBytes: Int64 = 6 << 20
+  /// The database file grows in steps of this size.
+  private static let stepBytes: Int64 = 4 << 20
+  private static let mostBytes: Int64 = 1 << 30
+
+  private let path: String
+
+  package init(of path: String) { self.path = path }
+
+  /// Whether the disk is so full that the database must not release any of its space.
+  package var isNeeded: Bool { Allocation.isScarce(at: path) }
+
+  /// The checkpoint that empties the write-ahead log. It keeps the file's blocks while they are needed.
+  package var emptyingCheckpoint: Database.CheckpointMode { isNeeded ? .restart : .truncate }
+
+  /// Grows the reserve with the database: to its content once more, which a snapshot needs, and a step. Writes nothing
+  /// if the reserve is complete, or if the disk has no room for it.
+  package func renew(_ database: Database) throws {
+    guard database.sqliteConnection != nil else { return }
+    retain(database)
+    Allocation.reserve(Self.logBytes, in: path + "-wal")
+    let query =
+      "SELECT (page_count - freelist_count) * page_size "
+      + "FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
+    let used = try Int64.fetchOne(database, sql: query) ?? 0
+    var wanted = min((2 * used / Self.stepBytes + 2) * Self.stepBytes, Self.mostBytes)
+    let size = Allocation.size(of: path)
+    guard wanted > size, Allocation.hasRoom(for: wanted - size, at: path) else { return keepSize(size, of: database) }
+    keepSize(wanted, of: database)
+    sqlite3_file_control(database.sqliteConnection, "main", SQLITE_FCNTL_SIZE_HINT, &wanted)
+  }
+
+  /// Keeps the reserve of an earlier process, if it is needed. Call it on a new connection, before any statement.
+  package func adopt(_ database: Database) throws {
+    guard isNeeded else { return }
+    keepSize(Allocation.size(of: path), of: database)
+    // Otherwise the index of the write-ahead log is a file that SQLite creates anew, and that needs space.
+    try database.execute(sql: "PRAGMA locking_mode = EXCLUSIVE")
+  }
+
+  /// Leaves the reserve to the next process if it is needed now. Otherwise SQLite deletes the write-ahead log when the
+  /// connection is closed.
+  package func retain(_ database: Database) {
+    guard database.sqliteConnection != nil else { return }
+    var isPersistent: Int32 = isNeeded ? 1 : 0
+    sqlite3_file_control(database.sqliteConnection, "main", SQLITE_FCNTL_PERSIST_WAL, &isPersistent)
+  }
+
+  /// A checkpoint truncates the file to its content, rounded up to the chunk size. So one chunk is the whole file.
+  private func keepSize(_ bytes: Int64, of database: Database) {
+    // A file of another size has no reserve, and would double when it next grows.
+    guard bytes.isMultiple(of: Self.stepBytes), var chunk = Int32(exactly: bytes) else { return }
+    sqlite3_file_control(database.sqliteConnection, "main", SQLITE_FCNTL_CHUNK_SIZE, &chunk)
+  }
+}

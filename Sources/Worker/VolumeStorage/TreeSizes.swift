@@ -1,0 +1,98 @@
+import CLinux
+package import ClusterModel
+import Glibc
+import Synchronization
+
+/// Measures many trees within one time limit. It reads them in turns, so that a huge tree hides no other, and it
+/// reports how far it came. `du` does neither.
+package enum TreeSizes {
+  /// A tree, and the item that gets its size.
+  package struct Tree: Sendable {
+    package var path: String
+    package var item: DiskItem
+
+    package init(_ item: DiskItem, at path: String) {
+      self.item = item
+      self.path = path
+    }
+  }
+
+  private static let entriesPerTurn = 2000
+
+  /// Returns the items in the order of `trees`. A tree ends at the file systems that are mounted in it.
+  package static func measure(_ trees: [Tree], within limit: Duration) async -> [DiskItem] {
+    let progress = Progress(trees.map(\.item))
+    let deadline = ContinuousClock.now + limit
+    // A single directory with millions of entries can hold the thread beyond its deadline.
+    try? await withDeadline(limit + .seconds(1)) {
+      try await onOwnThread(priority: .background) { walk(trees, until: deadline, progress) }
+    }
+    return progress.items.withLock { $0 }
+  }
+
+  private static func walk(_ trees: [Tree], until deadline: ContinuousClock.Instant, _ progress: Progress) {
+    var walks = trees.enumerated().map { (index: $0.offset, walk: Walk($0.element)) }
+    var linked: Set<Walk.File> = []
+    while !walks.isEmpty {
+      for (index, walk) in walks {
+        if ContinuousClock.now > deadline { return }
+        walk.read(entriesPerTurn, linked: &linked)
+        progress.items.withLock { [item = walk.item] in $0[index] = item }
+      }
+      walks.removeAll { !$0.walk.item.isPartial }
+    }
+  }
+
+  private final class Progress: Sendable {
+    let items: Mutex<[DiskItem]>
+
+    init(_ items: [DiskItem]) {
+      self.items = Mutex(
+        items.map { item in
+          var item = item
+          item.isPartial = true
+          return item
+        })
+    }
+  }
+
+  /// The walk through one tree; see fts(3).
+  private final class Walk {
+    struct File: Hashable {
+      let device: UInt64
+      let inode: UInt64
+    }
+
+    /// Bounds the memory. Further files with several links count once for each link.
+    private static let mostLinked = 500_000
+
+    private(set) var item: DiskItem
+    private let stream: UnsafeMutablePointer<FTS>?
+
+    init(_ tree: Tree) {
+      item = tree.item
+      item.isPartial = true
+      let root = strdup(tree.path)
+      defer { free(root) }
+      stream = fts_open([root, nil], FTS_PHYSICAL | FTS_COMFOLLOW | FTS_XDEV | FTS_NOCHDIR, nil)
+    }
+
+    deinit { if let stream { fts_close(stream) } }
+
+    /// - Parameter linked: the files with several links that have been counted.
+    func read(_ count: Int, linked: inout Set<File>) {
+      for _ in 0..<count {
+        guard let stream, let entry = fts_read(stream)?.pointee else { return item.isPartial = false }
+        guard [FTS_D, FTS_F, FTS_SL, FTS_DEFAULT].contains(Int32(entry.fts_info)) else { continue }
+        let status = entry.fts_statp.pointee
+        if status.st_nlink > 1, entry.fts_info != FTS_D {
+          let file = File(device: UInt64(status.st_dev), inode: UInt64(status.st_ino))
+          if linked.contains(file) { continue }
+          if linked.count < Self.mostLinked { linked.insert(file) }
+        }
+        item.bytes += Int64(status.st_blocks) * 512
+        item.files += 1
+      }
+    }
+  }
+}

@@ -1,0 +1,105 @@
+import ClusterModel
+import Containerd
+import VolumeStorage
+
+/// Measures what takes the space of a node's disks. It writes nothing, and does without containerd if that is away.
+struct DiskSurvey {
+  let runtime: ContainerdRuntime
+  let volumes: VolumeDirectories
+  let tasks: [ClusterTask]
+  let imagesInUse: @Sendable () async throws -> Set<String>
+
+  /// Bounds the size of the answer. The smallest items beyond it count as `other`.
+  private static let mostItems = 5000
+
+  func report(_ query: DiskQuery) async -> DiskReport {
+    let deadline = ContinuousClock.now + query.timeLimit
+    var report = DiskReport()
+    var trees: [TreeSizes.Tree] = []
+    var images: [DiskItem] = []
+    let directories = await runtime.directories()
+    let disks = directories.all.compactMap { path in VolumeDirectories.device(of: path).map { ($0, path) } }
+    let diskOfDevice = Dictionary(disks) { first, _ in first }
+    do {
+      (trees, images) = try await withDeadline(query.timeLimit / 2) { try await askContainerd(query) }
+    } catch {
+      let reason = error is DeadlineExceeded ? "containerd did not answer in time" : WarrenError.message(of: error)
+      report.notes.append("images and containers were not measured; \(reason)")
+    }
+    if !query.containersOnly { trees += ownTrees }
+    for index in trees.indices {
+      trees[index].item.disk = VolumeDirectories.device(of: trees[index].path).flatMap { diskOfDevice[$0] } ?? ""
+    }
+    if !query.containersOnly { trees += await pathTrees(on: diskOfDevice, beside: directories.all) }
+    let imageDisk = directories.containerd.flatMap(VolumeDirectories.device).flatMap { diskOfDevice[$0] }
+    for index in images.indices { images[index].disk = imageDisk ?? "" }
+
+    let measured = await TreeSizes.measure(trees, within: max(deadline - .now, .zero))
+    let items = (measured.filter { $0.files > 0 || $0.isPartial } + images).sorted { $0.bytes > $1.bytes }
+    report.items = Array(items.prefix(Self.mostItems))
+    report.disks = Set(diskOfDevice.values).sorted().compactMap(NodeDisk.init(measuring:))
+    if !query.containersOnly, report.notes.isEmpty {
+      report.items += report.disks.compactMap { rest(of: $0, beside: report.items) }
+      report.items.sort { $0.bytes > $1.bytes }
+    }
+    return report
+  }
+
+  private func askContainerd(_ query: DiskQuery) async throws -> (trees: [TreeSizes.Tree], images: [DiskItem]) {
+    let kept = try await runtime.containerStore.keptFiles()
+    var trees: [TreeSizes.Tree] = []
+    for task in tasks where kept[ContainerdRuntime.keptFiles(of: task.id)] != nil {
+      let directory = try await runtime.containerStore.keptFilesDirectory(ContainerdRuntime.keptFiles(of: task.id))
+      let item = DiskItem(.container, name: task.displayName, id: task.id.rawValue)
+      if let directory { trees.append(TreeSizes.Tree(item, at: directory)) }
+    }
+    return (trees, query.containersOnly ? [] : try await runtime.images.diskItems(inUse: try await imagesInUse()))
+  }
+
+  /// The trees in the node's data directory.
+  private var ownTrees: [TreeSizes.Tree] {
+    let logs = tasks.map {
+      TreeSizes.Tree(DiskItem(.log, name: $0.displayName, id: $0.id.rawValue), at: runtime.logDirectory($0.id))
+    }
+    let cache = "\(runtime.configuration.dataDirectory)/backup-cache"
+    let data = volumes.trees.map { tree in
+      var tree = tree
+      let id = tree.item.id
+      tree.item.isUnused = tree.item.kind == .volume && !tasks.contains { $0.uses(data: id) }
+      return tree
+    }
+    return logs + data + [TreeSizes.Tree(DiskItem(.copy, name: "the backup repositories' index"), at: cache)]
+  }
+
+  /// The mounted paths that are on the node's own disks. One that overlaps Warren's directories would count them twice.
+  private func pathTrees(on disks: [UInt64: String], beside own: [String]) async -> [TreeSizes.Tree] {
+    await volumes.pathTrees(excluding: own).compactMap { tree, device in
+      var tree = tree
+      guard let disk = disks[device] else { return nil }
+      tree.item.disk = disk
+      return tree
+    }
+  }
+
+  /// What the disk holds beside `items`; nil if their sizes are not known.
+  private func rest(of disk: NodeDisk, beside items: [DiskItem]) -> DiskItem? {
+    let known = items.filter { $0.disk == disk.directory }
+    guard !known.contains(where: \.isPartial), let space = DiskSpace(of: disk.directory) else { return nil }
+    var rest = DiskItem(.other, name: "the rest of the disk")
+    rest.disk = disk.directory
+    rest.bytes = max(Int64(clamping: space.usedBytes) - known.map(\.bytes).reduce(0, +), 0)
+    rest.files = max(disk.totalInodes - disk.freeInodes - known.map(\.files).reduce(0, +), 0)
+    return rest
+  }
+}
+
+extension NodeDisk {
+  fileprivate init?(measuring directory: String) {
+    guard let space = DiskSpace(of: directory) else { return nil }
+    self.init(directory: directory)
+    totalBytes = Int64(clamping: space.totalBytes)
+    freeBytes = Int64(clamping: space.freeBytes)
+    totalInodes = Int64(clamping: space.totalInodes)
+    freeInodes = Int64(clamping: space.freeInodes)
+  }
+}
