@@ -30,6 +30,8 @@ extension ManagerAPI {
       $0.nodes = UInt32(clamping: view.nodes.count)
       $0.services = UInt32(clamping: view.services.count)
       $0.gaps = ProtectionGaps.find(in: view)
+      $0.drainedNodes = view.nodes.filter { $0.availability == .drain }.map(\.id.rawValue).sorted()
+      $0.rebootingNodes = view.nodes.filter(\.isRebooting).map(\.id.rawValue).sorted()
     }
   }
 

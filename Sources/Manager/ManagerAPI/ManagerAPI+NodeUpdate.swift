@@ -1,6 +1,8 @@
 import ClusterModel
+import ClusterStore
 package import GRPCCore
 import ManagerCore
+import Stacks
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
@@ -46,7 +48,11 @@ extension ManagerAPI {
       // A drain that is still moving volumes would otherwise drain the node later.
       let drain = transaction.view.unfinishedOperation(.drainNode, of: node.id.rawValue)
       if let drain, availability == .active, own == nil { try Operations.cancel(drain, in: &transaction) }
-      if request.hasUpgrading {
+      // An older manager would not end the reboot when the node returns.
+      if request.rebooting, !node.isRebooting, transaction.view.supports(.operability) {
+        node.orderedRestart = OrderedRestart(.reboot, orderedAt: now)
+      }
+      if request.hasUpgrading, !node.isRebooting {
         node.orderedRestart = request.upgrading ? OrderedRestart(.upgrade, orderedAt: now) : nil
       }
       for key in request.removedLabels { node.labels[key] = nil }
@@ -55,8 +61,13 @@ extension ManagerAPI {
       if node != stored { try transaction.put(node) }
       return node.id
     }
-    let node = try store.view.findNode(id.rawValue)
-    return .with { $0.node = node.wire }
+    let view = store.view
+    let node = try view.findNode(id.rawValue)
+    let leaving = request.rebooting ? try RebootHandover.leavingTasks(of: node, now: now, in: view) : []
+    return .with {
+      $0.node = node.wire
+      $0.leavingTasks = UInt32(clamping: leaving.count)
+    }
   }
 }
 

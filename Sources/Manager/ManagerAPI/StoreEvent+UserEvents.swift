@@ -117,6 +117,7 @@ extension StoreEvent {
       return [.make(new, "joined")] + (new.state == .ready ? [.make(new, "up", message: new.message)] : []) + degraded
     }
     var events: [Warren_V1_Event] = []
+    if new.isRebooting, !old.isRebooting { events.append(.make(new, "rebooting")) }
     if old.state != new.state { events.append(.make(new, new.stateAction, message: new.message)) }
     if old.runtimeProblem.isEmpty != new.runtimeProblem.isEmpty {
       events.append(.make(new, new.runtimeProblem.isEmpty ? "recovered" : "degraded", message: new.runtimeProblem))

@@ -6,8 +6,17 @@ struct DockerDocuments {
   let catalog: Catalog
 
   /// The tasks of a node that is down are not stopped if they are pinned there, but nothing reaches them.
+  /// Those of a rebooting node are about to stop, so a proxy should leave them as soon as it has another task.
   func isRunning(_ task: ClusterTask) -> Bool {
-    task.status.state == .running && task.nodeID.flatMap(catalog.node)?.state == .ready
+    guard task.status.state == .running, let node = task.nodeID.flatMap(catalog.node), node.state == .ready else {
+      return false
+    }
+    return !node.isRebooting || !catalog.tasks.contains { $0.serviceID == task.serviceID && keepsServing($0) }
+  }
+
+  private func keepsServing(_ task: ClusterTask) -> Bool {
+    guard task.isMeantToRun, task.status.isServing, let node = task.nodeID.flatMap(catalog.node) else { return false }
+    return node.state == .ready && !node.isRebooting
   }
 
   func document(_ node: ClusterNode) -> DockerDocument {

@@ -15,6 +15,9 @@ extension ClusterNode {
       let deadline = Timestamp(wire: wire.restartDeadline)
       orderedRestart = OrderedRestart(wire.restartsForRole ? .roleChange : .upgrade, deadline: deadline)
     }
+    if wire.hasRebootDeadline {
+      orderedRestart = OrderedRestart(.reboot, deadline: Timestamp(wire: wire.rebootDeadline))
+    }
     apiAddress = wire.apiAddress
     raftAddress = wire.raftAddress
     runtimeProblem = wire.runtimeProblem
@@ -44,7 +47,9 @@ extension ClusterNode {
     node.description_p = description.wire
     node.state = Warren_V1_NodeState(state)
     node.message = message
-    if let orderedRestart {
+    if let orderedRestart, isRebooting {
+      node.rebootDeadline = orderedRestart.deadline.wire
+    } else if let orderedRestart {
       node.restartDeadline = orderedRestart.deadline.wire
       node.restartsForRole = orderedRestart.reason == .roleChange
     }

@@ -447,6 +447,10 @@ package nonisolated struct Warren_V1_GetStatusResponse: Sendable {
 
   package var gaps: [Warren_V1_ProtectionGap] = []
 
+  package var drainedNodes: [String] = []
+
+  package var rebootingNodes: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1148,7 +1152,7 @@ nonisolated extension Warren_V1_GetStatusRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0\u{1}gaps\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0\u{1}gaps\0\u{3}drained_nodes\0\u{3}rebooting_nodes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1163,6 +1167,8 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.nodes) }()
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.services) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.gaps) }()
+      case 8: try { try decoder.decodeRepeatedStringField(value: &self.drainedNodes) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.rebootingNodes) }()
       default: break
       }
     }
@@ -1194,6 +1200,12 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
     if !self.gaps.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.gaps, fieldNumber: 7)
     }
+    if !self.drainedNodes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.drainedNodes, fieldNumber: 8)
+    }
+    if !self.rebootingNodes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.rebootingNodes, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1205,6 +1217,8 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
     if lhs.nodes != rhs.nodes {return false}
     if lhs.services != rhs.services {return false}
     if lhs.gaps != rhs.gaps {return false}
+    if lhs.drainedNodes != rhs.drainedNodes {return false}
+    if lhs.rebootingNodes != rhs.rebootingNodes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -468,6 +468,16 @@ package nonisolated struct Warren_V1_Node: @unchecked Sendable {
     set {_uniqueStorage()._imageSupport = newValue}
   }
 
+  /// Set when the daemon has announced that its machine shuts down. Until then its tasks with data wait for it.
+  package var rebootDeadline: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._rebootDeadline ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._rebootDeadline = newValue}
+  }
+  /// Returns true if `rebootDeadline` has been explicitly set.
+  package var hasRebootDeadline: Bool {_storage._rebootDeadline != nil}
+  /// Clears the value of `rebootDeadline`. Subsequent reads from it will return its default value.
+  package mutating func clearRebootDeadline() {_uniqueStorage()._rebootDeadline = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1016,6 +1026,9 @@ package nonisolated struct Warren_V1_UpdateNodeRequest: Sendable {
   /// Clears the value of `upgrading`. Subsequent reads from it will return its default value.
   package mutating func clearUpgrading() {self._upgrading = nil}
 
+  /// The machine is shutting down, which sets Node.reboot_deadline. A repeated call does not renew that.
+  package var rebooting: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1037,6 +1050,9 @@ package nonisolated struct Warren_V1_UpdateNodeResponse: Sendable {
   package var hasNode: Bool {self._node != nil}
   /// Clears the value of `node`. Subsequent reads from it will return its default value.
   package mutating func clearNode() {self._node = nil}
+
+  /// With `rebooting`: the number of its tasks whose traffic is still moving to other nodes.
+  package var leavingTasks: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1163,7 +1179,7 @@ nonisolated extension Warren_V1_AddressState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Node"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{3}image_support\0\u{2}\u{a}faults\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{3}image_support\0\u{3}reboot_deadline\0\u{2}\u{9}faults\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1194,6 +1210,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _restartDeadline: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _restartsForRole: Bool = false
     var _imageSupport: Dictionary<String,Bool> = [:]
+    var _rebootDeadline: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1232,6 +1249,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _restartDeadline = source._restartDeadline
       _restartsForRole = source._restartsForRole
       _imageSupport = source._imageSupport
+      _rebootDeadline = source._rebootDeadline
     }
   }
 
@@ -1277,6 +1295,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 28: try { try decoder.decodeSingularMessageField(value: &_storage._restartDeadline) }()
         case 29: try { try decoder.decodeSingularBoolField(value: &_storage._restartsForRole) }()
         case 30: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufBool>.self, value: &_storage._imageSupport) }()
+        case 31: try { try decoder.decodeSingularMessageField(value: &_storage._rebootDeadline) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._faults) }()
         default: break
         }
@@ -1371,6 +1390,9 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._imageSupport.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufBool>.self, value: _storage._imageSupport, fieldNumber: 30)
       }
+      try { if let v = _storage._rebootDeadline {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
+      } }()
       try { if let v = _storage._faults {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
@@ -1411,6 +1433,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._restartDeadline != rhs_storage._restartDeadline {return false}
         if _storage._restartsForRole != rhs_storage._restartsForRole {return false}
         if _storage._imageSupport != rhs_storage._imageSupport {return false}
+        if _storage._rebootDeadline != rhs_storage._rebootDeadline {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2338,7 +2361,7 @@ nonisolated extension Warren_V1_GetNodeResponse: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_UpdateNodeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".UpdateNodeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}availability\0\u{3}drain_grace\0\u{1}labels\0\u{3}removed_labels\0\u{1}upgrading\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}availability\0\u{3}drain_grace\0\u{1}labels\0\u{3}removed_labels\0\u{1}upgrading\0\u{1}rebooting\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2352,6 +2375,7 @@ nonisolated extension Warren_V1_UpdateNodeRequest: SwiftProtobuf.Message, SwiftP
       case 4: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.labels) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.removedLabels) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self._upgrading) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.rebooting) }()
       default: break
       }
     }
@@ -2380,6 +2404,9 @@ nonisolated extension Warren_V1_UpdateNodeRequest: SwiftProtobuf.Message, SwiftP
     try { if let v = self._upgrading {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
     } }()
+    if self.rebooting != false {
+      try visitor.visitSingularBoolField(value: self.rebooting, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2390,6 +2417,7 @@ nonisolated extension Warren_V1_UpdateNodeRequest: SwiftProtobuf.Message, SwiftP
     if lhs.labels != rhs.labels {return false}
     if lhs.removedLabels != rhs.removedLabels {return false}
     if lhs._upgrading != rhs._upgrading {return false}
+    if lhs.rebooting != rhs.rebooting {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2397,7 +2425,7 @@ nonisolated extension Warren_V1_UpdateNodeRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_UpdateNodeResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".UpdateNodeResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}leaving_tasks\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2406,6 +2434,7 @@ nonisolated extension Warren_V1_UpdateNodeResponse: SwiftProtobuf.Message, Swift
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._node) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.leavingTasks) }()
       default: break
       }
     }
@@ -2419,11 +2448,15 @@ nonisolated extension Warren_V1_UpdateNodeResponse: SwiftProtobuf.Message, Swift
     try { if let v = self._node {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
+    if self.leavingTasks != 0 {
+      try visitor.visitSingularUInt32Field(value: self.leavingTasks, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_UpdateNodeResponse, rhs: Warren_V1_UpdateNodeResponse) -> Bool {
     if lhs._node != rhs._node {return false}
+    if lhs.leavingTasks != rhs.leavingTasks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -835,6 +835,9 @@ package nonisolated struct Warren_V1_RebalanceRequest: Sendable {
 
   package var requestID: String = String()
 
+  /// Also move the only task of a service that keeps its container's files. Those files are lost.
+  package var singleReplicas: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -849,6 +852,9 @@ package nonisolated struct Warren_V1_RebalanceResponse: Sendable {
 
   /// that are being rebalanced
   package var services: [Warren_V1_Service] = []
+
+  /// the further moves that single_replicas would make
+  package var heldBack: [Warren_V1_TaskMove] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2022,7 +2028,7 @@ nonisolated extension Warren_V1_ControlServicesResponse: SwiftProtobuf.Message, 
 
 nonisolated extension Warren_V1_RebalanceRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RebalanceRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}dry_run\0\u{3}request_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}dry_run\0\u{3}request_id\0\u{3}single_replicas\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2032,6 +2038,7 @@ nonisolated extension Warren_V1_RebalanceRequest: SwiftProtobuf.Message, SwiftPr
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.singleReplicas) }()
       default: break
       }
     }
@@ -2044,12 +2051,16 @@ nonisolated extension Warren_V1_RebalanceRequest: SwiftProtobuf.Message, SwiftPr
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 2)
     }
+    if self.singleReplicas != false {
+      try visitor.visitSingularBoolField(value: self.singleReplicas, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_RebalanceRequest, rhs: Warren_V1_RebalanceRequest) -> Bool {
     if lhs.dryRun != rhs.dryRun {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs.singleReplicas != rhs.singleReplicas {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2057,7 +2068,7 @@ nonisolated extension Warren_V1_RebalanceRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_RebalanceResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RebalanceResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}moves\0\u{1}services\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}moves\0\u{1}services\0\u{3}held_back\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2067,6 +2078,7 @@ nonisolated extension Warren_V1_RebalanceResponse: SwiftProtobuf.Message, SwiftP
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.moves) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.services) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.heldBack) }()
       default: break
       }
     }
@@ -2079,12 +2091,16 @@ nonisolated extension Warren_V1_RebalanceResponse: SwiftProtobuf.Message, SwiftP
     if !self.services.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.services, fieldNumber: 2)
     }
+    if !self.heldBack.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.heldBack, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_RebalanceResponse, rhs: Warren_V1_RebalanceResponse) -> Bool {
     if lhs.moves != rhs.moves {return false}
     if lhs.services != rhs.services {return false}
+    if lhs.heldBack != rhs.heldBack {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -2045,11 +2045,25 @@ package nonisolated struct Warren_V1_PathReport: Sendable {
   /// only a part of the tree was read
   package var partial: Bool = false
 
+  /// the number of regular files
+  package var files: UInt32 = 0
+
+  /// FNV-1a, if the path is a file of at most 1 MiB
+  package var contentHash: UInt32 {
+    get {_contentHash ?? 0}
+    set {_contentHash = newValue}
+  }
+  /// Returns true if `contentHash` has been explicitly set.
+  package var hasContentHash: Bool {self._contentHash != nil}
+  /// Clears the value of `contentHash`. Subsequent reads from it will return its default value.
+  package mutating func clearContentHash() {self._contentHash = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _modifiedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _contentHash: UInt32? = nil
 }
 
 /// The manager needs nothing more of this operation: it has ended, or nobody reads its output any more.
@@ -5831,7 +5845,7 @@ nonisolated extension Warren_V1_HeldTasks: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_PathReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PathReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}state\0\u{3}size_bytes\0\u{3}modified_at\0\u{1}partial\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}state\0\u{3}size_bytes\0\u{3}modified_at\0\u{1}partial\0\u{1}files\0\u{3}content_hash\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5844,6 +5858,8 @@ nonisolated extension Warren_V1_PathReport: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.sizeBytes) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._modifiedAt) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.files) }()
+      case 7: try { try decoder.decodeSingularFixed32Field(value: &self._contentHash) }()
       default: break
       }
     }
@@ -5869,6 +5885,12 @@ nonisolated extension Warren_V1_PathReport: SwiftProtobuf.Message, SwiftProtobuf
     if self.partial != false {
       try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 5)
     }
+    if self.files != 0 {
+      try visitor.visitSingularUInt32Field(value: self.files, fieldNumber: 6)
+    }
+    try { if let v = self._contentHash {
+      try visitor.visitSingularFixed32Field(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5878,6 +5900,8 @@ nonisolated extension Warren_V1_PathReport: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.sizeBytes != rhs.sizeBytes {return false}
     if lhs._modifiedAt != rhs._modifiedAt {return false}
     if lhs.partial != rhs.partial {return false}
+    if lhs.files != rhs.files {return false}
+    if lhs._contentHash != rhs._contentHash {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -26,6 +26,14 @@ enum StatusText {
     }
     if total > shown.count { lines.append("and \(total - shown.count) more") }
     if !isFull { lines.append("For times and details: warren status --all") }
+    if !status.rebootingNodes.isEmpty {
+      let nodes = status.rebootingNodes.joined(separator: ", ")
+      lines.append("Rebooting: \(nodes); tasks with data wait for up to 10 minutes")
+    }
+    if let first = status.drainedNodes.first {
+      let nodes = status.drainedNodes.joined(separator: ", ")
+      lines.append("Drained: \(nodes); to take tasks again: warren node activate \(first)")
+    }
     lines += status.silences.map { "Silenced: \(describe($0))" }
     lines += gaps(status.gaps, inFull: all || total == 0)
     return lines.map { TextTable.singleLine($0) + "\n" }.joined()

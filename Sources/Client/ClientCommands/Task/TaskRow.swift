@@ -30,7 +30,8 @@ struct TaskRow: ListDisplayable {
     let words = task.status.explanation
     guard words.isEmpty, !task.status.state.isTerminal, let node else { return words }
     if node.state == .down {
-      return "node \(node.id) is down" + (task.isPinned ? "; it waits, because \(task.pinnedData) is there" : "")
+      let state = "node \(node.id) is \(node.statusWord)"
+      return state + (task.isPinned ? "; it waits, because \(task.pinnedData) is there" : "")
     }
     guard task.status.state == .running else { return node.runtimeProblem }
     let isOnBridge = !task.address.isEmpty && !task.status.address.isEmpty && task.address != task.status.address

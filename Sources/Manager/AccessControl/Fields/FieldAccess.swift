@@ -119,7 +119,7 @@ enum FieldAccess {
     GetServiceResponse: service tally
     GetStackRequest: name
     GetStackResponse: stack deploys
-    GetStatusResponse: healthy conditions omitted silences nodes services gaps
+    GetStatusResponse: healthy conditions omitted silences nodes services gaps drained_nodes rebooting_nodes
     GetTaskRequest: id
     GetTaskResponse: task
     GetVolumeByNameRequest: name
@@ -181,6 +181,7 @@ enum FieldAccess {
     Node: id meta roles labels availability description state message api_address raft_address runtime_problem keys
       member_id drain_deadline authority leaving forced keys_since drained_by_administrator disk_pressure faults
       clock_problem blocks relay_lane network_problem restart_deadline restarts_for_role -image_support
+      reboot_deadline
     NodeDescription: hostname os architecture resources runtime_version warren_version kernel feature_level underlay
       own_ports data_directory floating_address devices
     NodeDevices: paths cdi problems

@@ -6,7 +6,7 @@ import ManagerCore
 enum NodeConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     let view = inputs.view
-    let down = view.nodes.filter { $0.state == .down && !$0.leaving }
+    let down = view.nodes.filter { $0.state == .down && !$0.leaving && !$0.isRebooting }
     var stranded: [NodeID: Set<String>] = [:]
     for service in view.services where !down.isEmpty {
       for node in ServiceSlots(service, in: view).downNodes { stranded[node, default: []].insert(service.spec.name) }

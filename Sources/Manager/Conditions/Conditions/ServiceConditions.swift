@@ -102,7 +102,7 @@ struct ServiceConditions {
       let text = "is unhealthy: \(unhealthy.map(\.displayName).abridgedList); \(count)"
       return condition("unhealthy", severity, text, unhealthy, next: listTasks)
     }
-    guard let task = missing.first else { return slots.desired == 0 ? withoutNodes() : nil }
+    guard let task = missing.first else { return slots.desired == 0 ? withoutNodes() : rebootOutage(slots) }
     if task.awaitsVerification || !ServiceSlots.awaitedData(of: task, in: view).isEmpty {
       return condition("waiting-for-data", severity, "waits for its data; \(count)", missing, next: listTasks)
     }
@@ -110,6 +110,14 @@ struct ServiceConditions {
     let state = task.status.state == .running ? "not ready" : "\(task.status.state)"
     let text = "has \(count): \(task.displayName) is \(state)\(task.exitNote)"
     return condition("replicas-missing", severity, text, missing, next: hasCrashed ? logs : listTasks)
+  }
+
+  /// A node that is down names the services that it interrupts in its own condition, but a rebooting one has none.
+  private func rebootOutage(_ slots: ServiceSlots) -> Condition? {
+    let nodes = slots.downNodes.compactMap(view.node)
+    guard slots.ready == 0, !nodes.isEmpty, nodes.allSatisfy(\.isRebooting) else { return nil }
+    let text = "is down while node \(nodes.map(\.id).sorted().abridgedList) reboots"
+    return condition("replicas-missing", .critical, text, [], since: nodes.map(\.meta.updatedAt).max(), next: listTasks)
   }
 
   /// A global service has no pending task to show that its constraints match no node.

@@ -29,8 +29,19 @@ package struct MemberLoop {
     var leading = Duration.zero
     await LeaderLoop("change-managers", in: loops, retryDelay: Self.interval).run {
       defer { leading += Self.interval }
+      try await endOverdueReboots(leading: leading)
       try await look(&trial, leading: leading)
       return .tick(every: Self.interval)
+    }
+  }
+
+  private func endOverdueReboots(leading: Duration) async throws {
+    guard store.view.nodes.contains(where: \.isRebooting) else { return }
+    try await store.update(in: loops.term) { transaction in
+      for stored in transaction.view.nodes {
+        let node = NodeRegistration.awaitingReboot(stored, now: store.now(), leading: leading)
+        if node != stored { try transaction.put(node) }
+      }
     }
   }
 

@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import Orchestration
 
 /// What becomes of the stored node when its worker comes or goes. Pure; the caller stores only what differs, so that a
 /// worker that reconnects to an idle cluster writes nothing.
@@ -29,6 +30,8 @@ package enum NodeRegistration {
     {
       node.orderedRestart = nil
     }
+    // The daemon that has announced the reboot registers again if the leader changes meanwhile.
+    if node.isRebooting, !announced.isRebooting { node.orderedRestart = nil }
     return node
   }
 
@@ -57,7 +60,22 @@ package enum NodeRegistration {
     var node = stored
     node.state = .down
     let silence = stored.orderedRestart == nil ? "for \(grace.components.seconds) s" : "since it was to restart"
-    node.message = "its worker has not been heard from \(silence)"
+    node.message = stored.isRebooting ? "it has shut down" : "its worker has not been heard from \(silence)"
+    return node
+  }
+
+  /// Ends the wait for a rebooting node when its time is up. From then on it is lost like any node that is down.
+  /// - Parameter leading: how long this manager has led. If the whole site was off, the others are still booting.
+  package static func awaitingReboot(_ stored: ClusterNode, now: Timestamp, leading: Duration) -> ClusterNode {
+    guard stored.isRebooting, let deadline = stored.orderedRestart?.deadline else { return stored }
+    var node = stored
+    if deadline - now > OrderedRestart.rebootLimit {
+      // The deadline is from a clock that was ahead.
+      node.orderedRestart = OrderedRestart(.reboot, orderedAt: now)
+    } else if deadline <= now, leading >= Promotion.bootTime {
+      node.orderedRestart = nil
+      if node.state == .down { node.message = "it has shut down, and has not returned" }
+    }
     return node
   }
 }

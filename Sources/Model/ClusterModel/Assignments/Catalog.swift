@@ -85,6 +85,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
     )
     // A worker has no API address, so the copy reuses this field for the node's IP address, whatever its role.
     copy.apiAddress = node.description.underlay?.addresses.first ?? HostPort(node.apiAddress)?.host ?? ""
+    if node.isRebooting { copy.orderedRestart = OrderedRestart(.reboot, deadline: .epoch) }
     self = .node(copy)
   }
 

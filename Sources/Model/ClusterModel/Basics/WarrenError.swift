@@ -24,6 +24,8 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     case managersTooOld
     /// The caller's certificate was revoked.
     case certificateRevoked
+    /// A node has not answered since a restore of the cluster, so the store may be wrong about any data.
+    case restoreIncomplete
   }
 
   package var code: Code

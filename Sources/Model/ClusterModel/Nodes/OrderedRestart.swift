@@ -1,15 +1,21 @@
-/// A restart of a node's daemon that the cluster has ordered. The leader waits for such a node, up to `limit`, before
-/// it counts missed heartbeats. The order is stored, because the restarting node may be the leader itself.
+/// A planned absence of a node's daemon. It is stored, because the restarting node may be the leader itself.
+///
+/// If the cluster has ordered the restart, the containers keep running, and the leader waits up to `limit` before it
+/// counts missed heartbeats. In a reboot they stop, so the node goes down as usual, and only its data is waited for.
 package struct OrderedRestart: Hashable, Sendable {
   package enum Reason: Sendable {
     /// The order ends when a daemon of the new role opens a session.
     case roleChange
     /// The client renews the order while it installs the package, and ends it once the node is healthy.
     case upgrade
+    /// The daemon has announced that its machine shuts down. That ends when the next daemon registers, or when the
+    /// leader finds the deadline passed.
+    case reboot
   }
 
   /// Long enough for a busy machine. The cost is that a failover is delayed too if the node dies during its restart.
   package static let limit = Duration.seconds(120)
+  package static let rebootLimit = Duration.seconds(600)
 
   package var reason: Reason
   package var deadline: Timestamp
@@ -19,14 +25,22 @@ package struct OrderedRestart: Hashable, Sendable {
     self.deadline = deadline
   }
 
-  package init(_ reason: Reason, orderedAt now: Timestamp) { self.init(reason, deadline: now + Self.limit) }
+  package init(_ reason: Reason, orderedAt now: Timestamp) {
+    self.init(reason, deadline: now + (reason == .reboot ? Self.rebootLimit : Self.limit))
+  }
 }
 
 extension ClusterNode {
+  /// True from the announcement on, while the node is still ready and also once it is down.
+  package var isRebooting: Bool { orderedRestart?.reason == .reboot }
+
+  /// Whether the node holds even the tasks whose data would be left behind on a lost node.
+  package var isReadyOrRebooting: Bool { isWorker && (state == .ready || isRebooting) }
+
   /// How much longer the leader waits for the node; zero without an ordered restart. The result never exceeds
   /// `OrderedRestart.limit`, even if the deadline came from a clock that was ahead.
   package func restartTimeLeft(at now: Timestamp) -> Duration {
-    guard let orderedRestart else { return .zero }
+    guard let orderedRestart, !isRebooting else { return .zero }
     return min(max(orderedRestart.deadline - now, .zero), OrderedRestart.limit)
   }
 }

@@ -52,12 +52,16 @@ package struct NodeData: Hashable, Sendable {
     case hasContent
   }
 
-  /// Helps an operator to tell the directories of several nodes apart.
+  /// Helps an operator to tell the directories of several nodes apart, and the leader to tell a copy from its original.
   package struct PathUsage: Hashable, Sendable {
     package var bytes: Int64 = 0
     package var modifiedAt = Timestamp.epoch
     /// The tree was too large to read whole.
     package var isPartial = false
+    /// The number of regular files.
+    package var files = 0
+    /// The `stableHash` of a file that is small enough to be sent as a config. Nil from a node before 0.6.0.
+    package var contentHash: UInt32?
 
     package init() {}
   }

@@ -3,14 +3,28 @@ import ClusterModel
 // A slot whose data is on its node stays there, even when that node is down or draining.
 extension ServicePlanner {
   /// The task's node as the planner treats it. A drain does not move a task with data, so for such a task the node is
-  /// reported as active.
+  /// reported as active. A task without data leaves a node that is shutting down as it does in a drain.
   func node(of task: ClusterTask) -> ClusterNode? {
     guard var node = task.nodeID.flatMap({ nodes[$0] }) else { return nil }
-    if node.availability == .drain, task.staysDuringDrain || staying.contains(task.id) {
+    if node.availability == .drain, hasData(task) {
       node.availability = .active
       node.drainDeadline = nil
+    } else if node.isRebooting, node.state == .ready, node.availability == .active, leavesForReboot(task) {
+      node.availability = .drain
+      node.drainDeadline = node.orderedRestart?.deadline
     }
     return node
+  }
+
+  /// Whether a replacement on another node would have to wait, or would start without the task's data.
+  func isHeldByData(_ task: ClusterTask) -> Bool {
+    task.isPinned || task.nodeID.flatMap { nodes[$0] }?.isReadyOrRebooting == true && hasData(task)
+  }
+
+  private func hasData(_ task: ClusterTask) -> Bool { task.staysDuringDrain || staying.contains(task.id) }
+
+  private func leavesForReboot(_ task: ClusterTask) -> Bool {
+    task.slot > 0 && task.run == nil && !service.appliedControl.isStopped && !hasData(task) && hasAlternative(for: task)
   }
 
   /// Pins the existing slots to their current nodes when a service begins to pin its slots. The scheduler pins new

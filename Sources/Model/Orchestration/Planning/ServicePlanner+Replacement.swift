@@ -37,7 +37,7 @@ extension ServicePlanner {
     guard let node = node(of: task), rules.allow(node) else { return .replace(due: now) }
     // The task was placed before the leader knew for which platforms its image exists.
     if node.lacksPlatform(of: task.spec.container), !task.hasRun, !task.isPinned { return .replace(due: now) }
-    if task.isPinned || service.appliedControl.isStopped { return .keep }
+    if isHeldByData(task) || service.appliedControl.isStopped { return .keep }
     // If no other node is eligible, the task waits for its node. Its container may still be running, and a replacement
     // would stop it for nothing.
     if node.state == .down, task.slot > 0, hasAlternative(for: task) { return .replace(due: now) }
@@ -62,13 +62,13 @@ extension ServicePlanner {
   /// could run nowhere else.
   func canMove(_ task: ClusterTask) -> Bool {
     guard let node = task.nodeID, !nodes.isUp(node) else { return true }
-    return !task.isPinned && hasAlternative(for: task)
+    return !isHeldByData(task) && hasAlternative(for: task)
   }
 
-  private func hasAlternative(for task: ClusterTask) -> Bool {
+  func hasAlternative(for task: ClusterTask) -> Bool {
     let rules = rules(of: task)
     return nodes.nodes.values.contains {
-      $0.id != task.nodeID && $0.state == .ready && $0.runtimeProblem.isEmpty && rules.allow($0)
+      $0.id != task.nodeID && $0.state == .ready && !$0.isRebooting && $0.runtimeProblem.isEmpty && rules.allow($0)
         && $0.hasHardware(for: task.spec.container)
     }
   }

@@ -24,7 +24,7 @@ package struct ServicePlanner {
   /// The rollout may not begin further slots, because the service is stopped, or waits for a service that it depends
   /// on.
   var isHeld = false
-  /// Tasks that stay on a draining node, because they share a network namespace with a task that has data there.
+  /// Tasks that stay on a draining or rebooting node, because a task in their network namespace has data there.
   var staying: [TaskID] = []
   /// The slots that get their turn in this plan, and so move to the service's current revision.
   var turn: Set<Slot.Key> = []

@@ -9,7 +9,7 @@ package struct Agenda {
   private var placement = true
   private var wakes: [ServiceID: Timestamp] = [:]
   private var placementWake: Timestamp?
-  /// A node has been seen draining or down, so a task that comes up may allow its predecessor to stop.
+  /// A node has been seen draining, rebooting or down, so a task that comes up may allow its predecessor to stop.
   private var isMoving = false
   /// The services with a rollout under way, which has to see each task's progress.
   private var rolling: Set<ServiceID> = []
@@ -124,7 +124,7 @@ extension ClusterService {
 }
 
 extension ClusterNode {
-  fileprivate var isBeingLeft: Bool { availability == .drain || state == .down }
+  fileprivate var isBeingLeft: Bool { availability == .drain || state == .down || isRebooting }
 }
 
 /// The fields of a node that planning and scheduling depend on. A change of any other field causes no work.
@@ -135,6 +135,7 @@ private struct NodeFacts: Equatable {
   let availability: ClusterNode.Availability
   let drainDeadline: Timestamp?
   let state: ClusterNode.State
+  let isRebooting: Bool
   let runtimeProblem: String
   let description: NodeDescription
 
@@ -146,6 +147,7 @@ private struct NodeFacts: Equatable {
     availability = node.availability
     drainDeadline = node.drainDeadline
     state = node.state
+    isRebooting = node.isRebooting
     runtimeProblem = node.runtimeProblem
     description = node.description
     imageSupport = node.imageSupport

@@ -80,7 +80,7 @@ package struct Reconciler {
     if applies { service.appliedControl = service.control }
     let tasks = transaction.tasks(ofService: service.id)
     let staying = tasks.filter { task in
-      task.isMeantToRun && task.nodeID.flatMap { nodes[$0] }?.availability == .drain
+      task.isMeantToRun && task.nodeID.flatMap { nodes[$0] }.map { $0.availability == .drain || $0.isRebooting } == true
         && task.sharesNetwork(among: transaction.services) && DataGraph(transaction).dataInNetwork(of: task) != nil
     }
     var plan = ServicePlanner.plan(

@@ -11,7 +11,7 @@ import Worker
 
 /// Ends the daemon when somebody asks for it, with SIGTERM or Ctrl-C. If `--drain` asked for that, everything moves
 /// away from the node first, while all of the daemon still runs, and the node takes tasks again when a daemon is back.
-/// Containers are stopped only when the machine shuts down.
+/// Containers are stopped only when the machine shuts down, which is announced to the leader first.
 struct StopOnSignal: Service {
   typealias Connect = @Sendable (_ body: @Sendable (WarrenClient) async throws -> Void) async throws -> Void
 
@@ -68,7 +68,10 @@ struct StopOnSignal: Service {
       try? await firstToEnd(
         {
           if drains { await leave() }
-          if let agent, await SystemdUnit.isMachineShuttingDown() { await agent.stopContainersForShutdown() }
+          guard await SystemdUnit.isMachineShuttingDown() else { return }
+          await agent?.expectShutdown()
+          await ShutdownAnnouncement(node: node, connect: connect, logger: logger).run()
+          await agent?.stopContainersForShutdown()
         },
         // Whoever asks again does not want to wait.
         { await request() })

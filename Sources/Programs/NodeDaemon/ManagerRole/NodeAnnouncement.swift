@@ -26,6 +26,7 @@ struct NodeAnnouncement: Service {
       var node = try configuration.node(stored: stored)
       // One that runs containers is there once its worker has a session.
       if configuration.runsContainers { (node.state, node.message) = (stored?.state ?? .down, stored?.message ?? "") }
+      if !configuration.runsContainers, node.isRebooting { node.orderedRestart = nil }
       node.memberID = member
       // A worker reports its own. The first is needed before that, to choose the cluster's range.
       if let key, !configuration.runsContainers || node.description.underlay == nil && transaction.view.nodes.count <= 1

@@ -13,6 +13,7 @@ extension Agent {
     var node = configuration.node
     node.diskPressure = diskPressure
     node.faults = faults
+    node.orderedRestart = reboot
     node.description = description
     switch engine {
     case .unknown: break

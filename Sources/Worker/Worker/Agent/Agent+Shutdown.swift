@@ -2,6 +2,9 @@ import ClusterModel
 import Logging
 
 extension Agent {
+  /// Marks this worker's further reports, so that the leader does not take one for the node's return from its reboot.
+  package func expectShutdown() { reboot = OrderedRestart(.reboot, deadline: .epoch) }
+
   /// Stops every container with its own signal and timeout, because the machine is shutting down.
   ///
   /// The stops are neither journaled nor reported. After the next boot the tasks count as lost with their machine, so

@@ -109,7 +109,7 @@ extension RandomModel {
     value.keys = texts()
     value.keysSince = pick([nil, time()])
     value.drainedByAdministrator = pick([false, true])
-    value.orderedRestart = optional { OrderedRestart($0.pick([.roleChange, .upgrade]), deadline: $0.time()) }
+    value.orderedRestart = optional { OrderedRestart($0.pick([.roleChange, .upgrade, .reboot]), deadline: $0.time()) }
     value.memberID = uint64()
     value.raftAddress = text()
     value.diskPressure = text()

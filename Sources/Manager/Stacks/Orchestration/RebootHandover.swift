@@ -1,0 +1,28 @@
+package import ClusterModel
+package import ClusterStore
+import Orchestration
+
+/// Tells a node that is shutting down whether traffic still depends on its containers. Pure.
+package enum RebootHandover {
+  /// The time that a proxy needs to notice the announcement through the Docker API.
+  private static let proxyDelay = Duration.seconds(5)
+
+  /// The node's tasks that are being replaced, and for a moment also those whose service runs on other nodes too.
+  package static func leavingTasks(of node: ClusterNode, now: Timestamp, in view: StoreView) throws -> [ClusterTask] {
+    guard node.isRebooting, let deadline = node.orderedRestart?.deadline else { return [] }
+    // The control loops may not have seen the announcement yet, so this asks what they will do.
+    var planned = StoreTransaction(base: view)
+    let services = Set(view.tasks(onNode: node.id).map(\.serviceID)).sorted()
+    let reconciler = Reconciler(now: now, newID: { .random() }, budget: TransactionBudget(bytes: .max))
+    _ = try reconciler.run(services, placement: true, in: &planned)
+    let isRecent = deadline - now > OrderedRestart.rebootLimit - proxyDelay
+    return planned.view.tasks(onNode: node.id).filter { task in
+      guard task.run == nil, task.isPlaced, !task.status.state.isTerminal else { return false }
+      guard task.isMeantToRun else { return true }
+      return planned.view.tasks(ofService: task.serviceID).contains { other in
+        guard other.isMeantToRun, other.isPlaced, other.nodeID != node.id else { return false }
+        return task.slot > 0 && other.slot == task.slot || isRecent && other.status.isServing
+      }
+    }
+  }
+}

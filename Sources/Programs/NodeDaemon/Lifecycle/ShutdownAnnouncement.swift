@@ -1,0 +1,55 @@
+import ClusterModel
+import Logging
+import WarrenAPI
+import WarrenProto
+
+/// Tells the leader that this machine is shutting down, and waits until traffic has left its tasks. Both waits are
+/// bounded, because the machine has to shut down without managers too.
+struct ShutdownAnnouncement {
+  /// Long enough for an election.
+  private static let answerTimeout = Duration.seconds(10)
+  /// For the replacements to start. A task whose replacement takes longer is stopped before that is up.
+  private static let handoverTimeout = Duration.seconds(30)
+
+  let node: NodeID
+  let connect: StopOnSignal.Connect
+  let logger: Logger
+
+  func run() async {
+    do {
+      var leaving = try await announce()
+      logger.notice("shutdown.announced", metadata: ["leaving_tasks": "\(leaving)"])
+      let deadline = ContinuousClock.now + Self.handoverTimeout
+      while leaving > 0, ContinuousClock.now < deadline {
+        try await Task.sleep(for: .seconds(1))
+        leaving = try await announce()
+      }
+    } catch {
+      logger.warning("shutdown.no-answer", metadata: ["error": "\(error)", "next": "the shutdown goes on"])
+    }
+  }
+
+  /// - Returns: the number of tasks whose traffic is still moving to other nodes.
+  private func announce() async throws -> UInt32 {
+    let request = Warren_V1_UpdateNodeRequest.with {
+      $0.id = node.rawValue
+      $0.rebooting = true
+    }
+    let (answers, sink) = AsyncThrowingStream.makeStream(of: UInt32.self)
+    // Not a child task, which would be waited for: the look-up of a manager's name cannot be cancelled.
+    let call = Task { [connect] in
+      do {
+        try await connect { client in
+          sink.yield(try await client.call { try await $0.updateNode(request) }.leavingTasks)
+        }
+      } catch {
+        sink.finish(throwing: error)
+      }
+    }
+    defer { call.cancel() }
+    return try await withDeadline(Self.answerTimeout) {
+      for try await leaving in answers { return leaving }
+      throw CancellationError()
+    }
+  }
+}
