@@ -20,6 +20,7 @@ extension ManagerAPI {
     }
     let operations = try await start("DeleteStacks", requestID: request.requestID) { transaction in
       let disposal: ClusterVolume.Disposal = request.now ? .delete : .trash
+      if request.volumes { try RestoreWait.refuse("delete the volumes of a stack", in: transaction.view) }
       return try request.names.distinct(by: \.self).map {
         try StackOperations.startDeletion(of: $0, volumes: request.volumes ? disposal : nil, in: &transaction)
       }

@@ -34,6 +34,7 @@ struct VolumePrune: AsyncParsableCommand {
           answers.append(try await client.deleteVolume(volume, now: now, options.callOptions))
           deleted.append(volume)
         } catch let error as WarrenError where error.code == .failedPrecondition {
+          if error.reason == .restoreIncomplete { throw error }
           Terminal.note("note: \(error.message)")
         }
       }

@@ -141,7 +141,7 @@ struct StackReach {
 
   /// The node of the slot's data, or else all on which the scheduler may put it.
   private func places(of service: ClusterService, slot: Int) -> Set<Grant.Place> {
-    if case .node(let node, _) = mounts.home(of: service, slot: slot), service.spec.allows(node, in: view) {
+    if let node = mounts.slotData(DataSlot(service, slot)).pinnedHome.node, service.spec.allows(node, in: view) {
       return [.node(node)]
     }
     return allowedPlaces(of: service.spec)

@@ -31,9 +31,10 @@ package struct DataPlan: Sendable {
     to ids: [ServiceID], orphans: [ClusterService] = [], in transaction: inout StoreTransaction
   ) throws -> [Finding] {
     guard transaction.view.supports(.dataRecords) else {
-      try requireOneNode(for: ids, since: transaction.view, in: transaction)
+      try HomeCheck(transaction.view).requireHomes(since: transaction.base, declared: ids)
       return []
     }
+    if abandoned.isEmpty { try RestoreWait.refuseChangedMounts(of: ids + orphans.map(\.id), in: transaction) }
     let mounts = ids.compactMap(transaction.view.service).contains { !$0.spec.task.container.mounts.isEmpty }
     if !mounts, transaction.view.volumes.isEmpty, transaction.view.awaitedNodes.isEmpty { return [] }
     try requireVolumes(of: ids, in: transaction.view)
@@ -42,8 +43,7 @@ package struct DataPlan: Sendable {
     let repaired = transaction.view
     findings += try PathPlacement(plan: self).place(ids, in: &transaction)
     findings += try remakeMissingPaths(of: ids, in: &transaction)
-    try requireOneNode(for: ids, since: repaired, in: transaction)
-    try requireOneNode(outside: Set(ids), in: transaction)
+    try HomeCheck(transaction.view).requireHomes(since: transaction.base, repaired: repaired, declared: ids)
     let report = DataReport(of: ids, orphans: orphans, from: transaction.base, to: transaction.view, survey: survey)
     try report.requireOneWriter()
     findings += report.findings(except: findings)
@@ -66,69 +66,6 @@ package struct DataPlan: Sendable {
         .failedPrecondition,
         "service \(spec.name) mounts \(record.name) as a volume, but that is now \(record.placeText); "
           + "nothing was changed; deploy its Compose file again")
-    }
-  }
-
-  /// A service that does not change is refused only for a conflict that the plan itself has made.
-  /// - Parameter earlier: before the plan placed any path.
-  private func requireOneNode(
-    for ids: [ServiceID], since earlier: StoreView, in transaction: StoreTransaction
-  ) throws(WarrenError) {
-    for service in ids.compactMap(transaction.view.service) {
-      // To remove a mount is a way out of a conflict, also if that takes several updates.
-      var old = transaction.base.service(service.id)?.spec
-      old?.task.container.mounts.removeAll { !service.spec.task.container.mounts.contains($0) }
-      guard service.spec != old || VolumeUsage.isWhole(service.id, in: earlier) else { continue }
-      try VolumeUsage.checkVolumes(of: service, in: transaction.view)
-      try requireReturningData(besideVolumesOf: service, in: transaction)
-    }
-  }
-
-  /// A relative path takes all its users to its new node, also those that the deploy does not declare. A user whose
-  /// node was removed has nothing to lose by that.
-  private func requireOneNode(outside ids: Set<ServiceID>, in transaction: StoreTransaction) throws(WarrenError) {
-    let base = transaction.base
-    for service in transaction.view.services where !ids.contains(service.id) && !service.deleting {
-      guard let old = base.service(service.id), old.spec.task.placement != service.spec.task.placement,
-        service.spec.mode.replicas != 0, MountResolver(base).home(of: old, slot: 1).node.flatMap(base.node) != nil,
-        case .conflict(let reason) = MountResolver(transaction.view).home(of: service, slot: 1)
-      else { continue }
-      throw WarrenError(
-        .failedPrecondition,
-        "service \(service.spec.name) mounts a path that this deploy replaces, and could run nowhere: \(reason); "
-          + "nothing was changed; stop it with 'warren service scale \(service.spec.name)=0', deploy again, "
-          + "and bring its volumes along with 'warren volume move VOLUME --to \(localNode ?? "NODE")'")
-    }
-  }
-
-  /// Neither an anonymous volume nor a path that is expected on every node holds a slot. If a mount returns to such
-  /// data on another node, the scheduler would have to leave some, before it knows the `VOLUME` paths of the image.
-  private func requireReturningData(
-    besideVolumesOf service: ClusterService, in transaction: StoreTransaction
-  ) throws(WarrenError) {
-    let view = transaction.view
-    guard let old = transaction.base.service(service.id), service.spec.mode != .global else { return }
-    let resolver = MountResolver(view)
-    let volumes = resolver.mountableAnonymousVolumes(of: service).filter {
-      view.isReady($0.nodeID) && service.spec.allows($0.nodeID ?? "", in: view)
-    }
-    if volumes.isEmpty { return }
-    let addedPaths = Set(service.spec.task.writtenPaths).subtracting(old.spec.task.writtenPaths).sorted()
-    let mounted = Set(MountResolver(transaction.base).data(of: old).map(\.record.id))
-    for volume in volumes.sorted(by: { $0.usedAt ?? .epoch > $1.usedAt ?? .epoch }) {
-      guard let slot = volume.owner?.slot, resolver.home(of: service, slot: slot) == .anywhere else { continue }
-      let returning =
-        addedPaths.compactMap { resolver.bindings.entry(of: $0, for: DataSlot(service, slot))?.record }
-        + volumes.filter { $0.owner?.slot == slot && !mounted.contains($0.id) }
-      guard let data = returning.first(where: { $0.hasData && $0.nodeID != volume.nodeID && view.isReady($0.nodeID) })
-      else { continue }
-      let moved = data.isPath ? volume : data
-      let target = data.isPath ? data : volume
-      throw WarrenError(
-        .failedPrecondition,
-        "\(service.spec.name).\(slot) has had \(data.placeText), but has \(volume.placeText); nothing was changed; "
-          + "bring them together with 'warren volume move \(moved.name) --to \(target.nodeID ?? "")', "
-          + "or give the first one up with 'warren volume release \(data.argument)'")
     }
   }
 

@@ -150,6 +150,9 @@ struct DataReport {
       let isEmpty = record.isPath && survey.state(of: record.path, on: record.nodeID) == .empty
       return record.finding(.dataKept, "\(start), \(isEmpty ? "which is empty" : "with its data")")
     }
+    if record.nodeID.flatMap(view.node)?.isRebooting == true, !isExcluded {
+      return record.finding(.dataMissing, "\(start), which is rebooting; its task waits")
+    }
     let waits = record.kind != .anonymous || record.standby != nil || survey.lacks(record)
     let text = "\(start), \(problem); its task \(waits ? "waits" : "may start without it")"
     guard isExcluded else {

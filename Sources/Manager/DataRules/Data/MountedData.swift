@@ -80,21 +80,13 @@ package struct MountResolver {
     }
   }
 
-  package func home(of service: ClusterService, slot: Int) -> VolumeHome { home(of: DataSlot(service, slot)) }
+  package func home(of service: ClusterService, slot: Int) -> VolumeHome { slotData(DataSlot(service, slot)).home }
 
-  func home(of slot: DataSlot) -> VolumeHome {
-    guard slot.number > 0 else { return .anywhere }
-    let guarded = anonymousVolumes(of: slot.service).filter {
-      $0.standby != nil && $0.owner.map { $0.slot == slot.number && !slot.task.container.covers($0.target) } == true
-    }
-    let volumes = slot.task.namedVolumes.flatMap { bindings.records(of: $0, for: slot) }
-    let pin = view.service(slot.serviceID)?.pins[slot.number]
-    return VolumeHome(of: slot.task, volumes: volumes + guarded, paths: bindings.anchors(of: slot), pin: pin)
-  }
-
-  /// Whether the data of each slot holds it on a node that was removed.
-  func isStranded(_ service: ClusterService) -> Bool {
-    service.slots.allSatisfy { slot in home(of: slot).node.map { view.node($0) == nil } == true }
+  package func slotData(_ slot: DataSlot) -> SlotData {
+    let service = view.service(slot.serviceID)
+    return SlotData(
+      of: slot, service: service, tasks: view.tasks(ofService: slot.serviceID), pin: service?.pins[slot.number],
+      in: bindings)
   }
 
   /// Where the slot has anonymous volumes.

@@ -25,7 +25,7 @@ struct PathPlacement {
       .filter { $0.number == 1 || !$0.sharesPaths }
     // Slots whose node is given go first, so that the others can follow them.
     func priority(_ slot: DataSlot) -> Int {
-      if resolver.home(of: slot) != .anywhere { return 0 }
+      if resolver.slotData(slot).home != .anywhere { return 0 }
       return slot.task.writtenPaths.contains { !knownNodes(of: $0, for: slot, in: view).isEmpty } ? 1 : 2
     }
     // Replicas that spread come after their equals, so that the first of them joins the stack's other writers.
@@ -75,7 +75,8 @@ struct PathPlacement {
     var findings: [Finding] = []
     let paths = Set(slot.task.writtenPaths).sorted()
     let known = paths.filter { !knownNodes(of: $0, for: slot, in: transaction.view).isEmpty }
-    for path in (known + paths).distinct(by: \.self) {
+    // A path that is expected on every node says less about where the slot belongs.
+    for path in (known.filter(slot.task.createdPaths.contains) + known + paths).distinct(by: \.self) {
       let resolver = MountResolver(transaction.view, abandoning: plan.abandoned)
       if let entry = resolver.bindings.entry(of: path, for: slot)?.record, let node = entry.nodeID {
         let record = entry.path == path ? entry : transaction.view.pathRecord(path, on: node)
@@ -111,7 +112,7 @@ struct PathPlacement {
   ) throws -> NodeID? {
     let view = transaction.view
     guard let service = view.service(slot.serviceID) else { return nil }
-    let home = resolver.home(of: slot).node
+    let home = resolver.slotData(slot).home.node
     let creates = slot.task.createdPaths.contains(path)
     if slot.number > 1, view.commonVolume(of: service) != nil {
       return home ?? resolver.home(of: service, slot: 1).node
@@ -151,8 +152,7 @@ struct PathPlacement {
       return first
     }
     // A directory on the slot's present node goes before those on others.
-    let present = earlier ?? (creates ? nil : resolver.anonymousNode(of: service, slot: 1))
-    if let present, knownNodes(of: path, for: slot, in: view).contains(present) { return present }
+    if let earlier, knownNodes(of: path, for: slot, in: view).contains(earlier) { return earlier }
     return try evidentNode(of: path, for: slot, in: view) ?? freeNode(for: path, of: service, resolver, in: view)
   }
 

@@ -67,7 +67,10 @@ package struct Rebinding {
     if keys.contains(where: { $0.kind == .relativePath }) || left.contains(where: { $0.id == new?.id }) {
       try RelativeTemplates(from: left.first, to: new, in: before)?.rewrite(in: &transaction)
     }
-    if cause == .choice || cause == .copy { try requireWholeSlots(since: before, in: transaction.view) }
+    // A deploy changes several keys, so `DataPlan` checks its slots at the end. So does a move, with its last volume.
+    if cause == .choice || cause == .copy && transaction.view.volumes.allSatisfy({ $0.transfer == nil }) {
+      try HomeCheck(transaction.view, movesVolumes: cause == .copy).requireHomes(since: before)
+    }
     return left.filter(\.hasData).map(\.leftBehind)
   }
 
@@ -173,18 +176,6 @@ package struct Rebinding {
       else { continue }
       service.pins[user.slot] = node
       try transaction.put(service)
-    }
-  }
-
-  /// A deploy changes several keys, so `DataPlan` checks its slots at the end. So does a move, with its last volume.
-  private func requireWholeSlots(since before: StoreView, in view: StoreView) throws(WarrenError) {
-    if cause == .copy, view.volumes.contains(where: { $0.transfer != nil }) { return }
-    let whole = view.services.filter { !$0.deleting && VolumeUsage.isWhole($0.id, in: before) }
-    let resolver = MountResolver(before)
-    for service in whole.sorted(on: \.spec.name) {
-      // The deploy that takes a service off a removed node may ask for a choice first.
-      if cause == .choice, resolver.isStranded(service) { continue }
-      try VolumeUsage.checkVolumes(of: service, in: view)
     }
   }
 }

@@ -22,6 +22,8 @@ package struct RelativePaths {
   package private(set) var resolved: [ResolvedPath] = []
   package private(set) var findings: [Finding] = []
   private var uses: [Use] = []
+  /// The services, with the relative mounts that have been resolved so far.
+  private var specs: [ServiceSpec] = []
   private var lookup: RelativePathLookup { RelativePathLookup(uses: uses, localNode: plan.localNode) }
 
   package init(plan: DataPlan) { self.plan = plan }
@@ -57,6 +59,7 @@ package struct RelativePaths {
         }
         continue
       }
+      self.specs = specs
       let spec = specs[use.service]
       if use.mount.usesLocal { try separateFromOuterPath(use, in: &transaction) }
       let (record, subpath) = try record(for: use, of: spec, in: &transaction)
@@ -207,15 +210,18 @@ package struct RelativePaths {
         record.finding(.dataFound, "node \(stray.node) has had \(use.text) in \(record.path); it is used"))
     } else if !isFresh, stray == nil, let (path, node) = lookup.parentOfRecord(use, in: view) {
       record = directory(path, on: node, in: view)
-    } else if stray == nil, inner.isEmpty, let node = plan.localNode, canRun(spec, on: node, in: view) {
+    } else if stray == nil, inner.isEmpty, let node = plan.localNode, canUse(use, on: node, in: view) {
       record = directory(use.source, on: node, in: view)
       record.hasData = record.hasData || use.mount.hasContent
     } else {
       record.labels[ServiceSpec.stackLabel] = spec.stack
       if use.mount.isFile { record.labels[Self.fileLabel] = "true" }
       if !inner.isEmpty { record.labels[Self.nestsLabel] = "true" }
-      // The client sends the first copy to this node, so it has to be that of the inner ones.
-      record.nodeID = inner.lazy.compactMap(\.record.nodeID).first
+      // The client sends the first copy to this node, so it has to be that of the inner ones, or of the users' data.
+      let homes = homes(ofUsersOf: use, in: view).filter {
+        use.mount.hasContent && view.node($0) != nil && spec.allows($0, in: view)
+      }
+      record.nodeID = (inner.compactMap(\.record.nodeID) + homes).first
       if let stray {
         record.nodeID = stray.node
         record.dataID = stray.copy.dataID
@@ -243,11 +249,28 @@ package struct RelativePaths {
       ?? ClusterVolume(id: .random(), path: path, on: node)
   }
 
-  private func canRun(_ spec: ServiceSpec, on node: NodeID, in view: StoreView) -> Bool {
-    let templates = (1...max(spec.mode.replicas ?? 1, 1)).map { TaskTemplate(service: "", name: spec.name, slot: $0) }
-    let names = templates.flatMap { spec.task.namedVolumes.map(\.source).map($0.expand) }
-    let guarded = view.volumes.filter { $0.standby != nil && $0.owner?.serviceName == spec.name }
-    let homes = (names.compactMap(view.volume(named:)) + guarded).compactMap(\.nodeID)
+  /// The nodes on which their other data holds the services that mount this path, or one above or below it.
+  private func homes(ofUsersOf use: Use, in view: StoreView) -> [NodeID] {
+    let resolver = MountResolver(view)
+    let users = uses.filter { $0.source.overlaps(path: use.source) }.map(\.service).distinct(by: \.self)
+    return users.flatMap { index in
+      var service = view.service(named: specs[index].name) ?? ClusterService(id: "", spec: specs[index])
+      service.spec = specs[index]
+      let relative = Set(uses.filter { $0.service == index }.map(\.mount.target))
+      for (position, mount) in service.spec.task.container.mounts.enumerated() {
+        guard let path = mount.dataPath, relative.contains(mount.target) || mount.readOnly,
+          resolver.bindings.paths.relativeRoot(of: path, in: specs[index].task) == nil
+        else { continue }
+        // This deploy has yet to decide where the mount is. It only covers an anonymous volume at its target.
+        service.spec.task.container.mounts[position] = Mount(kind: .tmpfs, target: mount.target)
+      }
+      return (1...max(service.spec.mode.replicas ?? 1, 1)).compactMap { resolver.home(of: service, slot: $0).node }
+    }
+  }
+
+  /// Whether the path can be the directory of the checkout on this node.
+  private func canUse(_ use: Use, on node: NodeID, in view: StoreView) -> Bool {
+    let spec = specs[use.service]
     let relative = Set(uses.filter { $0.spec.name == spec.name }.map(\.mount.target))
     let absolute = spec.task.container.mounts.filter { !relative.contains($0.target) }.compactMap(\.dataPath)
     let records = PathRecords(view.volumes)
@@ -257,7 +280,7 @@ package struct RelativePaths {
       }
       return own.isEmpty || own.contains { $0.nodeID == node }
     }
-    return spec.allows(node, in: view) && homes.allSatisfy { $0 == node } && hasItsPaths
+    return spec.allows(node, in: view) && hasItsPaths && homes(ofUsersOf: use, in: view).allSatisfy { $0 == node }
   }
 
   @discardableResult

@@ -63,6 +63,7 @@ package struct VolumeDeletion: Sendable {
     for (node, copy) in trashed { try await nodes.operations(on: node, for: copy.name).deleteVolume(copy.dataID) }
     guard trashed.isEmpty else { return Outcome() }
     let (node, copy) = try await VolumeInventory.findUnknown(id, nodes, in: currentView)
+    try RestoreWait.refuse("delete the unknown data of volume \(copy.name)", in: context.store.view)
     var location = DataLocation(node: node, dataID: copy.dataID, volume: copy.name)
     if toTrash { location.trashed = copy }
     location.trashed?.deletedAt = context.store.now()

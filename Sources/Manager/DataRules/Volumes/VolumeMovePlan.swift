@@ -18,7 +18,7 @@ package struct VolumeMovePlan: Sendable {
     let remedy = view.failoverAdvice(for: volume)
     if volume.isPath, let remedy { throw refusal("it is a path; \(remedy)") }
     if volume.isPath { try volume.requireOwnData(toBe: "moved") }
-    try view.requireSettled(volume)
+    try RestoreWait.refuse("move volume \(volume.name)", in: view)
     let group = DataGraph(view).sameNode(as: [volume])
     // A volume on another node is there because it was never used with this one.
     let users = view.volumeUsers()
@@ -80,6 +80,7 @@ extension ClusterNode {
   package var obstacleToVolumes: String? {
     if !isWorker { return "node \(id) runs no containers" }
     if description.featureLevel < .volumes { return "node \(id) has a version of Warren without volumes" }
+    if isRebooting { return "node \(id) is rebooting" }
     if state != .ready { return "node \(id) is down" }
     return availability == .active ? nil : "node \(id) is draining"
   }

@@ -35,6 +35,7 @@ package enum VolumeRecords {
   /// - Throws: `failedPrecondition` naming the services that use it.
   package static func delete(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {
     try volume.requireUnlocked()
+    if volume.nodeID != nil { try RestoreWait.refuse("delete volume \(volume.name)", in: transaction.view) }
     let all = transaction.view.volumeUsers()
     // A relative path stands for those inside it too.
     let inner = transaction.view.volumes.filter { volume.kind == .relativePath && $0.isInside(volume) }
@@ -154,6 +155,7 @@ package enum VolumeRecords {
   ) throws {
     for var volume in transaction.view.volumes
     where volume.owner?.isOf(service) == true && volume.owner?.isRenewed == false {
+      try RestoreWait.refuse("renew the anonymous volumes of \(service.spec.name)", in: transaction.view)
       volume.owner?.isRenewed = true
       if transaction.view.supports(.dataRecords) { volume.disposal = disposal }
       try transaction.put(volume)

@@ -133,31 +133,6 @@ package enum VolumeUsage {
     (1...min(digits.count, 5)).compactMap { Int(digits.suffix($0)) }.filter { $0 > 0 }
   }
 
-  /// - Throws: `failedPrecondition` when the service's volumes pull one of its slots to two nodes.
-  package static func checkVolumes(of service: ClusterService, in view: StoreView) throws(WarrenError) {
-    guard let replicas = service.spec.mode.replicas, replicas > 0, !service.spec.task.container.mounts.isEmpty else {
-      return
-    }
-    let resolver = MountResolver(view)
-    let common = view.commonVolume(of: service)
-    let others = common.map { view.volume(named: $0)?.nodeID == nil ? homes(ofUsersOf: $0, in: view) : [] } ?? []
-    for slot in 1...replicas {
-      var home = resolver.home(of: service, slot: slot)
-      if let common, case .node(let node, let reason) = home, let other = others.first(where: { $0 != node }) {
-        home = .conflict("\(reason), but it shares volume \(common) with a replica on node \(other)")
-      }
-      guard case .conflict(let reason) = home else { continue }
-      throw WarrenError(
-        .failedPrecondition,
-        "\(service.spec.name).\(slot) could run nowhere: \(reason); nothing was changed; "
-          + "bring them together with 'warren volume move', or give one up with 'warren volume release'")
-    }
-  }
-
-  static func isWhole(_ id: ServiceID, in view: StoreView) -> Bool {
-    view.service(id).map { (try? checkVolumes(of: $0, in: view)) != nil } ?? true
-  }
-
   /// The nodes on which their other data keeps the slots that mount the volume of this name.
   static func homes(ofUsersOf name: String, in view: StoreView) -> [NodeID] {
     let resolver = MountResolver(view)

@@ -2,8 +2,7 @@ package import ClusterModel
 
 /// Places pending tasks on nodes.
 ///
-/// 1. A task whose data is on a node goes there, or waits (see `DataGuard`). Data that does not pin the task is left
-///    behind if its node is lost or excluded.
+/// 1. A task whose data is on a node goes there, or waits (see `SlotData` and `DataGuard`).
 /// 2. Otherwise it goes to its preferred node, if it has one and that node passes every `PlacementFilter`.
 /// 3. Otherwise it goes to the best node that passes: the one with the fewest of the service's tasks in its spread
 ///    group, then on the node itself, then with the fewest tasks in all, then the first by id. Nodes on which tasks
@@ -136,6 +135,7 @@ package enum Scheduler {
         let rejoin = choice.isEmpty ? "" : "; if its machine has joined again, deploy again"
         return .wait("\(reason), which was removed\(rejoin)\(choice)")
       }
+      if load.nodes[position].node.isRebooting { return .wait("\(reason), which is rebooting") }
       // The task can run nowhere else, so a drain does not exclude this node.
       let unfit = ([AvailabilityFilter(allowsDraining: true)] + filters).lazy.compactMap {
         $0.check(load.nodes[position])
@@ -143,15 +143,6 @@ package enum Scheduler {
       if let unfit, case .constraint = unfit { return .wait("\(reason): \(unfit.text)\(choice)") }
       return unfit.map { .wait("\(reason): \($0.text)") } ?? .node(position)
     case .anywhere:
-      if let data = demand.unpinned, let position = data.nodeID.flatMap(load.position),
-        demand.candidates?.nodes.contains(load.nodes[position].node.id) != false
-      {
-        let reasons = ([AvailabilityFilter(allowsDraining: true)] + filters).compactMap {
-          $0.check(load.nodes[position])
-        }
-        guard let first = reasons.first else { return .node(position) }
-        if !reasons.contains(where: \.excludesNode) { return .wait("its data is in \(data.placeText): \(first.text)") }
-      }
       let filters = [AvailabilityFilter()] + filters
       if let (nodes, path) = demand.candidates {
         let choice = best(of: nodes.compactMap(load.position), for: task, filters, load)
@@ -198,7 +189,7 @@ package enum Scheduler {
   }
 
   static func filters(for task: ClusterTask, _ load: ClusterLoad) -> [any PlacementFilter] {
-    var filters: [any PlacementFilter] = []
+    var filters: [any PlacementFilter] = [RebootFilter()]
     let spec = task.spec
     if !spec.placement.constraints.isEmpty { filters.append(ConstraintFilter(spec.placement)) }
     if task.requiredFeatureLevel > .base { filters.append(FeatureLevelFilter(level: task.requiredFeatureLevel)) }
@@ -221,4 +212,9 @@ package enum Scheduler {
       right.meta.createdAt, right.serviceName, right.slot, right.id
     )
   }
+}
+
+/// A node that is shutting down is still ready, but starts no task any more.
+private struct RebootFilter: PlacementFilter {
+  func check(_ load: NodeLoad) -> Unfit? { load.node.isRebooting ? .down : nil }
 }

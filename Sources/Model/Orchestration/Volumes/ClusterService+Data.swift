@@ -25,10 +25,10 @@ extension ClusterService {
   /// Whether the service's next task may have an anonymous volume at `target`. Managers learn an image's `VOLUME` paths
   /// only from the reports of its tasks.
   /// - Parameter tasks: the service's own tasks.
-  package func mayMount(anonymousVolume target: String, after tasks: some Sequence<ClusterTask>) -> Bool {
+  package func mayMount(anonymousVolume target: String, after tasks: [ClusterTask]) -> Bool {
     let container = spec.task.container
     if container.mount(at: target) != nil { return true }
-    let ofImage = tasks.filter {
+    let ofImage = tasks.lazy.filter {
       $0.spec.container.image == container.image && $0.status.hasMountedVolumes
         && $0.spec.container.mount(at: target) == nil && !$0.spec.container.covers(target)
     }

@@ -16,8 +16,8 @@ package struct DataBindings {
   private var entries: [DataKey: VolumeID] = [:]
   /// The records by lower-case name.
   private var names: [String: VolumeID] = [:]
-  /// The anonymous volumes by the lower-case name of their service.
-  private var owned: [String: Set<VolumeID>] = [:]
+  /// The anonymous volumes by the lower-case name of their service, and by slot.
+  private var owned: [String: [Int: Set<VolumeID>]] = [:]
   let nodes: NodeDirectory
 
   package init(_ stored: some Sequence<ClusterVolume>, nodes: some Sequence<ClusterNode>) {
@@ -42,7 +42,13 @@ package struct DataBindings {
 
   /// The anonymous volumes of all of a service's slots, also those that no key has any more. Sorted by name.
   package func anonymousVolumes(ofService name: String) -> [ClusterVolume] {
-    (owned[name.lowercased()] ?? []).compactMap { records[$0] }.sorted(on: \.name)
+    (owned[name.lowercased()] ?? [:]).values.joined().compactMap { records[$0] }.sorted(on: \.name)
+  }
+
+  /// The same for one slot, the most recently used first.
+  func anonymousVolumes(of slot: DataSlot) -> [ClusterVolume] {
+    let own = (owned[slot.service.lowercased()]?[slot.number] ?? []).compactMap { records[$0] }
+    return own.sorted { ($1.usedAt ?? .epoch, $0.name) < ($0.usedAt ?? .epoch, $1.name) }
   }
 
   /// The entry that applies when the slot writes to this path. For a relative path, its record may be above the path.
@@ -77,12 +83,16 @@ package struct DataBindings {
     return (further.contains { $0.nodeID == first.nodeID } ? [] : [first]) + further
   }
 
-  /// The paths that hold a slot on their node. A mount that does not create its source only prefers that node.
+  /// The paths that hold a slot on their node, also if that is lost. An absolute path that the mount does not create is
+  /// expected on every node, so it holds only a one-off command.
   package func anchors(of slot: DataSlot) -> [ClusterVolume] {
-    slot.task.container.mounts.filter(\.createsSource).compactMap { mount in
+    slot.task.container.mounts.compactMap { mount in
+      guard let path = mount.dataPath else { return nil }
+      let root = paths.relativeRoot(of: path, in: slot.task)
+      guard mount.createsSource || slot.isOneOff || root != nil else { return nil }
       let found = records(of: mount, for: slot)
-      if found.isEmpty { return mount.dataPath.flatMap { paths.relativeRoot(of: $0, in: slot.task) } }
-      return found.count == 1 ? found.first : nil
+      guard let first = found.first else { return root }
+      return found.allSatisfy { $0.nodeID == first.nodeID } ? first : nil
     }
   }
 
@@ -121,7 +131,9 @@ package struct DataBindings {
     records[record.id] = record
     names[record.name.lowercased()] = record.id
     if record.isPath { paths.set(record) }
-    if let owner = record.owner { owned[owner.serviceName.lowercased(), default: []].insert(record.id) }
+    if let owner = record.owner {
+      owned[owner.serviceName.lowercased(), default: [:]][owner.slot, default: []].insert(record.id)
+    }
     for key in (record.keys ?? [:]).keys { entries[key] = record.id }
     guard let key = record.ownKey else { return }
     // A client creates the copy that replaces a relative path before the deploy that gives it the key.

@@ -1,15 +1,13 @@
 import ClusterModel
 
-/// Says where a task's data needs it to run. A task whose key has an entry gets that directory, or waits with a typed
-/// choice. Only an anonymous volume, and a path that is expected on every node, are left behind on a lost node.
+/// Tells the scheduler what a task's data asks of its node: the home of its slot (`SlotData`), or else the nodes that
+/// suit the data which it will make. A task whose key has an entry gets that directory, or waits with a typed choice.
 struct DataGuard {
   /// The requirements and preferences that a task's data puts on its node.
   struct Demand {
     var home = VolumeHome.anywhere
     /// The nodes that have a path which the task reads, if several do.
     var candidates: (nodes: [NodeID], path: String)?
-    /// Data that the task stays with, and leaves behind only if that node is lost or excluded.
-    var unpinned: ClusterVolume?
     /// The records that determine the task's node.
     var records: [ClusterVolume] = []
     var preferred: NodeID?
@@ -24,6 +22,13 @@ struct DataGuard {
     var obstacle: String?
     /// How the operator can end a wait.
     var choices: [Finding] = []
+
+    /// Makes the record's node the task's home, unless it has one.
+    fileprivate mutating func follow(_ record: ClusterVolume?) {
+      guard home == .anywhere, let record else { return }
+      home = VolumeHome(volumes: [record], pin: nil)
+      records.append(record)
+    }
   }
 
   private static let mostChoices = 16
@@ -68,6 +73,12 @@ struct DataGuard {
 
   func slot(of task: ClusterTask) -> DataSlot { DataSlot(task, of: service(task.serviceID)) }
 
+  private func data(of slot: DataSlot) -> SlotData {
+    let service = service(slot.serviceID)
+    let pin = service?.pins[slot.number] ?? newPins[slot.serviceID]?[slot.number]
+    return SlotData(of: slot, service: service, tasks: tasks(slot.serviceID), pin: pin, in: bindings)
+  }
+
   mutating func demand(of task: ClusterTask) -> Demand {
     let slot = slot(of: task)
     var demand = demand(of: task, in: slot)
@@ -79,7 +90,6 @@ struct DataGuard {
       }
     }
     guard demand.choices.isEmpty else { return demand }
-    if demand.home == .anywhere, let data = demand.unpinned { demand.records.append(data) }
     let placed = demand.records.filter { $0.nodeID != nil || $0.hold != nil }.distinct(by: \.id)
     demand.choices = Array(DataChoices.holding(placed, slot, in: bindings).prefix(Self.mostChoices))
     return demand
@@ -104,11 +114,34 @@ struct DataGuard {
     let current = earlier.filter { $0.owner.map { $0.isCurrent && !task.spec.container.covers($0.target) } == true }
     demand.records = named + current.filter { $0.standby != nil || Self.lock($0) != nil }
     guard task.slot > 0 else { return demand }
-    // A slot that has changed its node can have volumes on both. Those that this task mounts decide.
-    if !task.isOneOff { demand.unpinned = current.first { mayMount($0, task) } ?? current.first }
     if task.slot == 1, !task.isOneOff { demand.preferred = demand.preferred ?? service(task.serviceID)?.portNode }
-    var anchors: [ClusterVolume] = []
-    var holding = current
+    let data = data(of: slot)
+    demand.home = data.homeOfVolumes
+    demand.records += data.anonymous + data.pinned.filter(\.isPath)
+    addPaths(of: task, in: slot, to: &demand)
+    var sharers: [SlotData] = []
+    if demand.home == .anywhere, named.count(where: \.options.isShared) < names.count {
+      sharers = followGroup(of: task, &demand).map(self.data)
+    }
+    demand.follow(sharers.flatMap(\.anonymous).first)
+    demand.follow(([data] + sharers).flatMap(\.expectedPaths).first)
+    if demand.home == .anywhere, !task.isOneOff, sharesNetwork(task), let record = graph.dataInNetwork(of: task) {
+      if bindings.holds(slot, beside: record) { demand.follow(record) }
+    }
+    // A new slot starts on the old revision. The volumes of its image must not be made apart from the new one's data.
+    if demand.home == .anywhere, let service = service(task.serviceID), service.revision != task.revision {
+      demand.preferred = self.data(of: DataSlot(service, task.slot)).home.node ?? demand.preferred
+    }
+    let declared = service(task.serviceID)?.spec.standbys ?? [:]
+    let standbys = named.compactMap(\.standby) + Array(declared.values)
+    demand.avoided = Set(standbys.compactMap(\.node))
+    if !standbys.isEmpty { demand.avoided.formUnion(nodesWithoutStandbys) }
+    if standbys.contains(where: { $0.failover == .auto }) { demand.avoided.formUnion(vitalManagers) }
+    return demand
+  }
+
+  /// Adds what the task's paths ask beyond the home of its slot: their locks, and the nodes that a reader can use.
+  private func addPaths(of task: ClusterTask, in slot: DataSlot, to demand: inout Demand) {
     for mount in task.spec.container.mounts {
       guard let path = mount.dataPath else { continue }
       var records = paths(of: mount, for: task, in: slot)
@@ -120,35 +153,19 @@ struct DataGuard {
       }
       demand.records += records.filter { mount.createsSource || Self.lock($0) != nil }
       if records.allSatisfy({ Self.lock($0) != nil }) { demand.obstacle = demand.obstacle ?? Self.lock(first) }
-      // A one-off command must go to the node of the entry. Elsewhere it would take the path away from its service.
       if !mount.createsSource, !task.isOneOff {
-        demand.preferred = demand.preferred ?? first.nodeID
-        guard !mount.readOnly, demand.unpinned?.isPath != true else { continue }
-        // Its anonymous volume may be on a lost node, which is no reason to leave the path too.
-        demand.preferred = first.nodeID
-        holding.removeAll { $0.nodeID != first.nodeID && isLeft($0, for: first, by: task) }
-        demand.unpinned = holding.first { !isLeft($0, for: first, by: task) } ?? first
+        demand.preferred = mount.readOnly ? demand.preferred ?? first.nodeID : first.nodeID
       } else if records.allSatisfy({ $0.nodeID == first.nodeID }) {
-        anchors.append(first)
+        demand.follow(first)
       } else {
         let nodes = records.compactMap(\.nodeID).filter { demand.candidates?.nodes.contains($0) ?? true }
         demand.candidates = (nodes, first.path)
       }
     }
-    let pin = service(task.serviceID)?.pins[task.slot] ?? newPins[task.serviceID]?[task.slot]
-    // With a standby, an anonymous volume fails over, so its slot must not start empty elsewhere first.
-    let guarded = holding.filter { $0.standby != nil }
-    demand.home = VolumeHome(of: task.spec, volumes: named + guarded, paths: anchors, pin: pin)
-    if demand.home == .anywhere, named.count(where: \.options.isShared) < names.count { followGroup(of: task, &demand) }
-    if !task.spec.networkOf.isEmpty || networkOwners.contains(task.serviceName.lowercased()), !task.isOneOff {
-      demand.unpinned = demand.unpinned ?? graph.dataInNetwork(of: task)
-    }
-    let declared = service(task.serviceID)?.spec.standbys ?? [:]
-    let standbys = named.compactMap(\.standby) + Array(declared.values)
-    demand.avoided = Set(standbys.compactMap(\.node))
-    if !standbys.isEmpty { demand.avoided.formUnion(nodesWithoutStandbys) }
-    if standbys.contains(where: { $0.failover == .auto }) { demand.avoided.formUnion(vitalManagers) }
-    return demand
+  }
+
+  private func sharesNetwork(_ task: ClusterTask) -> Bool {
+    !task.spec.networkOf.isEmpty || networkOwners.contains(task.serviceName.lowercased())
   }
 
   /// A store of 0.4.0 can have a slot that has written to a path on several nodes. The scheduler does not guess.
@@ -161,21 +178,6 @@ struct DataGuard {
     demand.choices = [choice]
   }
 
-  /// Whether the slot has abandoned this anonymous volume in favour of a path that it still mounts. A service that was
-  /// deleted and created again has no earlier templates to show that, so the times of last use decide.
-  private func isLeft(_ volume: ClusterVolume, for path: ClusterVolume, by task: ClusterTask) -> Bool {
-    guard let owner = volume.owner, task.spec.container.mount(at: owner.target) == nil else { return false }
-    return !mayMount(volume, task)
-      || owner.serviceID != task.serviceID && path.usedAt ?? .epoch > volume.usedAt ?? .epoch
-  }
-
-  /// During a rollout, the task's template may be older than its service's.
-  private func mayMount(_ volume: ClusterVolume, _ task: ClusterTask) -> Bool {
-    guard let target = volume.owner?.target, var service = service(task.serviceID) else { return true }
-    service.spec.task = task.spec
-    return service.mayMount(anonymousVolume: target, after: tasks(task.serviceID))
-  }
-
   /// If no node fitted at the deploy, a stack's nested paths follow the first one that is placed.
   private func nodeOfStack(around path: String, for slot: DataSlot) -> NodeID? {
     guard slot.sharesPaths || slot.number == 1 else { return nil }
@@ -183,7 +185,8 @@ struct DataGuard {
   }
 
   /// The task's own data has no node yet, so it follows the data of any service that has to be on the same node.
-  private mutating func followGroup(of task: ClusterTask, _ demand: inout Demand) {
+  /// - Returns: the slots that mount one of its volumes.
+  private mutating func followGroup(of task: ClusterTask, _ demand: inout Demand) -> [DataSlot] {
     let group = graph.sameNode(slot: (task.serviceID, task.slot))
     // Volumes are looked up by name, because an earlier task of this pass may have created or placed one.
     let names = group.users.flatMap { $0.service.volumeNames(ofSlot: $0.slot) }
@@ -204,6 +207,10 @@ struct DataGuard {
     demand.preferred = demand.preferred ?? tied.first { $0.kind == .anonymous }?.nodeID
     demand.followers = Array(Set(group.users.map(\.service.spec.task.placement)))
     demand.followerContainers = group.users.map(\.service).distinct(by: \.id).map(\.spec.task.container)
+    let own = task.spec.namedVolumes.compactMap(slot(of: task).volumeName).map { $0.lowercased() }
+    return group.users.filter { $0.service.dataSlots.contains($0.slot) }.map { DataSlot($0.service, $0.slot) }.filter {
+      $0.task.namedVolumes.compactMap($0.volumeName).contains { own.contains($0.lowercased()) }
+    }
   }
 
   /// Whether the task's own template may share data with `user`. The graph also counts a rollback's template.
@@ -212,7 +219,7 @@ struct DataGuard {
     let names = task.spec.namedVolumes.compactMap { template.resolve($0.source)?.lowercased() }
     return user.service.volumeNames(ofSlot: user.slot).contains(where: names.contains)
       || task.spec.container.mounts.contains { $0.dataPath != nil } || !anonymousVolumes(of: task).isEmpty
-      || !task.spec.networkOf.isEmpty || networkOwners.contains(task.serviceName.lowercased())
+      || sharesNetwork(task)
   }
 
   mutating func notePin(of placed: ClusterTask) {
@@ -225,7 +232,7 @@ struct DataGuard {
     guard let path = mount.dataPath else { return [] }
     let records = bindings.records(of: mount, for: slot)
     guard records.isEmpty, mount.readOnly, task.slot > 0, !task.spec.pinsSlots, task.spec.placement.constraints.isEmpty,
-      anonymousVolumes(of: task).allSatisfy({ $0.standby == nil }),
+      data(of: slot).home == .anywhere,
       task.spec.container.mounts.allSatisfy({ bindings.records(of: $0, for: slot).isEmpty })
     else { return records }
     // No deploy has recorded where this reader has something to read, so it follows its stack's writer.
@@ -234,11 +241,10 @@ struct DataGuard {
 
   /// The anonymous volumes of the task's slot: the current ones first, and among those the most recently used.
   func anonymousVolumes(of task: ClusterTask) -> [ClusterVolume] {
-    let own = bindings.anonymousVolumes(ofService: task.serviceName).filter {
-      $0.owner?.isRenewed == false && $0.owner?.slot == task.slot && (task.slot > 0 || $0.nodeID == task.nodeID)
+    let own = bindings.anonymousVolumes(of: slot(of: task)).filter {
+      $0.owner?.isRenewed == false && (task.slot > 0 || $0.nodeID == task.nodeID)
     }
-    let rank = { (volume: ClusterVolume) in volume.owner?.isCurrent == true ? 0 : 1 }
-    return own.sorted { (rank($0), $1.usedAt ?? .epoch, $0.name) < (rank($1), $0.usedAt ?? .epoch, $1.name) }
+    return own.filter { $0.owner?.isCurrent == true } + own.filter { $0.owner?.isCurrent != true }
   }
 
   static func lock(_ volume: ClusterVolume) -> String? {

@@ -9,6 +9,8 @@ package struct DataSlot {
   /// 0 for a global service.
   package let number: Int
   package let task: TaskSpec
+  /// A one-off command has anonymous volumes of its own, and must not take a path to another node.
+  private(set) var isOneOff = false
 
   package init(_ service: ClusterService, _ number: Int) {
     serviceID = service.id
@@ -26,6 +28,7 @@ package struct DataSlot {
     project = service?.spec.project
     number = task.slot
     self.task = task.spec
+    isOneOff = task.isOneOff
   }
 
   /// Whether all replicas use the same host paths on one node, as in Compose. They do unless the file has a setting

@@ -26,12 +26,4 @@ package enum VolumeHome: Equatable {
     let other = holds.first { $0.node != first.node }
     self = other.map { .conflict("\(first.reason), but \($0.reason)") } ?? .node(first.node, reason: first.reason)
   }
-
-  /// - Parameters:
-  ///   - volumes: the slot's named volumes.
-  ///   - paths: the path records that anchor the slot. They replace its pin, unless `TaskSpec.pin` asks for one.
-  package init(of task: TaskSpec, volumes: [ClusterVolume], paths: [ClusterVolume], pin: NodeID?) {
-    let isPinned = task.pin || task.pinsSlots && paths.isEmpty
-    self.init(volumes: volumes + paths, pin: isPinned ? pin : nil)
-  }
 }

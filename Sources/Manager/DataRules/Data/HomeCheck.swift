@@ -1,0 +1,127 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// Refuses a command that would separate a slot from its data, or put that on two nodes. Pure.
+///
+/// Data that a slot still mounts is part of its home (`SlotData`). So a home changes its node without a split only if
+/// the command has moved or released the data, or the user's constraints exclude it.
+struct HomeCheck {
+  private struct Split {
+    let reason: String
+    /// The data on both sides.
+    let records: [ClusterVolume]
+    /// The slot could run, but without a path that is expected on every node.
+    var leavesPath = false
+  }
+
+  private let view: StoreView
+  private let resolver: MountResolver
+  private let movesVolumes: Bool
+  /// By the lower-case name of each volume that has no node yet: the data that holds its users.
+  private var claims: [String: [ClusterVolume]] = [:]
+
+  /// - Parameter movesVolumes: the operator has asked for another node, and a path cannot come along.
+  init(_ view: StoreView, movesVolumes: Bool = false) {
+    self.view = view
+    self.movesVolumes = movesVolumes
+    resolver = MountResolver(view)
+    for slot in Self.services(in: view).filter({ !$0.spec.task.namedVolumes.isEmpty }).flatMap(\.slots) {
+      let data = resolver.slotData(slot)
+      let held = (data.pinned + data.anonymous + data.expectedPaths).first { $0.nodeID != nil }
+      // A path that no task has mounted does not hold the volume's other users.
+      guard let held, data.homeOfVolumes != .anywhere || held.bindings > 0 else { continue }
+      for name in data.unplacedVolumes { claims[name, default: []].append(held) }
+    }
+  }
+
+  /// - Parameters:
+  ///   - base: the store before the command.
+  ///   - repaired: the store once the command has followed renamed machines. A split that this has revealed is not the
+  ///     command's fault.
+  ///   - declared: the services that the command is about.
+  /// - Throws: `failedPrecondition` if a slot is split that had a home, or whose service gets a new spec.
+  func requireHomes(since base: StoreView, repaired: StoreView? = nil, declared: [ServiceID] = []) throws(WarrenError) {
+    let services = Self.services(in: view)
+    for service in services.filter({ declared.contains($0.id) }) + services.filter({ !declared.contains($0.id) }) {
+      let old = base.service(service.id)
+      let isDeclared = declared.contains(service.id)
+      for slot in service.slots {
+        guard let split = split(of: slot, since: base) else { continue }
+        let earlier = old?.spec == service.spec ? repaired ?? base : base
+        let isEdited = isDeclared && !split.leavesPath && old?.spec.isRelaxed(to: service.spec) != true
+        if !isEdited, HomeCheck(earlier).wasHomeless(service.id, slot: slot.number) { continue }
+        throw refusal(of: slot, split, isRewritten: !isDeclared && old?.spec != service.spec)
+      }
+    }
+  }
+
+  private static func services(in view: StoreView) -> [ClusterService] {
+    view.services.filter { !$0.deleting && $0.spec.mode.replicas ?? 0 > 0 }.sorted(on: \.spec.name)
+  }
+
+  private func split(of slot: DataSlot, since base: StoreView) -> Split? {
+    let data = resolver.slotData(slot)
+    let held = data.pinned + data.anonymous
+    if case .conflict(let reason) = data.home { return Split(reason: reason, records: held) }
+    guard case .node(let node, let reason) = data.home else { return nil }
+    let paths = data.expectedPaths.filter { base.volume($0.id)?.hasUser(slot.service) == true && !movesVolumes }
+    if let path = paths.first(where: { $0.nodeID != node }) {
+      return Split(reason: "\(reason), but it has had \(path.placeText)", records: [path] + held, leavesPath: true)
+    }
+    for name in data.unplacedVolumes where data.homeOfVolumes != .anywhere || !paths.isEmpty {
+      guard let other = claims[name]?.first(where: { $0.nodeID != node }) else { continue }
+      let text = "\(reason), but it shares volume \(name) with a replica on node \(other.nodeID ?? "")"
+      return Split(reason: text, records: held + paths + [other])
+    }
+    return nil
+  }
+
+  /// Whether the slot existed, and had no node to run on with all its data. A command cannot make that worse, and it may
+  /// take several to end it.
+  private func wasHomeless(_ id: ServiceID, slot number: Int) -> Bool {
+    guard let service = view.service(id), number <= service.spec.mode.replicas ?? 0 else { return false }
+    let slot = DataSlot(service, number)
+    if split(of: slot, since: view) != nil { return true }
+    guard let node = resolver.slotData(slot).home.node else { return false }
+    return view.node(node) == nil || !service.spec.allows(node, in: view)
+  }
+
+  /// - Parameter isRewritten: a relative path has taken the service along, although the deploy does not declare it.
+  private func refusal(of slot: DataSlot, _ split: Split, isRewritten: Bool) -> WarrenError {
+    let start = "\(slot.service).\(slot.number) could run nowhere: \(split.reason); nothing was changed"
+    let stop = "it mounts a path that this deploy replaces; stop it with 'warren service scale \(slot.service)=0', "
+    let advice = isRewritten ? stop + "deploy again, and bring its volumes along with 'warren volume move'" : nil
+    return WarrenError(.failedPrecondition, "\(start); \(advice ?? wayOut(of: split))")
+  }
+
+  /// Prefers to move or give up the data that no task has now, and of that the one that was used longest ago.
+  private func wayOut(of split: Split) -> String {
+    let stored = split.records.filter { $0.nodeID != nil }.sorted { $0.usedAt ?? .epoch < $1.usedAt ?? .epoch }
+    let idle = stored.filter { view.tasks(using: [$0]).isEmpty }
+    let moves = (idle + stored).lazy.filter { !$0.isPath && $0.options.isEmpty }.compactMap { volume in
+      stored.first { $0.nodeID != volume.nodeID }?.nodeID.map { " \(volume.name) --to \($0)" }
+    }
+    // What this command would create cannot be released.
+    let release = idle.first { $0.hasData && $0.kind != .relativePath }.map { " \($0.argument)" }
+    return "bring them together with 'warren volume move\(moves.first ?? "")', "
+      + "or give one up with 'warren volume release\(release ?? "")'"
+  }
+}
+
+extension SlotData {
+  fileprivate var unplacedVolumes: [String] {
+    pinned.filter { $0.nodeID == nil && !$0.options.isShared }.map { $0.name.lowercased() }
+  }
+}
+
+extension ServiceSpec {
+  /// Whether `new` differs at most by lacking mounts and constraints. Removing those is a way out of a wait.
+  fileprivate func isRelaxed(to new: ServiceSpec) -> Bool {
+    var relaxed = self
+    relaxed.task.container.mounts.removeAll { !new.task.container.mounts.contains($0) }
+    relaxed.task.placement.constraints.removeAll { !new.task.placement.constraints.contains($0) }
+    return relaxed == new
+  }
+}

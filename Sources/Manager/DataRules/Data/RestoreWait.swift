@@ -1,0 +1,43 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+
+/// While a restore awaits a node, the store may be wrong about any data. So no command moves or deletes data then,
+/// except those with which the operator chooses it, such as an adoption, a release or a failover.
+package enum RestoreWait {
+  /// - Parameter action: such as `delete volume data`.
+  /// - Throws: `failedPrecondition` while a node is awaited.
+  package static func refuse(_ action: String, in view: StoreView) throws(WarrenError) {
+    guard let first = view.awaitedNodes.first else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "cannot \(action) yet; the cluster was restored, and node \(view.awaitedNodes.abridgedList) may have newer data; "
+        + "nothing was changed; start Warren there with this manager's address, or if it is gone for good, "
+        + "run: warren node remove \(first) --force",
+      reason: .restoreIncomplete)
+  }
+
+  /// Refuses to prune a service that has data, or to change its mounts or constraints.
+  static func refuseChangedMounts(of ids: [ServiceID], in transaction: StoreTransaction) throws(WarrenError) {
+    let base = transaction.base
+    // `--use-local` changes mounts too, but is a choice.
+    guard !base.awaitedNodes.isEmpty, base.cluster?.dataRecovery == transaction.view.cluster?.dataRecovery else {
+      return
+    }
+    let resolver = MountResolver(base)
+    for old in ids.compactMap(base.service) where !old.dataMounts.isEmpty || !resolver.data(of: old).isEmpty {
+      guard let new = transaction.view.service(old.id) else { continue }
+      if new.deleting, !old.deleting { try refuse("prune service \(old.spec.name)", in: base) }
+      let constraints = [old, new].map { Set($0.spec.task.placement.constraints) }
+      if new.dataMounts != old.dataMounts || constraints[0] != constraints[1] {
+        try refuse("change the mounts or constraints of service \(old.spec.name)", in: base)
+      }
+    }
+  }
+}
+
+extension ClusterService {
+  fileprivate var dataMounts: [Mount] {
+    spec.task.meaning.container.mounts.filter { $0.kind == .volume || $0.dataPath != nil }
+  }
+}

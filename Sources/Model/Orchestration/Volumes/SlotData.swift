@@ -1,0 +1,75 @@
+package import ClusterModel
+
+/// All data of one slot, and the node on which that requires the slot to run. The scheduler, the placement of new paths
+/// and the check of each command ask this one type. See docs/design/data.md.
+///
+/// 1. Named volumes, created and relative paths, data with a standby and a pin hold the slot, whatever happens to their
+///    node.
+/// 2. An anonymous volume holds it too, while its node is ready or rebooting, and the user's constraints allow that.
+/// 3. So does a path that is expected on every node, if nothing else holds the slot. No command can move such a path,
+///    so it must not keep the slot's volumes from being moved.
+package struct SlotData {
+  /// The records of rule 1. A named volume that does not exist yet has an empty id.
+  package private(set) var pinned: [ClusterVolume] = []
+  package private(set) var anonymous: [ClusterVolume] = []
+  package private(set) var expectedPaths: [ClusterVolume] = []
+  private var pin: NodeID?
+
+  /// - Parameters:
+  ///   - service: nil if it is not stored yet.
+  ///   - tasks: those of the service, which show the `VOLUME` paths of its image.
+  package init(
+    of slot: DataSlot, service: ClusterService?, tasks: @autoclosure () -> [ClusterTask], pin: NodeID?,
+    in bindings: DataBindings
+  ) {
+    guard slot.number > 0 else { return }
+    let task = slot.task
+    let anchors = bindings.anchors(of: slot)
+    let own = bindings.anonymousVolumes(of: slot).filter {
+      $0.owner.map { $0.isCurrent && !task.container.covers($0.target) } == true
+    }
+    let named = task.namedVolumes.flatMap { bindings.records(of: $0, for: slot) }.filter { !$0.isPath }
+    pinned = named + own.filter { $0.standby != nil } + anchors
+    // The entry of a path replaces the pin, unless the user has asked for one.
+    if task.pin || task.pinsSlots && anchors.isEmpty { self.pin = pin }
+    if slot.isOneOff { return }
+
+    // During a rollout, the slot's template may be older than its service's.
+    var template = service ?? ClusterService(id: slot.serviceID, spec: ServiceSpec(name: slot.service, task: task))
+    template.spec.task = task
+    anonymous = own.filter { volume in
+      guard volume.standby == nil, let target = volume.owner?.target, bindings.holds(slot, beside: volume) else {
+        return false
+      }
+      return template.mayMount(anonymousVolume: target, after: tasks())
+    }
+    let expected = task.writableBinds.filter { !$0.createsSource }.flatMap { bindings.records(of: $0, for: slot) }
+    expectedPaths = expected.filter { $0.hasData && $0.hasUser(slot.service) && bindings.holds(slot, beside: $0) }
+  }
+
+  package var home: VolumeHome {
+    let home = homeOfVolumes
+    return home == .anywhere ? VolumeHome(volumes: Array(expectedPaths.prefix(1)), pin: nil) : home
+  }
+
+  /// The home by rules 1 and 2.
+  package var homeOfVolumes: VolumeHome { VolumeHome(volumes: pinned + anonymous, pin: pin) }
+
+  /// The home by rule 1, which the slot keeps when its node is lost.
+  package var pinnedHome: VolumeHome { VolumeHome(volumes: pinned, pin: pin) }
+}
+
+extension DataBindings {
+  /// Whether data that would be left behind on a lost node keeps the slot on that node now.
+  func holds(_ slot: DataSlot, beside record: ClusterVolume) -> Bool {
+    guard let node = record.nodeID.flatMap({ nodes[$0] }), node.isReadyOrRebooting else { return false }
+    // The constraint that marks a relative path is Warren's, so it does not say that the user wants to leave the data.
+    let roots = slot.task.container.mounts.compactMap(\.dataPath).compactMap {
+      paths.relativeRoot(of: $0, in: slot.task)
+    }
+    let marks = roots.compactMap(\.nodeID).map { Placement.nodeConstraint + $0.rawValue }
+    var placement = slot.task.placement
+    placement.constraints.removeAll(where: marks.contains)
+    return placement.allows(node.id, node)
+  }
+}
