@@ -142,6 +142,7 @@ package final class LeaderDuties: Service {
       group.addTask { await credentials.run() }
       group.addTask { await images.run() }
       group.addTask { await PlatformSurvey(context).run(in: loops) }
+      group.addTask { [conditionReader] in await CopyWatch(context, reader: conditionReader).run(in: loops) }
       group.addTask { await UpdateLoop.run(context, in: loops) }
       if let backups = backups.withLockedValue({ $0 }) {
         group.addTask { await BackupLoops(context: backups, loops: loops).run() }

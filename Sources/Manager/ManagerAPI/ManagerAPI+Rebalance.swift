@@ -8,10 +8,11 @@ extension ManagerAPI {
   package func rebalance(
     request: Warren_V1_RebalanceRequest, context: ServerContext
   ) async throws -> Warren_V1_RebalanceResponse {
+    let heldBack = request.singleReplicas ? [] : Rebalancing.heldBack(now: store.now(), in: try await currentView())
     let moves = try await store.update { transaction -> [Warren_V1_TaskMove] in
       if try transaction.outcome(of: "Rebalance", requestID: request.requestID) != nil { return [] }
       var planned = transaction
-      let moves = try Rebalancing.rebalance(now: store.now(), in: &planned)
+      let moves = try Rebalancing.rebalance(singleReplicas: request.singleReplicas, now: store.now(), in: &planned)
       try planned.remember("Rebalance", requestID: request.requestID, object: "")
       if !request.dryRun, !moves.isEmpty { transaction = planned }
       return moves
@@ -20,6 +21,7 @@ extension ManagerAPI {
     let moving = view.services.filter { $0.isRolling && $0.rollout?.isRebalance == true }
     return .with {
       $0.moves = moves
+      $0.heldBack = heldBack
       $0.services = moving.map { Self.answer($0, in: view, isListed: true) }
     }
   }

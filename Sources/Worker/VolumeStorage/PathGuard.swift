@@ -6,6 +6,7 @@ package struct PathGuard: Sendable {
   /// Each takes a thread.
   private static let mostSurveyedPaths = 1024
   private static let mostMeasuredEntries = 2000
+  private static let mostHashedBytes = 1 << 20
   private static let surveyTimeout = Duration.seconds(3)
 
   private let notes: PathNotes
@@ -117,11 +118,23 @@ package struct PathGuard: Sendable {
       guard (entry == path ? stat(entry, &status) : lstat(entry, &status)) == 0 else { continue }
       usage.modifiedAt = max(usage.modifiedAt, Timestamp(seconds: Int64(UInt32(clamping: status.st_mtim.tv_sec))))
       usage.bytes += Int64(status.st_blocks) * 512
+      if status.st_mode & S_IFMT == S_IFREG {
+        usage.files += 1
+        if entry == path, status.st_size <= mostHashedBytes { usage.contentHash = contentHash(of: path) }
+      }
       guard status.st_mode & S_IFMT == S_IFDIR, entries.count < mostMeasuredEntries else { continue }
       entries += ((try? firstNames(mostMeasuredEntries, in: entry)) ?? []).map { "\(entry)/\($0)" }
     }
     usage.isPartial = entries.count >= mostMeasuredEntries
     return usage
+  }
+
+  /// Blocks. A container may have replaced the file with a pipe or a larger one since its size was read.
+  private static func contentHash(of path: String) -> UInt32? {
+    let descriptor = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+    guard descriptor >= 0 else { return nil }
+    let file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
+    return try? (file.read(upToCount: mostHashedBytes) ?? Data()).stableHash
   }
 
   /// Blocks.

@@ -44,6 +44,9 @@ struct NodeDrain: AsyncParsableCommand {
       if !waiting.detach { try await wait(for: node.id, client) }
       let reasons = Dictionary(findings.filter { $0.kind == .kept }.map { ($0.object.name, $0.text) }) { $1 }
       try await sayWhatStays(on: node.id, reasons, client)
+      if let warning = try await client.clusterNodes(options.callOptions).quorumWarning(forRebootOf: NodeID(node.id)) {
+        Terminal.warn(warning)
+      }
       let text = waiting.detach ? "✓ Node is draining: \(node.id)\n" : "✓ Node drained: \(node.id)\n"
       try format.print(node, id: node.id, text: text)
     }
@@ -102,5 +105,19 @@ struct NodeDrain: AsyncParsableCommand {
   /// managers and workers that are slow.
   static func patience(_ grace: Duration, _ tasks: [Warren_V1_Task]) -> Duration {
     grace + (tasks.map { Duration(wire: $0.spec.container.stopGrace) }.max() ?? .zero) + .seconds(300)
+  }
+}
+
+extension [ClusterNode] {
+  /// A drain usually comes before a reboot. Nil if the other managers keep the quorum without this node.
+  func quorumWarning(forRebootOf id: NodeID) -> String? {
+    let managers = filter(\.holdsLog)
+    guard managers.contains(where: { $0.id == id }) else { return nil }
+    let absent = managers.filter { $0.id != id && ($0.state != .ready || $0.isRebooting) }.map(\.id.rawValue).sorted()
+    guard managers.count - absent.count - 1 <= managers.count / 2 else { return nil }
+    let names = absent.joined(separator: ", ")
+    let advice = absent.isEmpty ? "three managers would avoid that" : "bring back \(names) first"
+    return "while \(id) is off, the managers have no quorum: containers keep running, but nothing can be changed or "
+      + "replaced; \(advice)"
   }
 }

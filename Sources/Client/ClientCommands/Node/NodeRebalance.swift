@@ -14,6 +14,8 @@ struct NodeRebalance: AsyncParsableCommand {
       note: "Tasks are replaced by their service's update policy, with the same image. None that has data moves."))
 
   @Flag(help: "Show what would move, and change nothing.") var dryRun = false
+  @Flag(help: "Also move the only replica of a Compose service, as a drain does. Its files outside volumes are lost.")
+  var singleReplicas = false
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -21,8 +23,10 @@ struct NodeRebalance: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       if !dryRun, !waiting.detach { try await client.require(.verification, options.callOptions) }
+      if singleReplicas { try await client.require(.operability, options.callOptions) }
       let request = Warren_V1_RebalanceRequest.with {
         $0.dryRun = dryRun
+        $0.singleReplicas = singleReplicas
         $0.requestID = newRequestID()
       }
       let response = try await client.call(needing: .commands) {
@@ -30,6 +34,10 @@ struct NodeRebalance: AsyncParsableCommand {
       }
       let verb = dryRun ? "would move" : "moves"
       var lines = response.moves.map { "\($0.name) \(verb) from \($0.fromNodeID) to \($0.toNodeID)\n" }
+      lines += response.heldBack.map { "\($0.name) stays on \($0.fromNodeID), because it is the only replica\n" }
+      if !response.heldBack.isEmpty {
+        lines.append("To move those too, losing their files outside volumes: warren node rebalance --single-replicas\n")
+      }
       if lines.isEmpty, response.services.isEmpty { lines = ["No task that may move has a better node.\n"] }
       try format.print(response, id: response.moves.map(\.taskID).joined(separator: "\n"), text: lines.joined())
       if dryRun || waiting.detach { return }

@@ -16,4 +16,6 @@ struct ConditionInputs {
   var replicas: [StandbyGroupID: ReplicaReport] = [:]
   /// Empty on a follower.
   var failingLoops: [Condition] = []
+  /// By task: the read-only paths whose copy differs from the original. Empty on a follower.
+  var outdatedCopies: [TaskID: [LivePath]] = [:]
 }

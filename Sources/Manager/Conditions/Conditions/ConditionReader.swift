@@ -13,6 +13,8 @@ package final class ConditionReader: Sendable {
   package let failoverObstacles = NIOLockedValueBox<[StandbyGroupID: String]>([:])
   /// Set by `AlertLoop` while this manager leads.
   let onsets = NIOLockedValueBox<[String: Timestamp]>([:])
+  /// Set by `CopyWatch` while this manager leads.
+  let outdatedCopies = NIOLockedValueBox<[TaskID: [LivePath]]>([:])
   /// Filled by `StandbyLoops` while this manager leads.
   package let replicas = ReplicaMonitor()
   package let loopFailures = LoopFailures()
@@ -31,6 +33,6 @@ package final class ConditionReader: Sendable {
       ConditionInputs(
         view: view, now: store.now(), raft: overview(), failoverObstacles: failoverObstacles.withLockedValue { $0 },
         onsets: onsets.withLockedValue { $0 }, replicas: replicas.reports(of: view.standbyGroups, now: store.now()),
-        failingLoops: loopFailures.conditions))
+        failingLoops: loopFailures.conditions, outdatedCopies: outdatedCopies.withLockedValue { $0 }))
   }
 }

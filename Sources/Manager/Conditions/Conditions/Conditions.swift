@@ -10,7 +10,7 @@ enum Conditions {
       IngressConditions.find, IngressConditions.outdatedProxy, HTTPSConditions.find, FailoverConditions.find,
       ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
       BackupConditions.find, StandbyConditions.find, failingReceivers, lostData, unfinishedRestore,
-      AddressConditions.find, UpdateConditions.find, \.failingLoops,
+      AddressConditions.find, UpdateConditions.find, CopyWatch.conditions, \.failingLoops,
     ]
   }
 
@@ -25,13 +25,19 @@ enum Conditions {
       condition.since = min(onsets[condition.id] ?? condition.since, inputs.now)
       let stacks = condition.services.compactMap { view.service(named: $0)?.spec.stack }
       condition.stacks = Set(condition.stacks + stacks).sorted()
-      condition.isSilenced = condition.isCovered(by: silenced)
+      condition.isSilenced = condition.isCovered(by: silenced) || isDueToReboot(condition, in: view)
       condition.summary = condition.summary.clipped(toBytes: 700)
       condition.nextStep = condition.nextStep.clipped(toBytes: 400)
       condition.detail = condition.detail.clipped(toBytes: 700)
       conditions.append(condition)
     }
     return conditions.sorted { ($0.rank, $0.since, $0.id) < ($1.rank, $1.since, $1.id) }
+  }
+
+  /// Such a condition stays in the list: an operator should see that the quorum is at risk before the next reboot.
+  private static func isDueToReboot(_ condition: Condition, in view: StoreView) -> Bool {
+    guard condition.subject.kind != "service", condition.kind != "no-quorum" else { return false }
+    return !condition.nodes.isEmpty && condition.nodes.allSatisfy { view.node($0)?.isRebooting == true }
   }
 
   /// The drill itself reports what its copy of a service does.

@@ -72,6 +72,8 @@ extension RemoteNode {
         usage.bytes = report.sizeBytes
         usage.modifiedAt = Timestamp(wire: report.modifiedAt)
         usage.isPartial = report.partial
+        usage.files = Int(report.files)
+        usage.contentHash = report.hasContentHash ? report.contentHash : nil
         data.usage[report.path] = usage
       default: break
       }

@@ -9,8 +9,11 @@ package enum Rebalancing {
   private static let surplusRevision: UInt64 = 0
 
   /// Starts a rollout for each service that has surplus tasks. It keeps the revision, the image and the way back.
-  package static func rebalance(now: Timestamp, in transaction: inout StoreTransaction) throws -> [Warren_V1_TaskMove] {
-    let moves = moves(among: Array(transaction.view.nodes), now: now, in: transaction.view)
+  package static func rebalance(
+    singleReplicas: Bool = false, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws -> [Warren_V1_TaskMove] {
+    let view = transaction.view
+    let moves = moves(among: Array(view.nodes), singleReplicas: singleReplicas, now: now, in: view)
     for var task in moves.map(\.task) {
       task.revision = surplusRevision
       try transaction.put(task)
@@ -21,14 +24,13 @@ package enum Rebalancing {
       service.imageDigests[surplusRevision] = service.imageDigests[service.revision]
       try transaction.put(service)
     }
-    return moves.map { move in
-      .with {
-        $0.taskID = move.task.id.rawValue
-        $0.name = move.task.displayName
-        $0.fromNodeID = move.task.nodeID?.rawValue ?? ""
-        $0.toNodeID = move.to.rawValue
-      }
-    }
+    return moves.map(\.wire)
+  }
+
+  /// The moves that only a rebalance with `singleReplicas` makes.
+  package static func heldBack(now: Timestamp, in view: StoreView) -> [Warren_V1_TaskMove] {
+    moves(among: Array(view.nodes), singleReplicas: true, now: now, in: view)
+      .filter { view.service($0.task.serviceID)?.spec.isSingleContainer == true }.map(\.wire)
   }
 
   /// Nil when no task would move to the node that is joining.
@@ -44,7 +46,21 @@ package enum Rebalancing {
     return "running tasks stay where they are; on a manager, 'warren node rebalance' moves \(count) of them here"
   }
 
-  private static func moves(among nodes: [ClusterNode], now: Timestamp, in view: StoreView) -> [Rebalancer.Move] {
-    Rebalancer.moves(services: Array(view.services), tasks: Array(view.tasks), nodes: nodes, now: now)
+  private static func moves(
+    among nodes: [ClusterNode], singleReplicas: Bool = false, now: Timestamp, in view: StoreView
+  ) -> [Rebalancer.Move] {
+    Rebalancer.moves(
+      services: Array(view.services), tasks: Array(view.tasks), nodes: nodes, singleReplicas: singleReplicas, now: now)
+  }
+}
+
+extension Rebalancer.Move {
+  fileprivate var wire: Warren_V1_TaskMove {
+    .with {
+      $0.taskID = task.id.rawValue
+      $0.name = task.displayName
+      $0.fromNodeID = task.nodeID?.rawValue ?? ""
+      $0.toNodeID = to.rawValue
+    }
   }
 }

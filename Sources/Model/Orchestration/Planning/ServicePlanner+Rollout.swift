@@ -55,6 +55,8 @@ extension ServicePlanner {
   }
 
   func isStartFirst(replacing tasks: [ClusterTask]) -> Bool {
+    // Compose's order would interrupt the service. A rebalance moves no task that has data, so the two may overlap.
+    if service.rollout?.isRebalance == true, service.spec.isSingleContainer { return true }
     let anonymous = tasks.lazy.compactMap(\.status.anonymousVolumes.first).first
     return service.spec.order(of: service.rolloutPolicy, replacing: tasks.map(\.spec), anonymousVolume: anonymous).order
       == .startFirst
@@ -236,7 +238,7 @@ extension ServicePlanner {
   /// Whether the task was rejected for its node's platform, and an eligible node has a platform that has not rejected
   /// the image yet.
   private func mayRunElsewhere(_ task: ClusterTask) -> Bool {
-    guard task.status.state == .rejected, task.slot > 0, !task.isPinned else { return false }
+    guard task.status.state == .rejected, task.slot > 0, !isHeldByData(task) else { return false }
     let refusing = tasks.values.filter { $0.status.state == .rejected && $0.revision == task.revision }
     let refused = Set(refusing.compactMap { $0.nodeID.flatMap { nodes[$0] }.map(NodePlatform.init) })
     let rules = rules(of: task)

@@ -11,12 +11,14 @@ package enum Rebalancer {
   package static let mostMoves = 100
 
   /// Chooses the moves, taking tasks from the fullest node first, so that no more tasks move than necessary.
+  /// - Parameter singleReplicas: also moves the only container of a Compose service, which may have data in its
+  ///   writable layer.
   package static func moves(
-    services: [ClusterService], tasks: [ClusterTask], nodes: [ClusterNode], now: Timestamp
+    services: [ClusterService], tasks: [ClusterTask], nodes: [ClusterNode], singleReplicas: Bool, now: Timestamp
   ) -> [Move] {
     let tasks = tasks.filter { $0.run == nil }
     var placed = tasks.filter(\.isPlaced).sorted { ($0.serviceName, $0.slot, $0.id) < ($1.serviceName, $1.slot, $1.id) }
-    let movable = movableServices(services, tasks)
+    let movable = movableServices(services.filter { singleReplicas || !$0.spec.isSingleContainer }, tasks)
     var candidates = placed.indices.filter {
       placed[$0].isMeantToRun && movable.contains(placed[$0].serviceID) && !placed[$0].isTiedToNode
     }
@@ -45,12 +47,15 @@ package enum Rebalancer {
       let spec = service.spec
       guard !service.deleting, !service.isRolling, !service.control.isStopped else { return false }
       guard spec.task.networkOf.isEmpty, !networkOwners.contains(spec.name.lowercased()) else { return false }
-      // A task that runs only once would start over. A Compose service's only container may have data in its writable
-      // layer.
-      return spec.task.followsCompose ? spec.mode.replicas != 1 : spec.task.restart.condition != .none
+      // A task that runs only once would start over.
+      return spec.task.followsCompose || spec.task.restart.condition != .none
     }
     return Set(movable.map(\.id)).subtracting(unsettled)
   }
+}
+
+extension ServiceSpec {
+  package var isSingleContainer: Bool { task.followsCompose && mode.replicas == 1 }
 }
 
 extension ClusterTask {

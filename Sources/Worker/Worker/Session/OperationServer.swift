@@ -262,6 +262,8 @@ struct OperationServer: Sendable {
           $0.path.sizeBytes = usage.bytes
           $0.path.modifiedAt = usage.modifiedAt.wire
           $0.path.partial = usage.isPartial
+          $0.path.files = UInt32(clamping: usage.files)
+          if let hash = usage.contentHash { $0.path.contentHash = hash }
         })
     }
   }

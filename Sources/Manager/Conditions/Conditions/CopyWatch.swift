@@ -1,0 +1,96 @@
+import ClusterModel
+import ClusterStore
+package import ManagerCore
+import NIOConcurrencyHelpers
+
+/// Finds the tasks that have a copy of a read-only relative path which differs from its original on another node.
+package struct CopyWatch {
+  private struct Copy {
+    let task: TaskID
+    let path: LivePath
+    /// By the path of each file's original.
+    let files: [String: SecretValue.ID]
+    /// Other mounts inside the path hide files, which the copy therefore lacks.
+    let isPartial: Bool
+  }
+
+  private static let interval = Duration.seconds(20)
+
+  private let context: OperationContext
+  private let reader: ConditionReader
+
+  package init(_ context: OperationContext, reader: ConditionReader) {
+    self.context = context
+    self.reader = reader
+  }
+
+  /// Until cancelled. No node is asked while every task mounts the original.
+  package func run(in loops: LoopContext) async {
+    await LeaderLoop("compare-copies", in: loops).run {
+      let view = context.store.view
+      var outdated: [TaskID: [LivePath]] = [:]
+      for (node, copies) in Dictionary(grouping: view.tasks.flatMap(Self.copies), by: \.path.nodeID) {
+        for copy in await differing(copies, from: node, in: view) { outdated[copy.task, default: []].append(copy.path) }
+      }
+      reader.outdatedCopies.withLockedValue { $0 = outdated }
+      return .tick(every: Self.interval)
+    }
+    reader.outdatedCopies.withLockedValue { $0 = [:] }
+  }
+
+  private static func copies(of task: ClusterTask) -> [Copy] {
+    let container = task.spec.container
+    guard !container.options.livePaths.isEmpty, task.isMeantToRun, task.run == nil, task.status.state == .running else {
+      return []
+    }
+    let others = Set(container.options.livePaths.map(\.nodeID)).filter { $0 != task.nodeID }
+    let targets = container.mounts.map(\.target) + container.secretReferences.map(\.reference.target)
+    return others.flatMap(container.livePaths).map { path in
+      var files: [String: SecretValue.ID] = [:]
+      for config in container.configs where path.copyTargets.contains(config.target) {
+        files[path.source + config.target.dropFirst(path.target.count)] = config.valueID
+      }
+      return Copy(task: task.id, path: path, files: files, isPartial: path.requiredPaths(among: targets).count > 1)
+    }
+  }
+
+  /// If the node does not answer, the last result stands.
+  private func differing(_ copies: [Copy], from node: NodeID, in view: StoreView) async -> [Copy] {
+    let paths = Set(copies.flatMap { [$0.path.source] + $0.files.keys }).sorted()
+    let answer = try? await withDeadline(.seconds(10)) { [context] in
+      try await context.operations(on: node, needing: .operability).surveyData(paths: paths)
+    }
+    guard let answer else {
+      let known = reader.outdatedCopies.withLockedValue { $0 }
+      return copies.filter { view.node(node) != nil && known[$0.task]?.contains($0.path) == true }
+    }
+    var hashes: [SecretValue.ID: UInt32] = [:]
+    for id in Set(copies.flatMap(\.files.values)) {
+      hashes[id] = try? context.sealer.open(id, in: view).data?.stableHash
+    }
+    return copies.filter { copy in
+      // Without its original, every task gets the copy.
+      guard let original = answer.usage[copy.path.source] else { return false }
+      if !copy.isPartial, original.files != copy.files.count { return true }
+      return copy.files.contains { path, value in
+        guard let hash = answer.usage[path]?.contentHash else { return answer.paths[path] == .missing }
+        return hashes[value].map { $0 != hash } == true
+      }
+    }
+  }
+
+  static func conditions(_ inputs: ConditionInputs) -> [Condition] {
+    let tasks = inputs.outdatedCopies.keys.compactMap(inputs.view.task).filter(\.isMeantToRun)
+    return Dictionary(grouping: tasks, by: \.serviceName).compactMap { name, tasks in
+      let paths = tasks.flatMap { inputs.outdatedCopies[$0.id] ?? [] }
+      guard let node = paths.map(\.nodeID).min() else { return nil }
+      var condition = Condition(
+        "copy-outdated", .warning, .service(name), since: inputs.now,
+        summary: "service \(name) runs with a copy of \(Set(paths.map(\.source)).sorted().abridgedList) "
+          + "that differs from the original on node \(node)",
+        nextStep: "in the project's directory on \(node), run: warren compose restart")
+      condition.services = [name]
+      return condition
+    }
+  }
+}
