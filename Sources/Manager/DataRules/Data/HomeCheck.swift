@@ -31,7 +31,7 @@ struct HomeCheck {
       let data = resolver.slotData(slot)
       let held = (data.pinned + data.anonymous + data.expectedPaths).first { $0.nodeID != nil }
       // A path that no task has mounted does not hold the volume's other users.
-      guard let held, data.homeOfVolumes != .anywhere || held.bindings > 0 else { continue }
+      guard let held, data.homeOfVolumes != .anywhere || held.bindings > 0 && !movesVolumes else { continue }
       for name in data.unplacedVolumes { claims[name, default: []].append(held) }
     }
   }
@@ -51,7 +51,7 @@ struct HomeCheck {
         guard let split = split(of: slot, since: base) else { continue }
         let earlier = old?.spec == service.spec ? repaired ?? base : base
         let isEdited = isDeclared && !split.leavesPath && old?.spec.isRelaxed(to: service.spec) != true
-        if !isEdited, HomeCheck(earlier).wasHomeless(service.id, slot: slot.number) { continue }
+        if !isEdited, HomeCheck(earlier).wasHomeless(slot, isDeclared: isDeclared) { continue }
         throw refusal(of: slot, split, isRewritten: !isDeclared && old?.spec != service.spec)
       }
     }
@@ -80,12 +80,15 @@ struct HomeCheck {
 
   /// Whether the slot existed, and had no node to run on with all its data. A command cannot make that worse, and it may
   /// take several to end it.
-  private func wasHomeless(_ id: ServiceID, slot number: Int) -> Bool {
-    guard let service = view.service(id), number <= service.spec.mode.replicas ?? 0 else { return false }
-    let slot = DataSlot(service, number)
+  /// - Parameter isDeclared: the command may be removing the constraint that excluded the slot's node.
+  private func wasHomeless(_ later: DataSlot, isDeclared: Bool) -> Bool {
+    guard let service = view.service(later.serviceID), later.number <= service.spec.mode.replicas ?? 0 else {
+      return false
+    }
+    let slot = DataSlot(service, later.number)
     if split(of: slot, since: view) != nil { return true }
     guard let node = resolver.slotData(slot).home.node else { return false }
-    return view.node(node) == nil || !service.spec.allows(node, in: view)
+    return view.node(node) == nil || isDeclared && !service.spec.allows(node, in: view)
   }
 
   /// - Parameter isRewritten: a relative path has taken the service along, although the deploy does not declare it.
