@@ -21,8 +21,10 @@ for part in "${parts[@]}"; do
   case $part in
     data)
       need_tests
-      step data-model env WARREN_DATA_SEEDS="$seed-$((seed + 1999))" "$products/warrenPackageTests.xctest" \
-        --testing-library swift-testing --filter DataModelTests
+      for profile in everyday everything; do
+        step "data-$profile" env WARREN_DATA_PROFILE=$profile WARREN_DATA_SEEDS="$seed-$((seed + 1999))" \
+          "$products/warrenPackageTests.xctest" --testing-library swift-testing --filter DataModelTests/theRulesHold
+      done
       step standby-model env WARREN_STANDBY_SEEDS=16 "$products/warrenPackageTests.xctest" \
         --testing-library swift-testing --filter StandbyModelTests
       ;;

@@ -82,6 +82,23 @@ import Testing
     #expect(site.kinds.contains("restart-overdue") == isListed)
   }
 
+  @Test mutating func aRebootAlertsOnlyOfAServiceThatIsDown() throws {
+    try site.deploy("db") { $0.task.container.mounts = [Mount(kind: .volume, source: "data", target: "/data")] }
+    try site.cluster.addNode("n2")
+    let reboot = OrderedRestart(.reboot, orderedAt: site.cluster.now)
+    try site.change(node: "n1") {
+      $0.orderedRestart = reboot
+      $0.diskPressure = "its disk is nearly full"
+    }
+    try site.run()
+    #expect(site.conditions.map(\.isSilenced) == [true])
+    try site.lose("n1")
+    try site.pass(120)
+    #expect(site.received.map(\.condition.summary) == ["service db is down while node n1 reboots"])
+    try site.change(node: "n1") { $0.orderedRestart = nil }
+    #expect(site.kinds == ["node-down"])
+  }
+
   @Test mutating func aFailoverLeavesAPathBehind() throws {
     try site.deploy("cache") { $0.task.container.mounts = [Mount(kind: .bind, source: "/srv/cache", target: "/c")] }
     try site.cluster.addNode("n2")

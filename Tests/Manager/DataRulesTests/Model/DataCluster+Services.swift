@@ -100,6 +100,7 @@ extension DataCluster {
 
   @discardableResult
   func delete(stack: String, withVolumes: Bool = false, now isFinal: Bool = false) throws -> OperationID {
+    if withVolumes { try RestoreWait.refuse("delete the volumes of a stack", in: view) }
     let id = try update {
       try StackOperations.startDeletion(of: stack, volumes: !withVolumes ? nil : isFinal ? .delete : .trash, in: &$0)
     }

@@ -221,11 +221,28 @@ final class DataCluster {
     machine(number).isConnected = false
     judge.noteOutage(of: machine(number))
     guard let node = machine(number).names.compactMap(view.node).last else { return }
-    try update { try $0.put(NodeRegistration.wentAway(node, silentFor: .seconds(10))) }
+    let limit = OrderedRestart.rebootLimit
+    let lost = NodeRegistration.awaitingReboot(node, now: now + limit, leading: limit)
+    try update { try $0.put(NodeRegistration.wentAway(lost, silentFor: .seconds(10))) }
+  }
+
+  /// As `ShutdownAnnouncement` does. The judge is told of no outage, so it accepts no loss of this machine's data.
+  func shutDown(_ number: Int) throws {
+    let machine = machine(number)
+    guard machine.isConnected, view.supports(.operability), var node = view.node(machine.id) else {
+      throw Self.unreachable
+    }
+    node.orderedRestart = OrderedRestart(.reboot, orderedAt: now)
+    try update { try $0.put(node) }
+    for _ in 0..<3 { try tick() }
+    machine.powerOff()
+    guard let stored = view.node(machine.id) else { return }
+    try update { try $0.put(NodeRegistration.wentAway(stored, silentFor: .seconds(10))) }
   }
 
   func reconnect(_ number: Int) throws {
     machine(number).isConnected = true
+    machine(number).isOff = false
     try register(machine(number))
     try verify()
   }

@@ -102,6 +102,7 @@ extension DataJudge {
   /// The operator has undeleted or adopted a directory.
   func noteReturn(of copy: VolumeCopy, on node: NodeID, isAnonymous: Bool) {
     hasReturnedData = true
+    hasReturnedVolumes = true
     for name in account.entries.keys where place(of: name)?.copy?.name == copy.name { account.entries[name] = nil }
     account.entries[.volume(copy.name)] = nil
     for marker in markers(in: ModelDisk.directory(of: copy.dataID), on: node) {
@@ -138,6 +139,7 @@ extension DataJudge {
     of directory: String, on node: NodeID?, by copy: String, on target: ModelMachine, _ findings: [Finding]
   ) throws {
     hasReturnedData = true
+    hasReturnedVolumes = true
     for old in markers(in: directory, on: node).sorted() {
       guard let place = place(of: old), place.machine !== target || directory != copy else { continue }
       // The copy has the files that cover those of an unmounted disk.

@@ -44,6 +44,8 @@ final class DataJudge {
   var unanswered: Set<Int> = []
   /// The operator has brought data back, or restored the store. That data may be apart from its slot's other data.
   var hasReturnedData = false
+  /// The same for data that a command has brought back, which a restore of the store does not do.
+  var hasReturnedVolumes = false
   /// How often a task has had to find the data of an earlier one.
   private(set) var comparisons = 0
   private var lastMarker = 0
@@ -112,22 +114,23 @@ final class DataJudge {
     of use: DataUse, _ entry: DataAccount.Entry, by task: ClusterTask, isOnlyData: Bool, isRestart: Bool
   ) throws {
     let text = "\(task.displayName) starts without #\(entry.marker), the data of \(use.name)"
-    // It stays behind if its node is lost, or if other data or a constraint takes the task elsewhere.
-    // So does a volume of its slot that the operator has brought back on another node.
-    let isTaken = !isOnlyData || !task.spec.placement.constraints.isEmpty || hasReturnedVolume(of: use, on: task.nodeID)
-    let hasReason = entry.wasOutOfReach || isTaken
-    guard use.mayStayBehind, hasReason, !isRestart else { throw DataViolation(.sameData, text) }
     let place = place(of: entry.marker)
+    // A path cannot follow a volume that the operator has brought back on another node.
+    let isOutranked = use.name.kind == .path && !isOnlyData && hasReturnedVolumes
+    let hasReason = entry.wasOutOfReach || isOutranked || place.map { excludes($0.machine, task) } == true
+    guard use.mayStayBehind, hasReason, !isRestart else { throw DataViolation(.sameData, text) }
     if let place, namesSilentNode(of: place, task.dataFindings) { return }
     if !mentions(task.dataFindings, [.dataLeftBehind], place) {
       throw DataViolation(.said, "\(text), and has no note of that")
     }
   }
 
-  private func hasReturnedVolume(of use: DataUse, on node: NodeID?) -> Bool {
-    account.entries.contains { name, entry in
-      name.kind == .anonymous && name.scope == use.name.scope && !entry.isConfirmed
-        && place(of: entry.marker)?.machine.id == node
+  /// Whether the operator's constraints exclude the machine. The one that Warren adds for a relative path is no excuse.
+  private func excludes(_ machine: ModelMachine, _ task: ClusterTask) -> Bool {
+    let hasRelativePath = uses(of: task).contains { $0.name.kind == .relative }
+    return task.spec.placement.constraints.contains { constraint in
+      guard constraint.hasPrefix(Placement.nodeConstraint) else { return !constraint.hasSuffix("==\(machine.number)") }
+      return !hasRelativePath && constraint != Placement.nodeConstraint + machine.id.rawValue
     }
   }
 
@@ -205,8 +208,16 @@ final class DataJudge {
       for machine in machines {
         for container in machine.containers where container.isRunning && container.task.serviceID == service.id {
           try checkReads(of: container, on: machine, view)
+          endOutage(for: container)
         }
       }
+    }
+  }
+
+  /// The container has outlasted an outage of its machine, so that is no excuse for a later task.
+  private func endOutage(for container: ModelMachine.Container) {
+    for use in uses(of: container.task) where account.entries[use.name]?.marker == container.markers[use.target] {
+      account.entries[use.name]?.wasOutOfReach = false
     }
   }
 
@@ -265,8 +276,11 @@ final class DataJudge {
     }
     let isApart = homes.contains { $0 !== homes.first }
     if allowed.contains(where: { machine in homes.allSatisfy { $0 === machine } }) { throw violation }
-    // Warren itself must not put a slot's data on two nodes.
-    if isApart, !hasReturnedData, places.allSatisfy({ $0.machine === places.first?.machine }) {
+    // Warren itself must not put a slot's data on two nodes, except while an anonymous volume's node was lost.
+    let wasLost = uses(of: task).contains {
+      $0.name.kind == .anonymous && account.entries[$0.name]?.wasOutOfReach == true
+    }
+    if isApart, !hasReturnedData, !wasLost, places.allSatisfy({ $0.machine === places.first?.machine }) {
       throw violation
     }
   }

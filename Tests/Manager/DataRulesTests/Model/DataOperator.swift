@@ -4,15 +4,22 @@ import TestKit
 
 /// Makes the steps of a run from a seed. It never looks at the cluster, so any step can be left out of a run.
 struct DataOperator {
+  enum Profile: String, CaseIterable {
+    /// No restore of the store, renamed machine, data of 0.2.0, nested path or bind volume.
+    case everyday
+    case everything
+  }
+
   static let machines = 3
   static let mostReplicas = 3
   static let globalService = "agent"
 
   private static let serviceNames = ["db", "web", "job", "api"]
   private static let volumeKeys = ["data", "files", "v{{.Task.Slot}}"]
-  private static let absolutePaths = ["/srv/db", "/srv/db/wal", "/srv/www", "/mnt/db"]
-  private static let relativePaths = ["./data", "./data/db", "./logs"]
 
+  private let isEveryday: Bool
+  private var absolutePaths: [String] { ["/srv/db", isEveryday ? "/srv/wal" : "/srv/db/wal", "/srv/www", "/mnt/db"] }
+  private var relativePaths: [String] { ["./data", isEveryday ? "./db" : "./data/db", "./logs"] }
   private var random: SeededGenerator
   /// Of two stacks and two plain services.
   private var files: [DataFile] = []
@@ -20,8 +27,8 @@ struct DataOperator {
   private var kinds: [Int] = []
   private var steps: [DataStep] = []
 
-  static func steps(seed: UInt64, count: Int) -> [DataStep] {
-    var plan = Self(random: SeededGenerator(seed: seed))
+  static func steps(seed: UInt64, count: Int, profile: Profile) -> [DataStep] {
+    var plan = Self(isEveryday: profile == .everyday, random: SeededGenerator(seed: seed))
     plan.begin()
     for _ in 0..<count {
       plan.act()
@@ -40,7 +47,7 @@ struct DataOperator {
       file.services = [newService(name, in: file)]
       files.append(file)
     }
-    guard chance(20) else { return deploy(0) }
+    guard !isEveryday, chance(20) else { return deploy(0) }
     // One service to a stack, whose data 0.2.0 cannot have put on several nodes.
     for index in files.indices where chance(70) {
       if files[index].stack != nil, files[index].services[0].replicas != nil { files[index].services[0].replicas = 1 }
@@ -53,7 +60,8 @@ struct DataOperator {
   private mutating func act() {
     let file = pick([0, 0, 0, 0, 1, 1, 2, 3])
     let stack = pick(["shop", "shop", "blog"])
-    let choice = DataStep.Pick.number(number(0...999))
+    let lot = number(0...999)
+    let choice = DataStep.Pick.number(lot)
     let machine = number(1...Self.machines)
     switch number(0...122) {
     case 0..<22:
@@ -76,11 +84,11 @@ struct DataOperator {
     case 73..<76:
       let name = pick(["shop_data", "shop_files", "common", "data"])
       steps.append(.importVolume(name, on: machine, replaces: chance(60), now: chance(20)))
-    case 76..<81: steps.append(.cutOff(machine))
+    case 76..<81: steps.append(lot.isMultiple(of: 4) ? .shutDown(machine) : .cutOff(machine))
     case 81..<84: steps.append(.reboot(machine, without: pick([nil, "/mnt", "/mnt", ModelDisk.volumesRoot])))
-    case 84..<85: steps.append(.rejoin(machine))
+    case 84..<85: steps.append(isEveryday ? .shutDown(machine) : .rejoin(machine))
     case 85..<92: steps.append(.heal)
-    case 92..<96: steps.append(.backUp)
+    case 92..<96: steps.append(isEveryday ? .shutDown(machine) : .backUp)
     case 96..<100: steps.append(.addStandby(pick: choice))
     case 100..<104: steps.append(.failOver(pick: choice, losesNode: chance(50)))
     case 104..<107: steps.append(.backUpVolumes)
@@ -88,7 +96,7 @@ struct DataOperator {
     case 110..<112: steps.append(.drain(machine))
     case 112..<116: steps.append(.crash(pick: choice))
     case 116..<119: steps.append(.followChoices)
-    default: steps.append(.restore(pick: choice))
+    default: steps.append(isEveryday ? .heal : .restore(pick: choice))
     }
   }
 
@@ -138,13 +146,14 @@ struct DataOperator {
       switch pick(kinds) {
       case 0, 1: .volume(isGlobal ? Self.globalService : pick(Self.volumeKeys))
       case 2 where !isGlobal: isStack && chance(30) ? .external("common") : .named("common")
+      case 3 where isStack && isEveryday: .anonymous
       case 3 where isStack: .bindVolume(isGlobal ? Self.globalService + "device" : "device")
       case 3: .existingPath
       case 4: .anonymous
-      case 5, 6: isStack && !isGlobal ? .path(pick(Self.relativePaths)) : .anonymous
-      case 7 where isStack && !isGlobal: chance(50) ? .reads(pick(Self.relativePaths)) : .path(pick(Self.relativePaths))
-      case 8, 9: chance(50) ? .reads(pick(Self.absolutePaths)) : .path(pick(Self.absolutePaths))
-      default: .path(pick(Self.absolutePaths))
+      case 5, 6: isStack && !isGlobal ? .path(pick(relativePaths)) : .anonymous
+      case 7 where isStack && !isGlobal: chance(50) ? .reads(pick(relativePaths)) : .path(pick(relativePaths))
+      case 8, 9: chance(50) ? .reads(pick(absolutePaths)) : .path(pick(absolutePaths))
+      default: .path(pick(absolutePaths))
       }
     return [mount]
       + old.filter { $0 != mount && (file.volumeName(of: $0) ?? "") != (file.volumeName(of: mount) ?? "-") }

@@ -5,6 +5,8 @@ import ClusterModel
 /// The steps of an operator, carried out on a new cluster until the judge objects.
 struct DataRun {
   static let actionsPerSeed = 40
+  /// Begins the line of a trace that names the rule which it has broken.
+  static let rulePrefix = "# breaks: "
 
   let steps: [DataStep]
   let cluster: DataCluster
@@ -12,8 +14,8 @@ struct DataRun {
   /// The steps that were not refused.
   private(set) var performed: [DataStep] = []
 
-  init(seed: UInt64, bug: SeededDataBug? = nil) throws {
-    try self.init(DataOperator.steps(seed: seed, count: Self.actionsPerSeed), bug: bug)
+  init(seed: UInt64, profile: DataOperator.Profile = .everything, bug: SeededDataBug? = nil) throws {
+    try self.init(DataOperator.steps(seed: seed, count: Self.actionsPerSeed, profile: profile), bug: bug)
   }
 
   init(_ steps: [DataStep], bug: SeededDataBug? = nil, traces: Bool = false) throws {
@@ -65,7 +67,8 @@ struct DataRun {
       length /= 2
     }
     let run = try DataRun(steps, traces: true)
-    return (run.cluster.trace + ["# \(run.violation?.description ?? "the violation does not repeat")"]).joined(
-      separator: "\n")
+    guard let violation = run.violation else { return "# the violation does not repeat" }
+    return ([Self.rulePrefix + violation.rule.rawValue] + run.cluster.trace + ["# \(violation.text)"])
+      .joined(separator: "\n")
   }
 }

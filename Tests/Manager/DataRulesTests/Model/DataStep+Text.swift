@@ -31,7 +31,8 @@ extension DataStep: CustomStringConvertible {
     case .importVolume(let name, let machine, let replaces, let now):
       return "\(kind) \(name) \(machine)" + flag("replace", replaces) + flag("now", now)
     case .failOver(let pick, let losesNode): return "\(kind) \(pick)" + flag("lost", losesNode)
-    case .drain(let machine), .cutOff(let machine), .rejoin(let machine): return "\(kind) \(machine)"
+    case .drain(let machine), .cutOff(let machine), .shutDown(let machine), .rejoin(let machine):
+      return "\(kind) \(machine)"
     case .reboot(let machine, let point): return "\(kind) \(machine)" + (point.map { " without=\($0)" } ?? "")
     case .wait(let seconds): return kind + (seconds.map { " \($0)" } ?? "")
     case .backUpVolumes: return "backUpVolumes"
@@ -78,6 +79,7 @@ extension DataStep: CustomStringConvertible {
     case "crash": self = .crash(pick: pick)
     case "drain": self = .drain(try number(1))
     case "cutOff": self = .cutOff(try number(1))
+    case "shutDown": self = .shutDown(try number(1))
     case "reboot": self = .reboot(try number(1), without: option("without"))
     case "rejoin": self = .rejoin(try number(1))
     case "restore": self = .restore(pick: pick)

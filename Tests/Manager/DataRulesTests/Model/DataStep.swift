@@ -53,7 +53,10 @@ enum DataStep: Hashable {
   /// The operator runs what the waiting tasks offer.
   case followChoices
   case drain(Int)
+  /// The machine is lost. If it has shut down before, the time for its reboot is up.
   case cutOff(Int)
+  /// The machine announces a reboot, and stays off until the next `heal`.
+  case shutDown(Int)
   case reboot(Int, without: String?)
   case rejoin(Int)
   /// Every machine is connected again, with all its disks.
@@ -64,7 +67,7 @@ enum DataStep: Hashable {
   /// Nil for as long as something happens.
   case wait(seconds: Int?)
 
-  static let kinds = 30
+  static let kinds = 31
 
   /// `deploy`.
   var kind: String { Mirror(reflecting: self).children.first?.label ?? "\(self)" }
@@ -132,6 +135,7 @@ enum DataStep: Hashable {
     case .followChoices: try cluster.followChoices()
     case .drain(let machine): try cluster.drain(machine)
     case .cutOff(let machine): try cluster.cutOff(machine)
+    case .shutDown(let machine): try cluster.shutDown(machine)
     case .reboot(let machine, let point):
       cluster.reboot(machine, without: point)
       guard point == ModelDisk.volumesRoot else { return }

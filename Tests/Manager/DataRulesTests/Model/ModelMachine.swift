@@ -30,6 +30,7 @@ final class ModelMachine {
   /// All that it has had, the current one last.
   var names: [NodeID]
   var isConnected = true
+  var isOff = false
   var disk = ModelDisk()
   var replicas: [StandbyGroupID: Replica] = [:]
   var containers: [Container] = []
@@ -49,6 +50,13 @@ final class ModelMachine {
     for index in containers.indices { containers[index].isRunning = false }
   }
 
+  func powerOff() {
+    isConnected = false
+    isOff = true
+    containers.removeAll { $0.ticksToStop != nil }
+    reboot()
+  }
+
   func crash(_ task: TaskID) {
     for index in containers.indices where containers[index].task.id == task { containers[index].isRunning = false }
   }
@@ -57,6 +65,7 @@ final class ModelMachine {
   /// - Parameter started: told of each start, with the container as it is then.
   /// - Returns: what it reports to the managers.
   func tick(_ view: StoreView, now: Timestamp, started: (inout Container) throws -> Void) throws -> [StatusReport] {
+    if isOff { return [] }
     let assigned = isConnected ? view.tasks(onNode: id).filter { $0.isPlaced && !$0.status.state.isTerminal } : []
     let tasks = assigned.sorted { $0.id < $1.id }
     if isConnected { follow(tasks) }

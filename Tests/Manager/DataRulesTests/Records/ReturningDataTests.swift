@@ -93,7 +93,7 @@ import Testing
     try cluster.move(try #require(cluster.records.first { !$0.isPath }), to: 2)
     try cluster.settle()
     let refusal = try cluster.refusal { try cluster.up(DataFile(DataService("db", .existingPath, image: "db:2"))) }
-    #expect(refusal.hasPrefix("shop_db.1 has had /opt/existing on node n1, but has volume"))
+    #expect(refusal.contains("is on node n2, but it has had /opt/existing on node n1"))
   }
 
   @Test func aRollbackDoesNotReturnToADirectoryThatARelativePathHasLeft() throws {

@@ -94,8 +94,22 @@ import Testing
     #expect(cluster.nodes(of: "web") == ["n1", "n1"])
   }
 
-  @Test func dataThatMayBeOutdatedIsNotMoved() throws {
-    let refusal = try cluster.refusal { try cluster.move(cluster.volume("blog_data"), to: 2) }
-    #expect(refusal.hasSuffix("warren volume adopt blog_data"))
+  @Test(arguments: [
+    "move blog_data@n1 2", "deleteVolume blog_data@n1", "deleteStack blog volumes",
+    "deploy blog only=1 from=0:/home/a | db app:1 1 volume:files",
+    "deploy blog only=2 from=0:/home/a | db app:1 1 volume:data",
+    "deploy blog only=1 from=0:/home/a prune | web app:1 1",
+  ])
+  func dataIsNeitherMovedNorDeletedUntilTheNodeAnswers(_ command: String) throws {
+    let step = try #require(try DataStep.parse(trace: command).first)
+    let refusal = try cluster.refusal { try step.perform(on: cluster) }
+    #expect(refusal.hasSuffix("warren node remove n2 --force"))
+    try cluster.reconnect(2)
+    #expect(try !cluster.refusal { try step.perform(on: cluster) }.contains("the cluster was restored"))
+  }
+
+  @Test func aDeployThatKeepsItsMountsPasses() throws {
+    try cluster.deploy(DataFile(DataService("db", .volume("data"), image: "app:2"), stack: "blog", machine: 1))
+    #expect(try cluster.find("blog_db").spec.task.container.image == "app:2")
   }
 }

@@ -89,6 +89,32 @@ import Testing
     }
   }
 
+  @Test func aRebootingNodeGoesDownAsUsual() async throws {
+    try await LoopsFixture.run(withLoops: false) { fixture in
+      let worker = try await FakeWorker("n1", fixture.dispatcher)
+      try await order(OrderedRestart(.reboot, orderedAt: fixture.clock.timestamp), fixture)
+      _ = consume worker
+      try await expectDownAfterUsualGrace(fixture)
+      #expect(fixture.store.view.node("n1")?.isRebooting == true)
+    }
+  }
+
+  @Test func onlyTheNextDaemonEndsAReboot() {
+    var rebooting = PlanFixture.node("n1")
+    rebooting.orderedRestart = OrderedRestart(.reboot, orderedAt: .epoch)
+    #expect(NodeRegistration.arrived(rebooting, stored: rebooting).isRebooting)
+    #expect(!NodeRegistration.arrived(PlanFixture.node("n1"), stored: rebooting).isRebooting)
+  }
+
+  @Test(arguments: [(599, 599, 600), (600, 600, nil), (9000, 60, 600), (-9000, 600, -8400)] as [(Int, Int, Int?)])
+  func aRebootIsAwaitedForTenMinutes(age: Int, leading: Int, deadline: Int?) {
+    let start = Timestamp(seconds: 1_000_000)
+    var node = PlanFixture.node("n1")
+    node.orderedRestart = OrderedRestart(.reboot, orderedAt: start)
+    node = NodeRegistration.awaitingReboot(node, now: start + .seconds(age), leading: .seconds(leading))
+    #expect(node.orderedRestart?.deadline == deadline.map { start + .seconds($0) })
+  }
+
   struct Arrival: Sendable {
     var isManager: Bool
     /// The Raft member that the daemon runs; the store has member 5.

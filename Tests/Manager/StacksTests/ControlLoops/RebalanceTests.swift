@@ -30,6 +30,24 @@ import Testing
     #expect(fixture.service.spec.task.container.image == "web:1")
   }
 
+  @Test func aSingleContainerMovesOnlyOnRequestAndWithoutAGap() throws {
+    var fixture = try RolloutFixture(replicas: 1, nodes: 1) {
+      $0.task.container.options.keepsFiles = true
+      $0.update.order = .stopFirst
+    }
+    var other = ClusterService(id: "other", spec: fixture.service.spec)
+    other.spec.name = "other"
+    try fixture.cluster.update { try $0.put(other) }
+    try fixture.cluster.work()
+    try fixture.cluster.addNode("m2")
+    let now = fixture.cluster.now
+    #expect(try rebalance(&fixture) == 0)
+    #expect(Rebalancing.heldBack(now: now, in: fixture.cluster.view).map(\.name) == ["web.1"])
+    _ = try fixture.cluster.update { try Rebalancing.rebalance(singleReplicas: true, now: now, in: &$0) }
+    try fixture.finish { #expect(!$0.serving.isEmpty) }
+    #expect(fixture.wanted.map(\.nodeID) == ["m2"])
+  }
+
   @Test func aFailedMoveRollsNothingBack() throws {
     var fixture = try RolloutFixture(replicas: 2, nodes: 1) { $0.update.failureAction = .rollback }
     try fixture.update()

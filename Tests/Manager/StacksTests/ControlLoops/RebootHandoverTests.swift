@@ -1,0 +1,43 @@
+import ClusterModel
+import ClusterStore
+import Testing
+
+@testable import ManagerTestKit
+@testable import Stacks
+
+@Suite struct RebootHandoverTests {
+  private func announceReboot(_ fixture: inout RolloutFixture) throws {
+    var node = try #require(fixture.cluster.view.node("m1"))
+    node.orderedRestart = OrderedRestart(.reboot, orderedAt: fixture.cluster.now)
+    try fixture.cluster.update { try $0.put(node) }
+  }
+
+  private func leavingTasks(_ fixture: RolloutFixture) throws -> Int {
+    let view = fixture.cluster.view
+    return try RebootHandover.leavingTasks(of: #require(view.node("m1")), now: fixture.cluster.now, in: view).count
+  }
+
+  @Test func theOnlyReplicaServesUntilItsReplacementDoes() throws {
+    var fixture = try RolloutFixture(replicas: 1, nodes: 2)
+    try announceReboot(&fixture)
+    #expect(try leavingTasks(fixture) == 1)
+    for _ in 0..<3 {
+      try fixture.advance(.seconds(3))
+      #expect(!fixture.serving.isEmpty)
+      try fixture.obey()
+    }
+    #expect(fixture.wanted.map(\.nodeID) == ["m2"])
+    #expect(try leavingTasks(fixture) == 0)
+  }
+
+  @Test(arguments: [1, 2]) func aTaskThatFitsNowhereElseIsNotWaitedFor(nodes: Int) throws {
+    var fixture = try RolloutFixture(replicas: nodes, nodes: nodes) { $0.task.placement.maxPerNode = 1 }
+    let before = fixture.wanted.map(\.id)
+    try announceReboot(&fixture)
+    // Only a proxy's time to switch to the other replica.
+    #expect(try leavingTasks(fixture) == nodes - 1)
+    try fixture.advance(.seconds(5))
+    #expect(try leavingTasks(fixture) == 0)
+    #expect(fixture.wanted.filter(\.status.isUp).map(\.id) == before)
+  }
+}
