@@ -78,10 +78,12 @@ struct ProjectPlan {
       if let replicas = spec.mode.replicas {
         spec.mode = .replicated(replicas: max(replicas, project.containers(of: service).count))
       }
-      // The service ran without these on Docker, and would wait for them for ever.
-      for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion]
-      where !stoppedServices.contains(spec.name) {
-        spec[keyPath: list].removeAll { !isAwaited($0) }
+      // The service would wait for these for ever. On Docker it ran without them, or can be started without them.
+      let dropped =
+        stoppedServices.contains(spec.name)
+        ? spec.startsAfterCompletion.filter(hasEndedOnDocker) : spec.startsAfter.filter { !isAwaited($0) }
+      for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion] {
+        spec[keyPath: list].removeAll(where: dropped.contains)
       }
       request.documents.services[index].spec = spec
     }
@@ -90,6 +92,10 @@ struct ProjectPlan {
 
   /// Whether the takeover fails unless this service runs and is healthy.
   func isAwaited(_ service: String) -> Bool { !stoppedServices.contains(service) && failingServices[service] == nil }
+
+  private func hasEndedOnDocker(_ service: String) -> Bool {
+    project.containers.contains { $0.serviceName == service && $0.hasEverStarted && !$0.isRunning }
+  }
 
   private mutating func check(_ container: DockerContainer) {
     let name = container.name

@@ -43,15 +43,17 @@ services:
 END
 install -D -m 644 /dev/stdin "$MACHINE/site/conf/httpd.conf" <<<$'A:172.16.0.0/12\nD:*'
 cat >"$PROJECT/docker-compose.yml" <<'END'
-version: "3"
 services:
   app:
     image: box:1
     restart: always
     command: [sh, -c, 'cp /data/page /www/index.html; exec serve']
-    volumes: [./data:/data]
+    volumes: [./data:/data, cache:/cache]
+    healthcheck: {test: wget -qO- 127.0.0.1, interval: 1s}
     ports: ["8003:80"]
-  old: {image: "box:1", ports: ["8004:80"]}
+  migrate: {image: "box:1", command: "true"}
+  old: {image: "box:1", ports: ["8004:80"], depends_on: {migrate: {condition: service_completed_successfully}}}
+volumes: {cache: }
 END
 install -D -m 644 /dev/stdin "$PROJECT/data/page" <<<one
 cat >"$MACHINE/wiki/docker-compose.yml" <<'END'
@@ -123,7 +125,7 @@ check "one large reservation fits" takeover big1 --dry-run
 check "and two do not" refuses 1 'not enough memory' takeover big1 big2 --dry-run
 dock network create second >/dev/null
 dock run -d --name fixed --network second --network name=site_default,mac-address=02:00:00:00:00:07 box:1 >/dev/null
-check "a MAC address that only the daemon's files have is found" refuses 1 mac_address takeover fixed --dry-run
+check "a MAC address that only the daemon's files have is found" refuses 2 mac_address takeover fixed --dry-run
 dock run -d --name orphan -l com.docker.compose.project=shop -l com.docker.compose.service=gone box:1 >/dev/null
 check "a container that the files lack is to be stopped" refuses 1 'stop orphan' takeover shop --dry-run
 check "and not removed" finds_nothing grep -w rm <<<"$last_output"
@@ -141,6 +143,8 @@ names=$(dock ps -a --format '{{.Names}}' | sort)
 check "the server moves" in_directory elsewhere "$WARREN" takeover --all
 check "with its stopped container" in_directory elsewhere "$WARREN" takeover spare
 check "all of it answers" eventually 60 all_answer one
+check "a deploy with root's home directory" in_directory wiki "$WARREN" compose --env-file prod.env up -d --wait
+check "keeps the owner's data" answers 192.0.2.1:8005 alice
 check "files are written only for what had none" equal "$(cd "$MACHINE/elsewhere" && echo *)" 'promtail spare stack'
 
 echo "  -- the way back"
@@ -150,7 +154,7 @@ check "a tag is raised" compose up -d --wait app
 check "and the new version changes ./data" eventually 30 answers 192.0.2.1:8003 two
 check "the way back asks" refuses 1 'shop/data has changed since the switch' takeover --undo shop
 check "while Warren serves" answers 192.0.2.1:8003 two
-compose stop && echo one >"$PROJECT/data/page"
+compose stop 2>/dev/null && echo one >"$PROJECT/data/page"
 check "the owner restores the path, and goes back" says 'run as before' takeover --undo shop --keep docker
 check "Docker serves the old data" eventually 30 answers 192.0.2.1:8003 one
 sed -i -e 's/box:2/box:1/' -e 's|echo two >/data/page; ||' "$PROJECT/docker-compose.yml"
@@ -171,9 +175,10 @@ check "Warren starts" warren_start
 check "all of it answers" eventually 180 all_answer one
 check "every container is listed" equal "$(warren_docker ps -a --format '{{.Names}}' | sort)" "$(tr _ - <<<"$names" | sort)"
 check "one that has not run says so" refuses 1 'has not run yet' warren_docker logs spare
+check "one starts without the migration that has completed" warren_docker start shop_old_1
 # shellcheck disable=SC2086 # one word for each name
 check "each starts by its name in Docker" warren_docker start $names
-all_run() { equal "$(warren_docker ps -qf status=running | wc -l)" "$(wc -l <<<"$names")"; }
+all_run() { equal "$(warren_docker ps -qf status=running | wc -l)" "$(grep -vc migrate <<<"$names")"; }
 check "and runs" eventually 60 all_run
 for port in 8004 8008; do check "a stopped one answers on $port" eventually 30 answers 192.0.2.1:$port hello; done
 for name in jellyfin reserved; do

@@ -73,8 +73,7 @@ check "and keeps what Warren's container wrote" equal "$(dock exec reader cat /p
 check "with Docker's restart policies" docker_is '/blog-app-1 true no /notes false always /reader true always'
 
 echo "  -- what is around the containers"
-dock create --name caller -e "UP=$(dock network inspect -f '{{(index .IPAM.Config 0).Gateway}}' bridge)" \
-  notes:1 sleep 3600 >/dev/null
+dock create --name caller -e UP=172.17.0.1 notes:1 sleep 3600 >/dev/null
 check "an address of Docker's stops the takeover" refuses 1 'in variable UP' takeover caller --dry-run
 check "a stopped container moves" says 'Taken over' takeover caller --accept-differences
 check "and is listed" says caller on_host "$WARREN" docker ps -af status=created
