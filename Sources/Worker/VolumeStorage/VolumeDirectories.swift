@@ -161,6 +161,7 @@ package struct VolumeDirectories: Sendable {
     unlink("\(path).filling")
     unlink(try PathNotes(directories: self).file(id))
     unlink(try InnerMounts(of: id, in: self).file)
+    try unmountOverlay(of: id)
     try await discard(path)
     try await discard(try trash.path(id))
   }

@@ -130,12 +130,12 @@ extension FailoverRequest {
 }
 
 extension DataLocation {
-  fileprivate init(wire: Warren_V1_DataLocation) {
+  init(wire: Warren_V1_DataLocation) {
     self.init(node: NodeID(wire.nodeID), dataID: wire.dataID, volume: wire.volume)
     if wire.hasTrashed { trashed = VolumeCopy(wire: wire.trashed) }
   }
 
-  fileprivate var wire: Warren_V1_DataLocation {
+  var wire: Warren_V1_DataLocation {
     .with {
       $0.nodeID = node.rawValue
       $0.dataID = dataID

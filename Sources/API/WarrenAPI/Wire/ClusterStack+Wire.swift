@@ -54,6 +54,7 @@ extension StackDeploy {
     networks = wire.networks.map(ClusterNetwork.init(wire:))
     secrets = try wire.secrets.map(ClusterSecret.init(wire:))
     volumes = wire.volumes
+    if wire.hasCheckpoint { checkpoint = DataCheckpoint(wire: wire.checkpoint) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -74,7 +75,23 @@ extension StackDeploy {
       $0.networks = networks.map(\.wire)
       $0.secrets = secrets.map(\.wire)
       $0.volumes = volumes
+      if let checkpoint { $0.checkpoint = checkpoint.wire }
       $0.restore(unknown)
+    }
+  }
+}
+
+extension DataCheckpoint {
+  package init(wire: Warren_V1_DataCheckpoint) {
+    let copies = wire.copies.map(DataLocation.init(wire:))
+    self.init(at: Timestamp(wire: wire.takenAt), copies: copies, uncovered: wire.uncovered)
+  }
+
+  package var wire: Warren_V1_DataCheckpoint {
+    .with {
+      $0.takenAt = takenAt.wire
+      $0.copies = copies.map(\.wire)
+      $0.uncovered = uncovered
     }
   }
 }

@@ -12,6 +12,7 @@ extension RestoreRequest {
     acceptsRewritten = wire.acceptRewritten
     isPartial = wire.partial
     choices = wire.choices.mapValues { NodeID($0) }
+    if wire.hasRollback { rollback = Rollback(wire: wire.rollback) }
   }
 
   package var wire: Warren_V1_Restore {
@@ -26,6 +27,24 @@ extension RestoreRequest {
       $0.acceptRewritten = acceptsRewritten
       $0.partial = isPartial
       $0.choices = choices.mapValues(\.rawValue)
+      if let rollback { $0.rollback = rollback.wire }
+    }
+  }
+}
+
+extension RestoreRequest.Rollback {
+  package init(wire: Warren_V1_StackRollback) {
+    self.init(from: wire.from, to: wire.to)
+    caller = wire.caller
+    stopped = wire.stopped
+  }
+
+  package var wire: Warren_V1_StackRollback {
+    .with {
+      $0.from = from
+      $0.to = to
+      $0.caller = caller
+      $0.stopped = stopped
     }
   }
 }
@@ -40,6 +59,7 @@ extension SnapshotFetch {
     requiresEmptyPath = wire.requiresEmptyPath
     isScratch = wire.isScratch
     isPartial = wire.isPartial
+    isInTrash = wire.isInTrash
   }
 
   /// Of the snapshot, a node needs only the id and the top entry.
@@ -53,6 +73,7 @@ extension SnapshotFetch {
       $0.requiresEmptyPath = requiresEmptyPath
       $0.isScratch = isScratch
       $0.isPartial = isPartial
+      $0.isInTrash = isInTrash
     }
   }
 }

@@ -18,6 +18,7 @@ extension Rollout {
     isPausedByFailure = wire.pausedByFailure
     isRolledBackByFailure = wire.rolledBackByFailure
     isRebalance = wire.rebalance
+    patience = Duration(wire: wire.patience)
     unknown = UnknownFields(of: wire)
   }
 
@@ -41,6 +42,7 @@ extension Rollout {
       $0.pausedByFailure = isPausedByFailure
       $0.rolledBackByFailure = isRolledBackByFailure
       $0.rebalance = isRebalance
+      if patience != .zero { $0.patience = patience.wire }
       $0.restore(unknown)
     }
   }

@@ -86,6 +86,7 @@ extension StackUpdate {
     serving = wire.serving
     lastLines = wire.lastLines
     if wire.hasBackupTime { backupTime = Timestamp(wire: wire.backupTime) }
+    if wire.hasStartTime { startTime = Duration(wire: wire.startTime) }
     stage = try Stage(wire: wire.stage, field: "StackUpdate.stage")
     rehearses = !wire.noRehearsal
     changes = wire.changes.map(Change.init(wire:))
@@ -101,6 +102,7 @@ extension StackUpdate {
       $0.serving = serving
       $0.lastLines = lastLines
       if let backupTime { $0.backupTime = backupTime.wire }
+      if let startTime { $0.startTime = startTime.wire }
       $0.source = Warren_V1_UpdateSource(source)
       $0.stage = Warren_V1_UpdateStage(stage)
       $0.noRehearsal = !rehearses
@@ -113,6 +115,7 @@ extension StackUpdate.Change {
   package init(wire: Warren_V1_ImageChange) {
     self.init(service: wire.service, image: wire.image, from: wire.oldDigest, to: wire.newDigest)
     revision = wire.revision
+    ports = wire.ports.map(UInt16.init(clamping:))
   }
 
   package var wire: Warren_V1_ImageChange {
@@ -122,6 +125,7 @@ extension StackUpdate.Change {
       $0.oldDigest = oldDigest
       $0.newDigest = newDigest
       $0.revision = revision
+      $0.ports = ports.map(UInt32.init)
     }
   }
 }
@@ -166,11 +170,13 @@ extension TagAnswer {
 extension DataClone {
   package init(wire: Warren_V1_DataClone) throws(WarrenError) {
     self.init(of: try ClusterVolume(wire: wire.source), as: VolumeCopy(wire: wire.target), fileName: wire.fileName)
+    isOverlay = wire.isOverlay
   }
 
   package var wire: Warren_V1_DataClone {
     .with {
       $0.fileName = fileName
+      $0.isOverlay = isOverlay
       $0.source = source.wire
       $0.target = target.wire
     }

@@ -596,11 +596,44 @@ package nonisolated struct Warren_V1_Restore: Sendable {
   /// takes what can be read of a damaged snapshot; needs feature level 12
   package var partial: Bool = false
 
+  /// needs feature level 13
+  package var rollback: Warren_V1_StackRollback {
+    get {_rollback ?? Warren_V1_StackRollback()}
+    set {_rollback = newValue}
+  }
+  /// Returns true if `rollback` has been explicitly set.
+  package var hasRollback: Bool {self._rollback != nil}
+  /// Clears the value of `rollback`. Subsequent reads from it will return its default value.
+  package mutating func clearRollback() {self._rollback = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _at: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _rollback: Warren_V1_StackRollback? = nil
+}
+
+/// Takes a stack's data from the checkpoint of a deploy, and returns to that deploy in the same transaction.
+package nonisolated struct Warren_V1_StackRollback: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var to: UInt64 = 0
+
+  /// the deploy that must still be the current one
+  package var from: UInt64 = 0
+
+  /// Set by the leader.
+  package var caller: String = String()
+
+  /// the services that it has to start again
+  package var stopped: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// A volume's directory on a node.
@@ -758,29 +791,35 @@ package nonisolated struct Warren_V1_StartFailoverResponse: Sendable {
   fileprivate var _age: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
-package nonisolated struct Warren_V1_StartRestoreRequest: Sendable {
+package nonisolated struct Warren_V1_StartRestoreRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var restore: Warren_V1_Restore {
-    get {_restore ?? Warren_V1_Restore()}
-    set {_restore = newValue}
+    get {_storage._restore ?? Warren_V1_Restore()}
+    set {_uniqueStorage()._restore = newValue}
   }
   /// Returns true if `restore` has been explicitly set.
-  package var hasRestore: Bool {self._restore != nil}
+  package var hasRestore: Bool {_storage._restore != nil}
   /// Clears the value of `restore`. Subsequent reads from it will return its default value.
-  package mutating func clearRestore() {self._restore = nil}
+  package mutating func clearRestore() {_uniqueStorage()._restore = nil}
 
-  package var dryRun: Bool = false
+  package var dryRun: Bool {
+    get {_storage._dryRun}
+    set {_uniqueStorage()._dryRun = newValue}
+  }
 
-  package var requestID: String = String()
+  package var requestID: String {
+    get {_storage._requestID}
+    set {_uniqueStorage()._requestID = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _restore: Warren_V1_Restore? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_StartRestoreResponse: Sendable {
@@ -1439,7 +1478,7 @@ nonisolated extension Warren_V1_Drill: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Restore"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}scope\0\u{1}name\0\u{1}destination\0\u{1}at\0\u{3}new_name\0\u{3}node_id\0\u{1}alone\0\u{1}choices\0\u{3}accept_rewritten\0\u{1}partial\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}scope\0\u{1}name\0\u{1}destination\0\u{1}at\0\u{3}new_name\0\u{3}node_id\0\u{1}alone\0\u{1}choices\0\u{3}accept_rewritten\0\u{1}partial\0\u{1}rollback\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1457,6 +1496,7 @@ nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._M
       case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.choices) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.acceptRewritten) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
+      case 11: try { try decoder.decodeSingularMessageField(value: &self._rollback) }()
       default: break
       }
     }
@@ -1497,6 +1537,9 @@ nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.partial != false {
       try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 10)
     }
+    try { if let v = self._rollback {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1511,6 +1554,52 @@ nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.choices != rhs.choices {return false}
     if lhs.acceptRewritten != rhs.acceptRewritten {return false}
     if lhs.partial != rhs.partial {return false}
+    if lhs._rollback != rhs._rollback {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StackRollback: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StackRollback"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}to\0\u{1}from\0\u{1}caller\0\u{1}stopped\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.to) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.from) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.caller) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.stopped) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.to != 0 {
+      try visitor.visitSingularUInt64Field(value: self.to, fieldNumber: 1)
+    }
+    if self.from != 0 {
+      try visitor.visitSingularUInt64Field(value: self.from, fieldNumber: 2)
+    }
+    if !self.caller.isEmpty {
+      try visitor.visitSingularStringField(value: self.caller, fieldNumber: 3)
+    }
+    if !self.stopped.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.stopped, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StackRollback, rhs: Warren_V1_StackRollback) -> Bool {
+    if lhs.to != rhs.to {return false}
+    if lhs.from != rhs.from {return false}
+    if lhs.caller != rhs.caller {return false}
+    if lhs.stopped != rhs.stopped {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1766,41 +1855,81 @@ nonisolated extension Warren_V1_StartRestoreRequest: SwiftProtobuf.Message, Swif
   package static let protoMessageName: String = _protobuf_package + ".StartRestoreRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}restore\0\u{3}dry_run\0\u{3}request_id\0")
 
+  fileprivate class _StorageClass {
+    var _restore: Warren_V1_Restore? = nil
+    var _dryRun: Bool = false
+    var _requestID: String = String()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _restore = source._restore
+      _dryRun = source._dryRun
+      _requestID = source._requestID
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._restore) }()
-      case 2: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._restore) }()
+        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._dryRun) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._restore {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if self.dryRun != false {
-      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 2)
-    }
-    if !self.requestID.isEmpty {
-      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._restore {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if _storage._dryRun != false {
+        try visitor.visitSingularBoolField(value: _storage._dryRun, fieldNumber: 2)
+      }
+      if !_storage._requestID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 3)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StartRestoreRequest, rhs: Warren_V1_StartRestoreRequest) -> Bool {
-    if lhs._restore != rhs._restore {return false}
-    if lhs.dryRun != rhs.dryRun {return false}
-    if lhs.requestID != rhs.requestID {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._restore != rhs_storage._restore {return false}
+        if _storage._dryRun != rhs_storage._dryRun {return false}
+        if _storage._requestID != rhs_storage._requestID {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

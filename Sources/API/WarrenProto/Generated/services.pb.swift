@@ -514,6 +514,16 @@ package nonisolated struct Warren_V1_Rollout: @unchecked Sendable {
     set {_uniqueStorage()._rebalance = newValue}
   }
 
+  /// for how long a new task may be unready, if its checks allow less
+  package var patience: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._patience ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._patience = newValue}
+  }
+  /// Returns true if `patience` has been explicitly set.
+  package var hasPatience: Bool {_storage._patience != nil}
+  /// Clears the value of `patience`. Subsequent reads from it will return its default value.
+  package mutating func clearPatience() {_uniqueStorage()._patience = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1421,7 +1431,7 @@ nonisolated extension Warren_V1_ServiceRevision: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Rollout"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}state\0\u{3}from_revision\0\u{3}to_revision\0\u{3}started_at\0\u{3}ended_at\0\u{1}message\0\u{1}failures\0\u{3}failed_tasks\0\u{3}last_lines\0\u{1}strategy\0\u{1}keep\0\u{3}canary_weights\0\u{1}promotions\0\u{3}promoted_at\0\u{3}paused_by_failure\0\u{1}rebalance\0\u{4}\u{17}rolled_back_by_failure\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}state\0\u{3}from_revision\0\u{3}to_revision\0\u{3}started_at\0\u{3}ended_at\0\u{1}message\0\u{1}failures\0\u{3}failed_tasks\0\u{3}last_lines\0\u{1}strategy\0\u{1}keep\0\u{3}canary_weights\0\u{1}promotions\0\u{3}promoted_at\0\u{3}paused_by_failure\0\u{1}rebalance\0\u{4}\u{17}rolled_back_by_failure\0\u{2}\u{a}patience\0")
 
   fileprivate class _StorageClass {
     var _kind: Warren_V1_RolloutKind = .unspecified
@@ -1442,6 +1452,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
     var _pausedByFailure: Bool = false
     var _rolledBackByFailure: Bool = false
     var _rebalance: Bool = false
+    var _patience: SwiftProtobuf.Google_Protobuf_Duration? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1470,6 +1481,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
       _pausedByFailure = source._pausedByFailure
       _rolledBackByFailure = source._rolledBackByFailure
       _rebalance = source._rebalance
+      _patience = source._patience
     }
   }
 
@@ -1506,6 +1518,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
         case 16: try { try decoder.decodeSingularBoolField(value: &_storage._pausedByFailure) }()
         case 17: try { try decoder.decodeSingularBoolField(value: &_storage._rebalance) }()
         case 40: try { try decoder.decodeSingularBoolField(value: &_storage._rolledBackByFailure) }()
+        case 50: try { try decoder.decodeSingularMessageField(value: &_storage._patience) }()
         default: break
         }
       }
@@ -1572,6 +1585,9 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._rolledBackByFailure != false {
         try visitor.visitSingularBoolField(value: _storage._rolledBackByFailure, fieldNumber: 40)
       }
+      try { if let v = _storage._patience {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1599,6 +1615,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._pausedByFailure != rhs_storage._pausedByFailure {return false}
         if _storage._rolledBackByFailure != rhs_storage._rolledBackByFailure {return false}
         if _storage._rebalance != rhs_storage._rebalance {return false}
+        if _storage._patience != rhs_storage._patience {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -302,11 +302,48 @@ package nonisolated struct Warren_V1_StackDeploy: @unchecked Sendable {
     set {_uniqueStorage()._previousDigests = newValue}
   }
 
+  /// the stack's data when an update or a rollback left this deploy
+  package var checkpoint: Warren_V1_DataCheckpoint {
+    get {_storage._checkpoint ?? Warren_V1_DataCheckpoint()}
+    set {_uniqueStorage()._checkpoint = newValue}
+  }
+  /// Returns true if `checkpoint` has been explicitly set.
+  package var hasCheckpoint: Bool {_storage._checkpoint != nil}
+  /// Clears the value of `checkpoint`. Subsequent reads from it will return its default value.
+  package mutating func clearCheckpoint() {_uniqueStorage()._checkpoint = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// Copies of what a stack writes. They are in the trash of their nodes, which may have deleted them since.
+package nonisolated struct Warren_V1_DataCheckpoint: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var takenAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_takenAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_takenAt = newValue}
+  }
+  /// Returns true if `takenAt` has been explicitly set.
+  package var hasTakenAt: Bool {self._takenAt != nil}
+  /// Clears the value of `takenAt`. Subsequent reads from it will return its default value.
+  package mutating func clearTakenAt() {self._takenAt = nil}
+
+  package var copies: [Warren_V1_DataLocation] = []
+
+  /// the names of the written data without a copy
+  package var uncovered: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _takenAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_ApplyServicesRequest: @unchecked Sendable {
@@ -1307,7 +1344,7 @@ nonisolated extension Warren_V1_GetStackFilesResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackDeploy"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}number\0\u{1}meta\0\u{1}previous\0\u{1}restores\0\u{1}adopted\0\u{1}changes\0\u{1}images\0\u{1}services\0\u{1}networks\0\u{1}secrets\0\u{1}volumes\0\u{1}failed\0\u{1}caller\0\u{1}digests\0\u{3}previous_digests\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}number\0\u{1}meta\0\u{1}previous\0\u{1}restores\0\u{1}adopted\0\u{1}changes\0\u{1}images\0\u{1}services\0\u{1}networks\0\u{1}secrets\0\u{1}volumes\0\u{1}failed\0\u{1}caller\0\u{1}digests\0\u{3}previous_digests\0\u{1}checkpoint\0")
 
   fileprivate class _StorageClass {
     var _stack: String = String()
@@ -1326,6 +1363,7 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
     var _caller: String = String()
     var _digests: Dictionary<String,String> = [:]
     var _previousDigests: Dictionary<String,String> = [:]
+    var _checkpoint: Warren_V1_DataCheckpoint? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1352,6 +1390,7 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
       _caller = source._caller
       _digests = source._digests
       _previousDigests = source._previousDigests
+      _checkpoint = source._checkpoint
     }
   }
 
@@ -1386,6 +1425,7 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
         case 14: try { try decoder.decodeSingularStringField(value: &_storage._caller) }()
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._digests) }()
         case 16: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._previousDigests) }()
+        case 17: try { try decoder.decodeSingularMessageField(value: &_storage._checkpoint) }()
         default: break
         }
       }
@@ -1446,6 +1486,9 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._previousDigests.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._previousDigests, fieldNumber: 16)
       }
+      try { if let v = _storage._checkpoint {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1471,10 +1514,55 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
         if _storage._caller != rhs_storage._caller {return false}
         if _storage._digests != rhs_storage._digests {return false}
         if _storage._previousDigests != rhs_storage._previousDigests {return false}
+        if _storage._checkpoint != rhs_storage._checkpoint {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DataCheckpoint: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DataCheckpoint"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}taken_at\0\u{1}copies\0\u{1}uncovered\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._takenAt) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.copies) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.uncovered) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._takenAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.copies.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.copies, fieldNumber: 2)
+    }
+    if !self.uncovered.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.uncovered, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DataCheckpoint, rhs: Warren_V1_DataCheckpoint) -> Bool {
+    if lhs._takenAt != rhs._takenAt {return false}
+    if lhs.copies != rhs.copies {return false}
+    if lhs.uncovered != rhs.uncovered {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -389,11 +389,22 @@ package nonisolated struct Warren_V1_StackUpdate: Sendable {
   /// the services that were up before the deploy, and have to be afterwards
   package var serving: [String] = []
 
+  /// that the copy needed in the rehearsal
+  package var startTime: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_startTime ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_startTime = newValue}
+  }
+  /// Returns true if `startTime` has been explicitly set.
+  package var hasStartTime: Bool {self._startTime != nil}
+  /// Clears the value of `startTime`. Subsequent reads from it will return its default value.
+  package mutating func clearStartTime() {self._startTime = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _backupTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _startTime: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 package nonisolated struct Warren_V1_ImageChange: Sendable {
@@ -412,6 +423,9 @@ package nonisolated struct Warren_V1_ImageChange: Sendable {
 
   /// that the deploy gave the service
   package var revision: UInt64 = 0
+
+  /// that the service listened on before the deploy
+  package var ports: [UInt32] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -729,7 +743,7 @@ nonisolated extension Warren_V1_CheckImagesResponse: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackUpdate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}stage\0\u{1}services\0\u{3}no_rehearsal\0\u{1}caller\0\u{1}changes\0\u{3}backup_destination\0\u{3}backup_time\0\u{3}previous_deploy\0\u{1}fault\0\u{3}last_lines\0\u{1}serving\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}stage\0\u{1}services\0\u{3}no_rehearsal\0\u{1}caller\0\u{1}changes\0\u{3}backup_destination\0\u{3}backup_time\0\u{3}previous_deploy\0\u{1}fault\0\u{3}last_lines\0\u{1}serving\0\u{4}\u{8}start_time\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -749,6 +763,7 @@ nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobu
       case 10: try { try decoder.decodeSingularStringField(value: &self.fault) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.lastLines) }()
       case 12: try { try decoder.decodeRepeatedStringField(value: &self.serving) }()
+      case 20: try { try decoder.decodeSingularMessageField(value: &self._startTime) }()
       default: break
       }
     }
@@ -795,6 +810,9 @@ nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobu
     if !self.serving.isEmpty {
       try visitor.visitRepeatedStringField(value: self.serving, fieldNumber: 12)
     }
+    try { if let v = self._startTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -811,6 +829,7 @@ nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobu
     if lhs.fault != rhs.fault {return false}
     if lhs.lastLines != rhs.lastLines {return false}
     if lhs.serving != rhs.serving {return false}
+    if lhs._startTime != rhs._startTime {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -818,7 +837,7 @@ nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_ImageChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ImageChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}image\0\u{3}old_digest\0\u{3}new_digest\0\u{1}revision\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}image\0\u{3}old_digest\0\u{3}new_digest\0\u{1}revision\0\u{2}\u{f}ports\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -831,6 +850,7 @@ nonisolated extension Warren_V1_ImageChange: SwiftProtobuf.Message, SwiftProtobu
       case 3: try { try decoder.decodeSingularStringField(value: &self.oldDigest) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.newDigest) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.revision) }()
+      case 20: try { try decoder.decodeRepeatedUInt32Field(value: &self.ports) }()
       default: break
       }
     }
@@ -852,6 +872,9 @@ nonisolated extension Warren_V1_ImageChange: SwiftProtobuf.Message, SwiftProtobu
     if self.revision != 0 {
       try visitor.visitSingularUInt64Field(value: self.revision, fieldNumber: 5)
     }
+    if !self.ports.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.ports, fieldNumber: 20)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -861,6 +884,7 @@ nonisolated extension Warren_V1_ImageChange: SwiftProtobuf.Message, SwiftProtobu
     if lhs.oldDigest != rhs.oldDigest {return false}
     if lhs.newDigest != rhs.newDigest {return false}
     if lhs.revision != rhs.revision {return false}
+    if lhs.ports != rhs.ports {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1083,378 +1083,402 @@ package nonisolated struct Warren_V1_ManagerEntry: Sendable {
   package init() {}
 }
 
-package nonisolated struct Warren_V1_OperationStart: Sendable {
+package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var number: UInt64 = 0
+  package var number: UInt64 {
+    get {_storage._number}
+    set {_uniqueStorage()._number = newValue}
+  }
 
-  package var request: Warren_V1_OperationStart.OneOf_Request? = nil
+  package var request: OneOf_Request? {
+    get {return _storage._request}
+    set {_uniqueStorage()._request = newValue}
+  }
 
   package var logs: Warren_V1_LogOperation {
     get {
-      if case .logs(let v)? = request {return v}
+      if case .logs(let v)? = _storage._request {return v}
       return Warren_V1_LogOperation()
     }
-    set {request = .logs(newValue)}
+    set {_uniqueStorage()._request = .logs(newValue)}
   }
 
   /// task is an id
   package var exec: Warren_V1_ExecStart {
     get {
-      if case .exec(let v)? = request {return v}
+      if case .exec(let v)? = _storage._request {return v}
       return Warren_V1_ExecStart()
     }
-    set {request = .exec(newValue)}
+    set {_uniqueStorage()._request = .exec(newValue)}
   }
 
   package var listImages: Warren_V1_ListImagesRequest {
     get {
-      if case .listImages(let v)? = request {return v}
+      if case .listImages(let v)? = _storage._request {return v}
       return Warren_V1_ListImagesRequest()
     }
-    set {request = .listImages(newValue)}
+    set {_uniqueStorage()._request = .listImages(newValue)}
   }
 
   package var loadImages: Warren_V1_LoadOperation {
     get {
-      if case .loadImages(let v)? = request {return v}
+      if case .loadImages(let v)? = _storage._request {return v}
       return Warren_V1_LoadOperation()
     }
-    set {request = .loadImages(newValue)}
+    set {_uniqueStorage()._request = .loadImages(newValue)}
   }
 
   package var pullImage: Warren_V1_PullImageRequest {
     get {
-      if case .pullImage(let v)? = request {return v}
+      if case .pullImage(let v)? = _storage._request {return v}
       return Warren_V1_PullImageRequest()
     }
-    set {request = .pullImage(newValue)}
+    set {_uniqueStorage()._request = .pullImage(newValue)}
   }
 
   package var pruneImages: Warren_V1_PruneImagesRequest {
     get {
-      if case .pruneImages(let v)? = request {return v}
+      if case .pruneImages(let v)? = _storage._request {return v}
       return Warren_V1_PruneImagesRequest()
     }
-    set {request = .pruneImages(newValue)}
+    set {_uniqueStorage()._request = .pruneImages(newValue)}
   }
 
   package var listPeers: Warren_V1_ListPeersRequest {
     get {
-      if case .listPeers(let v)? = request {return v}
+      if case .listPeers(let v)? = _storage._request {return v}
       return Warren_V1_ListPeersRequest()
     }
-    set {request = .listPeers(newValue)}
+    set {_uniqueStorage()._request = .listPeers(newValue)}
   }
 
   package var listVolumes: Warren_V1_VolumeOperation {
     get {
-      if case .listVolumes(let v)? = request {return v}
+      if case .listVolumes(let v)? = _storage._request {return v}
       return Warren_V1_VolumeOperation()
     }
-    set {request = .listVolumes(newValue)}
+    set {_uniqueStorage()._request = .listVolumes(newValue)}
   }
 
   package var exportVolume: Warren_V1_VolumeOperation {
     get {
-      if case .exportVolume(let v)? = request {return v}
+      if case .exportVolume(let v)? = _storage._request {return v}
       return Warren_V1_VolumeOperation()
     }
-    set {request = .exportVolume(newValue)}
+    set {_uniqueStorage()._request = .exportVolume(newValue)}
   }
 
   package var importVolume: Warren_V1_VolumeOperation {
     get {
-      if case .importVolume(let v)? = request {return v}
+      if case .importVolume(let v)? = _storage._request {return v}
       return Warren_V1_VolumeOperation()
     }
-    set {request = .importVolume(newValue)}
+    set {_uniqueStorage()._request = .importVolume(newValue)}
   }
 
   package var checksumVolume: Warren_V1_VolumeOperation {
     get {
-      if case .checksumVolume(let v)? = request {return v}
+      if case .checksumVolume(let v)? = _storage._request {return v}
       return Warren_V1_VolumeOperation()
     }
-    set {request = .checksumVolume(newValue)}
+    set {_uniqueStorage()._request = .checksumVolume(newValue)}
   }
 
   package var deleteVolume: Warren_V1_VolumeOperation {
     get {
-      if case .deleteVolume(let v)? = request {return v}
+      if case .deleteVolume(let v)? = _storage._request {return v}
       return Warren_V1_VolumeOperation()
     }
-    set {request = .deleteVolume(newValue)}
+    set {_uniqueStorage()._request = .deleteVolume(newValue)}
   }
 
   package var exportImage: Warren_V1_ShareImageRequest {
     get {
-      if case .exportImage(let v)? = request {return v}
+      if case .exportImage(let v)? = _storage._request {return v}
       return Warren_V1_ShareImageRequest()
     }
-    set {request = .exportImage(newValue)}
+    set {_uniqueStorage()._request = .exportImage(newValue)}
   }
 
   package var listUsage: Warren_V1_ListUsageRequest {
     get {
-      if case .listUsage(let v)? = request {return v}
+      if case .listUsage(let v)? = _storage._request {return v}
       return Warren_V1_ListUsageRequest()
     }
-    set {request = .listUsage(newValue)}
+    set {_uniqueStorage()._request = .listUsage(newValue)}
   }
 
   /// These need feature level 6.
   package var trashVolume: Warren_V1_VolumeOperation {
     get {
-      if case .trashVolume(let v)? = request {return v}
+      if case .trashVolume(let v)? = _storage._request {return v}
       return Warren_V1_VolumeOperation()
     }
-    set {request = .trashVolume(newValue)}
+    set {_uniqueStorage()._request = .trashVolume(newValue)}
   }
 
   package var restoreVolume: Warren_V1_VolumeOperation {
     get {
-      if case .restoreVolume(let v)? = request {return v}
+      if case .restoreVolume(let v)? = _storage._request {return v}
       return Warren_V1_VolumeOperation()
     }
-    set {request = .restoreVolume(newValue)}
+    set {_uniqueStorage()._request = .restoreVolume(newValue)}
   }
 
   package var listTrash: Warren_V1_VolumeOperation {
     get {
-      if case .listTrash(let v)? = request {return v}
+      if case .listTrash(let v)? = _storage._request {return v}
       return Warren_V1_VolumeOperation()
     }
-    set {request = .listTrash(newValue)}
+    set {_uniqueStorage()._request = .listTrash(newValue)}
   }
 
   package var surveyData: Warren_V1_SurveyOperation {
     get {
-      if case .surveyData(let v)? = request {return v}
+      if case .surveyData(let v)? = _storage._request {return v}
       return Warren_V1_SurveyOperation()
     }
-    set {request = .surveyData(newValue)}
+    set {_uniqueStorage()._request = .surveyData(newValue)}
   }
 
   /// its contents are the input
   package var syncFiles: Warren_V1_FileSync {
     get {
-      if case .syncFiles(let v)? = request {return v}
+      if case .syncFiles(let v)? = _storage._request {return v}
       return Warren_V1_FileSync()
     }
-    set {request = .syncFiles(newValue)}
+    set {_uniqueStorage()._request = .syncFiles(newValue)}
   }
 
   package var getSyncBase: Warren_V1_VolumeOperation {
     get {
-      if case .getSyncBase(let v)? = request {return v}
+      if case .getSyncBase(let v)? = _storage._request {return v}
       return Warren_V1_VolumeOperation()
     }
-    set {request = .getSyncBase(newValue)}
+    set {_uniqueStorage()._request = .getSyncBase(newValue)}
   }
 
   /// data_id and tree
   package var setSyncBase: Warren_V1_FileSync {
     get {
-      if case .setSyncBase(let v)? = request {return v}
+      if case .setSyncBase(let v)? = _storage._request {return v}
       return Warren_V1_FileSync()
     }
-    set {request = .setSyncBase(newValue)}
+    set {_uniqueStorage()._request = .setSyncBase(newValue)}
   }
 
   /// of this standby group; needs feature level 10
   package var getGrantorStatus: String {
     get {
-      if case .getGrantorStatus(let v)? = request {return v}
+      if case .getGrantorStatus(let v)? = _storage._request {return v}
       return String()
     }
-    set {request = .getGrantorStatus(newValue)}
+    set {_uniqueStorage()._request = .getGrantorStatus(newValue)}
   }
 
   /// needs feature level 7
   package var probePorts: Warren_V1_PortProbes {
     get {
-      if case .probePorts(let v)? = request {return v}
+      if case .probePorts(let v)? = _storage._request {return v}
       return Warren_V1_PortProbes()
     }
-    set {request = .probePorts(newValue)}
+    set {_uniqueStorage()._request = .probePorts(newValue)}
   }
 
   /// an IPv4 address; needs feature level 10
   package var probeAddress: UInt32 {
     get {
-      if case .probeAddress(let v)? = request {return v}
+      if case .probeAddress(let v)? = _storage._request {return v}
       return 0
     }
-    set {request = .probeAddress(newValue)}
+    set {_uniqueStorage()._request = .probeAddress(newValue)}
   }
 
   /// These need feature level 9.
   package var probeRepository: Warren_V1_BackupAccess {
     get {
-      if case .probeRepository(let v)? = request {return v}
+      if case .probeRepository(let v)? = _storage._request {return v}
       return Warren_V1_BackupAccess()
     }
-    set {request = .probeRepository(newValue)}
+    set {_uniqueStorage()._request = .probeRepository(newValue)}
   }
 
   package var runBackup: Warren_V1_BackupPlan {
     get {
-      if case .runBackup(let v)? = request {return v}
+      if case .runBackup(let v)? = _storage._request {return v}
       return Warren_V1_BackupPlan()
     }
-    set {request = .runBackup(newValue)}
+    set {_uniqueStorage()._request = .runBackup(newValue)}
   }
 
   package var listBackupRecords: Warren_V1_ListBackupsRequest {
     get {
-      if case .listBackupRecords(let v)? = request {return v}
+      if case .listBackupRecords(let v)? = _storage._request {return v}
       return Warren_V1_ListBackupsRequest()
     }
-    set {request = .listBackupRecords(newValue)}
+    set {_uniqueStorage()._request = .listBackupRecords(newValue)}
   }
 
   /// These need feature level 10.
   package var listReplicas: Warren_V1_ReplicaListing {
     get {
-      if case .listReplicas(let v)? = request {return v}
+      if case .listReplicas(let v)? = _storage._request {return v}
       return Warren_V1_ReplicaListing()
     }
-    set {request = .listReplicas(newValue)}
+    set {_uniqueStorage()._request = .listReplicas(newValue)}
   }
 
   package var syncReplica: Warren_V1_ReplicaSync {
     get {
-      if case .syncReplica(let v)? = request {return v}
+      if case .syncReplica(let v)? = _storage._request {return v}
       return Warren_V1_ReplicaSync()
     }
-    set {request = .syncReplica(newValue)}
+    set {_uniqueStorage()._request = .syncReplica(newValue)}
   }
 
   package var promoteReplica: Warren_V1_ReplicaPromotion {
     get {
-      if case .promoteReplica(let v)? = request {return v}
+      if case .promoteReplica(let v)? = _storage._request {return v}
       return Warren_V1_ReplicaPromotion()
     }
-    set {request = .promoteReplica(newValue)}
+    set {_uniqueStorage()._request = .promoteReplica(newValue)}
   }
 
   /// These need feature level 8. Their task is an id.
   package var copyFrom: Warren_V1_CopyFromTaskRequest {
     get {
-      if case .copyFrom(let v)? = request {return v}
+      if case .copyFrom(let v)? = _storage._request {return v}
       return Warren_V1_CopyFromTaskRequest()
     }
-    set {request = .copyFrom(newValue)}
+    set {_uniqueStorage()._request = .copyFrom(newValue)}
   }
 
   /// the archive is the input
   package var copyTo: Warren_V1_CopyDestination {
     get {
-      if case .copyTo(let v)? = request {return v}
+      if case .copyTo(let v)? = _storage._request {return v}
       return Warren_V1_CopyDestination()
     }
-    set {request = .copyTo(newValue)}
+    set {_uniqueStorage()._request = .copyTo(newValue)}
   }
 
   package var listProcesses: Warren_V1_ListProcessesRequest {
     get {
-      if case .listProcesses(let v)? = request {return v}
+      if case .listProcesses(let v)? = _storage._request {return v}
       return Warren_V1_ListProcessesRequest()
     }
-    set {request = .listProcesses(newValue)}
+    set {_uniqueStorage()._request = .listProcesses(newValue)}
   }
 
   package var signal: Warren_V1_SignalTaskRequest {
     get {
-      if case .signal(let v)? = request {return v}
+      if case .signal(let v)? = _storage._request {return v}
       return Warren_V1_SignalTaskRequest()
     }
-    set {request = .signal(newValue)}
+    set {_uniqueStorage()._request = .signal(newValue)}
   }
 
   /// needs feature level 9
   package var fetchSnapshot: Warren_V1_SnapshotFetch {
     get {
-      if case .fetchSnapshot(let v)? = request {return v}
+      if case .fetchSnapshot(let v)? = _storage._request {return v}
       return Warren_V1_SnapshotFetch()
     }
-    set {request = .fetchSnapshot(newValue)}
+    set {_uniqueStorage()._request = .fetchSnapshot(newValue)}
   }
 
   /// needs feature level 9; answered with a note
   package var switchPath: Warren_V1_PathSwitch {
     get {
-      if case .switchPath(let v)? = request {return v}
+      if case .switchPath(let v)? = _storage._request {return v}
       return Warren_V1_PathSwitch()
     }
-    set {request = .switchPath(newValue)}
+    set {_uniqueStorage()._request = .switchPath(newValue)}
   }
 
   /// a digest; needs feature level 11
   package var findLayer: String {
     get {
-      if case .findLayer(let v)? = request {return v}
+      if case .findLayer(let v)? = _storage._request {return v}
       return String()
     }
-    set {request = .findLayer(newValue)}
+    set {_uniqueStorage()._request = .findLayer(newValue)}
   }
 
   /// These need feature level 12.
   package var lookUpTag: Warren_V1_TagQuery {
     get {
-      if case .lookUpTag(let v)? = request {return v}
+      if case .lookUpTag(let v)? = _storage._request {return v}
       return Warren_V1_TagQuery()
     }
-    set {request = .lookUpTag(newValue)}
+    set {_uniqueStorage()._request = .lookUpTag(newValue)}
   }
 
   /// NAME:TAG@DIGEST
   package var moveTag: String {
     get {
-      if case .moveTag(let v)? = request {return v}
+      if case .moveTag(let v)? = _storage._request {return v}
       return String()
     }
-    set {request = .moveTag(newValue)}
+    set {_uniqueStorage()._request = .moveTag(newValue)}
   }
 
   package var cloneData: Warren_V1_DataClones {
     get {
-      if case .cloneData(let v)? = request {return v}
+      if case .cloneData(let v)? = _storage._request {return v}
       return Warren_V1_DataClones()
     }
-    set {request = .cloneData(newValue)}
+    set {_uniqueStorage()._request = .cloneData(newValue)}
   }
 
   /// of this image; answered with has_platform
   package var checkPlatform: String {
     get {
-      if case .checkPlatform(let v)? = request {return v}
+      if case .checkPlatform(let v)? = _storage._request {return v}
       return String()
     }
-    set {request = .checkPlatform(newValue)}
+    set {_uniqueStorage()._request = .checkPlatform(newValue)}
   }
 
   /// These need feature level 13.
   package var measureDisks: Warren_V1_MeasureDisksRequest {
     get {
-      if case .measureDisks(let v)? = request {return v}
+      if case .measureDisks(let v)? = _storage._request {return v}
       return Warren_V1_MeasureDisksRequest()
     }
-    set {request = .measureDisks(newValue)}
+    set {_uniqueStorage()._request = .measureDisks(newValue)}
+  }
+
+  /// of this task
+  package var listListeners: String {
+    get {
+      if case .listListeners(let v)? = _storage._request {return v}
+      return String()
+    }
+    set {_uniqueStorage()._request = .listListeners(newValue)}
+  }
+
+  /// from the containers of this drill's stack
+  package var guardReserve: String {
+    get {
+      if case .guardReserve(let v)? = _storage._request {return v}
+      return String()
+    }
+    set {_uniqueStorage()._request = .guardReserve(newValue)}
   }
 
   /// for calls about an image, when the cluster has one for the image's registry
   package var login: Warren_V1_RegistryLogin {
-    get {_login ?? Warren_V1_RegistryLogin()}
-    set {_login = newValue}
+    get {_storage._login ?? Warren_V1_RegistryLogin()}
+    set {_uniqueStorage()._login = newValue}
   }
   /// Returns true if `login` has been explicitly set.
-  package var hasLogin: Bool {self._login != nil}
+  package var hasLogin: Bool {_storage._login != nil}
   /// Clears the value of `login`. Subsequent reads from it will return its default value.
-  package mutating func clearLogin() {self._login = nil}
+  package mutating func clearLogin() {_uniqueStorage()._login = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1519,12 +1543,16 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     case checkPlatform(String)
     /// These need feature level 13.
     case measureDisks(Warren_V1_MeasureDisksRequest)
+    /// of this task
+    case listListeners(String)
+    /// from the containers of this drill's stack
+    case guardReserve(String)
 
   }
 
   package init() {}
 
-  fileprivate var _login: Warren_V1_RegistryLogin? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_LogOperation: Sendable {
@@ -1652,6 +1680,9 @@ package nonisolated struct Warren_V1_SnapshotFetch: Sendable {
   /// Damage does not fail it. Each file that cannot be read is answered with a note. Needs feature level 12.
   package var isPartial: Bool = false
 
+  /// snapshot_id is a directory in the node's trash, and there is no repository. Needs feature level 13.
+  package var isInTrash: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1748,6 +1779,9 @@ package nonisolated struct Warren_V1_DataClone: Sendable {
 
   /// of the copy in the target; empty if the copy is the target
   package var fileName: String = String()
+
+  /// a directory is not copied; the target shows it through an overlay
+  package var isOverlay: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2397,6 +2431,14 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .diskReport(newValue)}
   }
 
+  package var listeningPort: UInt32 {
+    get {
+      if case .listeningPort(let v)? = output {return v}
+      return 0
+    }
+    set {output = .listeningPort(newValue)}
+  }
+
   /// One of the two is last; without it the operation was cut off.
   package var end: Bool {
     get {
@@ -2455,6 +2497,7 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case tag(Warren_V1_TagAnswer)
     case hasPlatform_p(Bool)
     case diskReport(Warren_V1_DiskReport)
+    case listeningPort(UInt32)
     /// One of the two is last; without it the operation was cut off.
     case end(Bool)
     case failure(Warren_V1_SessionError)
@@ -4300,734 +4343,798 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0\u{4}\u{a}measure_disks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0\u{4}\u{a}measure_disks\0\u{4}\u{5}list_listeners\0\u{3}guard_reserve\0")
+
+  fileprivate class _StorageClass {
+    var _number: UInt64 = 0
+    var _request: Warren_V1_OperationStart.OneOf_Request?
+    var _login: Warren_V1_RegistryLogin? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _number = source._number
+      _request = source._request
+      _login = source._login
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
-      case 2: try {
-        var v: Warren_V1_LogOperation?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .logs(let m) = current {v = m}
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._number) }()
+        case 2: try {
+          var v: Warren_V1_LogOperation?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .logs(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .logs(v)
+          }
+        }()
+        case 3: try {
+          var v: Warren_V1_ExecStart?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .exec(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .exec(v)
+          }
+        }()
+        case 4: try {
+          var v: Warren_V1_ListImagesRequest?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .listImages(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .listImages(v)
+          }
+        }()
+        case 5: try {
+          var v: Warren_V1_LoadOperation?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .loadImages(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .loadImages(v)
+          }
+        }()
+        case 6: try {
+          var v: Warren_V1_PullImageRequest?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .pullImage(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .pullImage(v)
+          }
+        }()
+        case 7: try {
+          var v: Warren_V1_PruneImagesRequest?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .pruneImages(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .pruneImages(v)
+          }
+        }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._login) }()
+        case 9: try {
+          var v: Warren_V1_ListPeersRequest?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .listPeers(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .listPeers(v)
+          }
+        }()
+        case 10: try {
+          var v: Warren_V1_VolumeOperation?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .listVolumes(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .listVolumes(v)
+          }
+        }()
+        case 11: try {
+          var v: Warren_V1_VolumeOperation?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .exportVolume(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .exportVolume(v)
+          }
+        }()
+        case 12: try {
+          var v: Warren_V1_VolumeOperation?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .importVolume(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .importVolume(v)
+          }
+        }()
+        case 13: try {
+          var v: Warren_V1_VolumeOperation?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .checksumVolume(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .checksumVolume(v)
+          }
+        }()
+        case 14: try {
+          var v: Warren_V1_VolumeOperation?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .deleteVolume(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .deleteVolume(v)
+          }
+        }()
+        case 15: try {
+          var v: Warren_V1_ShareImageRequest?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .exportImage(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .exportImage(v)
+          }
+        }()
+        case 16: try {
+          var v: Warren_V1_ListUsageRequest?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .listUsage(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .listUsage(v)
+          }
+        }()
+        case 17: try {
+          var v: Warren_V1_VolumeOperation?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .trashVolume(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .trashVolume(v)
+          }
+        }()
+        case 18: try {
+          var v: Warren_V1_VolumeOperation?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .restoreVolume(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .restoreVolume(v)
+          }
+        }()
+        case 19: try {
+          var v: Warren_V1_VolumeOperation?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .listTrash(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .listTrash(v)
+          }
+        }()
+        case 20: try {
+          var v: Warren_V1_SurveyOperation?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .surveyData(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .surveyData(v)
+          }
+        }()
+        case 30: try {
+          var v: Warren_V1_FileSync?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .syncFiles(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .syncFiles(v)
+          }
+        }()
+        case 31: try {
+          var v: Warren_V1_VolumeOperation?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .getSyncBase(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .getSyncBase(v)
+          }
+        }()
+        case 32: try {
+          var v: Warren_V1_FileSync?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .setSyncBase(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .setSyncBase(v)
+          }
+        }()
+        case 40: try {
+          var v: Warren_V1_PortProbes?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .probePorts(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .probePorts(v)
+          }
+        }()
+        case 50: try {
+          var v: Warren_V1_CopyFromTaskRequest?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .copyFrom(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .copyFrom(v)
+          }
+        }()
+        case 51: try {
+          var v: Warren_V1_CopyDestination?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .copyTo(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .copyTo(v)
+          }
+        }()
+        case 52: try {
+          var v: Warren_V1_ListProcessesRequest?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .listProcesses(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .listProcesses(v)
+          }
+        }()
+        case 53: try {
+          var v: Warren_V1_SignalTaskRequest?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .signal(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .signal(v)
+          }
+        }()
+        case 70: try {
+          var v: Warren_V1_SnapshotFetch?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .fetchSnapshot(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .fetchSnapshot(v)
+          }
+        }()
+        case 71: try {
+          var v: Warren_V1_PathSwitch?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .switchPath(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .switchPath(v)
+          }
+        }()
+        case 72: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._request != nil {try decoder.handleConflictingOneOf()}
+            _storage._request = .findLayer(v)
+          }
+        }()
+        case 73: try {
+          var v: Warren_V1_TagQuery?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .lookUpTag(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .lookUpTag(v)
+          }
+        }()
+        case 74: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._request != nil {try decoder.handleConflictingOneOf()}
+            _storage._request = .moveTag(v)
+          }
+        }()
+        case 75: try {
+          var v: Warren_V1_DataClones?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .cloneData(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .cloneData(v)
+          }
+        }()
+        case 76: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._request != nil {try decoder.handleConflictingOneOf()}
+            _storage._request = .checkPlatform(v)
+          }
+        }()
+        case 80: try {
+          var v: Warren_V1_BackupAccess?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .probeRepository(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .probeRepository(v)
+          }
+        }()
+        case 81: try {
+          var v: Warren_V1_BackupPlan?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .runBackup(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .runBackup(v)
+          }
+        }()
+        case 82: try {
+          var v: Warren_V1_ListBackupsRequest?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .listBackupRecords(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .listBackupRecords(v)
+          }
+        }()
+        case 110: try {
+          var v: Warren_V1_ReplicaListing?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .listReplicas(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .listReplicas(v)
+          }
+        }()
+        case 111: try {
+          var v: Warren_V1_ReplicaSync?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .syncReplica(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .syncReplica(v)
+          }
+        }()
+        case 112: try {
+          var v: Warren_V1_ReplicaPromotion?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .promoteReplica(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .promoteReplica(v)
+          }
+        }()
+        case 120: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._request != nil {try decoder.handleConflictingOneOf()}
+            _storage._request = .getGrantorStatus(v)
+          }
+        }()
+        case 160: try {
+          var v: UInt32?
+          try decoder.decodeSingularFixed32Field(value: &v)
+          if let v = v {
+            if _storage._request != nil {try decoder.handleConflictingOneOf()}
+            _storage._request = .probeAddress(v)
+          }
+        }()
+        case 170: try {
+          var v: Warren_V1_MeasureDisksRequest?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .measureDisks(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .measureDisks(v)
+          }
+        }()
+        case 175: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._request != nil {try decoder.handleConflictingOneOf()}
+            _storage._request = .listListeners(v)
+          }
+        }()
+        case 176: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._request != nil {try decoder.handleConflictingOneOf()}
+            _storage._request = .guardReserve(v)
+          }
+        }()
+        default: break
         }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .logs(v)
-        }
-      }()
-      case 3: try {
-        var v: Warren_V1_ExecStart?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .exec(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .exec(v)
-        }
-      }()
-      case 4: try {
-        var v: Warren_V1_ListImagesRequest?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .listImages(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .listImages(v)
-        }
-      }()
-      case 5: try {
-        var v: Warren_V1_LoadOperation?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .loadImages(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .loadImages(v)
-        }
-      }()
-      case 6: try {
-        var v: Warren_V1_PullImageRequest?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .pullImage(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .pullImage(v)
-        }
-      }()
-      case 7: try {
-        var v: Warren_V1_PruneImagesRequest?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .pruneImages(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .pruneImages(v)
-        }
-      }()
-      case 8: try { try decoder.decodeSingularMessageField(value: &self._login) }()
-      case 9: try {
-        var v: Warren_V1_ListPeersRequest?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .listPeers(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .listPeers(v)
-        }
-      }()
-      case 10: try {
-        var v: Warren_V1_VolumeOperation?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .listVolumes(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .listVolumes(v)
-        }
-      }()
-      case 11: try {
-        var v: Warren_V1_VolumeOperation?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .exportVolume(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .exportVolume(v)
-        }
-      }()
-      case 12: try {
-        var v: Warren_V1_VolumeOperation?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .importVolume(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .importVolume(v)
-        }
-      }()
-      case 13: try {
-        var v: Warren_V1_VolumeOperation?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .checksumVolume(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .checksumVolume(v)
-        }
-      }()
-      case 14: try {
-        var v: Warren_V1_VolumeOperation?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .deleteVolume(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .deleteVolume(v)
-        }
-      }()
-      case 15: try {
-        var v: Warren_V1_ShareImageRequest?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .exportImage(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .exportImage(v)
-        }
-      }()
-      case 16: try {
-        var v: Warren_V1_ListUsageRequest?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .listUsage(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .listUsage(v)
-        }
-      }()
-      case 17: try {
-        var v: Warren_V1_VolumeOperation?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .trashVolume(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .trashVolume(v)
-        }
-      }()
-      case 18: try {
-        var v: Warren_V1_VolumeOperation?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .restoreVolume(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .restoreVolume(v)
-        }
-      }()
-      case 19: try {
-        var v: Warren_V1_VolumeOperation?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .listTrash(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .listTrash(v)
-        }
-      }()
-      case 20: try {
-        var v: Warren_V1_SurveyOperation?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .surveyData(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .surveyData(v)
-        }
-      }()
-      case 30: try {
-        var v: Warren_V1_FileSync?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .syncFiles(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .syncFiles(v)
-        }
-      }()
-      case 31: try {
-        var v: Warren_V1_VolumeOperation?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .getSyncBase(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .getSyncBase(v)
-        }
-      }()
-      case 32: try {
-        var v: Warren_V1_FileSync?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .setSyncBase(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .setSyncBase(v)
-        }
-      }()
-      case 40: try {
-        var v: Warren_V1_PortProbes?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .probePorts(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .probePorts(v)
-        }
-      }()
-      case 50: try {
-        var v: Warren_V1_CopyFromTaskRequest?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .copyFrom(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .copyFrom(v)
-        }
-      }()
-      case 51: try {
-        var v: Warren_V1_CopyDestination?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .copyTo(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .copyTo(v)
-        }
-      }()
-      case 52: try {
-        var v: Warren_V1_ListProcessesRequest?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .listProcesses(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .listProcesses(v)
-        }
-      }()
-      case 53: try {
-        var v: Warren_V1_SignalTaskRequest?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .signal(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .signal(v)
-        }
-      }()
-      case 70: try {
-        var v: Warren_V1_SnapshotFetch?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .fetchSnapshot(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .fetchSnapshot(v)
-        }
-      }()
-      case 71: try {
-        var v: Warren_V1_PathSwitch?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .switchPath(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .switchPath(v)
-        }
-      }()
-      case 72: try {
-        var v: String?
-        try decoder.decodeSingularStringField(value: &v)
-        if let v = v {
-          if self.request != nil {try decoder.handleConflictingOneOf()}
-          self.request = .findLayer(v)
-        }
-      }()
-      case 73: try {
-        var v: Warren_V1_TagQuery?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .lookUpTag(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .lookUpTag(v)
-        }
-      }()
-      case 74: try {
-        var v: String?
-        try decoder.decodeSingularStringField(value: &v)
-        if let v = v {
-          if self.request != nil {try decoder.handleConflictingOneOf()}
-          self.request = .moveTag(v)
-        }
-      }()
-      case 75: try {
-        var v: Warren_V1_DataClones?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .cloneData(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .cloneData(v)
-        }
-      }()
-      case 76: try {
-        var v: String?
-        try decoder.decodeSingularStringField(value: &v)
-        if let v = v {
-          if self.request != nil {try decoder.handleConflictingOneOf()}
-          self.request = .checkPlatform(v)
-        }
-      }()
-      case 80: try {
-        var v: Warren_V1_BackupAccess?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .probeRepository(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .probeRepository(v)
-        }
-      }()
-      case 81: try {
-        var v: Warren_V1_BackupPlan?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .runBackup(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .runBackup(v)
-        }
-      }()
-      case 82: try {
-        var v: Warren_V1_ListBackupsRequest?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .listBackupRecords(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .listBackupRecords(v)
-        }
-      }()
-      case 110: try {
-        var v: Warren_V1_ReplicaListing?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .listReplicas(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .listReplicas(v)
-        }
-      }()
-      case 111: try {
-        var v: Warren_V1_ReplicaSync?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .syncReplica(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .syncReplica(v)
-        }
-      }()
-      case 112: try {
-        var v: Warren_V1_ReplicaPromotion?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .promoteReplica(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .promoteReplica(v)
-        }
-      }()
-      case 120: try {
-        var v: String?
-        try decoder.decodeSingularStringField(value: &v)
-        if let v = v {
-          if self.request != nil {try decoder.handleConflictingOneOf()}
-          self.request = .getGrantorStatus(v)
-        }
-      }()
-      case 160: try {
-        var v: UInt32?
-        try decoder.decodeSingularFixed32Field(value: &v)
-        if let v = v {
-          if self.request != nil {try decoder.handleConflictingOneOf()}
-          self.request = .probeAddress(v)
-        }
-      }()
-      case 170: try {
-        var v: Warren_V1_MeasureDisksRequest?
-        var hadOneofValue = false
-        if let current = self.request {
-          hadOneofValue = true
-          if case .measureDisks(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.request = .measureDisks(v)
-        }
-      }()
-      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.number != 0 {
-      try visitor.visitSingularUInt64Field(value: self.number, fieldNumber: 1)
-    }
-    switch self.request {
-    case .logs?: try {
-      guard case .logs(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    }()
-    case .exec?: try {
-      guard case .exec(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    }()
-    case .listImages?: try {
-      guard case .listImages(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    }()
-    case .loadImages?: try {
-      guard case .loadImages(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    }()
-    case .pullImage?: try {
-      guard case .pullImage(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    }()
-    case .pruneImages?: try {
-      guard case .pruneImages(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    }()
-    default: break
-    }
-    try { if let v = self._login {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-    } }()
-    switch self.request {
-    case .listPeers?: try {
-      guard case .listPeers(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-    }()
-    case .listVolumes?: try {
-      guard case .listVolumes(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-    }()
-    case .exportVolume?: try {
-      guard case .exportVolume(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
-    }()
-    case .importVolume?: try {
-      guard case .importVolume(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
-    }()
-    case .checksumVolume?: try {
-      guard case .checksumVolume(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
-    }()
-    case .deleteVolume?: try {
-      guard case .deleteVolume(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
-    }()
-    case .exportImage?: try {
-      guard case .exportImage(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
-    }()
-    case .listUsage?: try {
-      guard case .listUsage(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
-    }()
-    case .trashVolume?: try {
-      guard case .trashVolume(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
-    }()
-    case .restoreVolume?: try {
-      guard case .restoreVolume(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
-    }()
-    case .listTrash?: try {
-      guard case .listTrash(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
-    }()
-    case .surveyData?: try {
-      guard case .surveyData(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
-    }()
-    case .syncFiles?: try {
-      guard case .syncFiles(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
-    }()
-    case .getSyncBase?: try {
-      guard case .getSyncBase(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
-    }()
-    case .setSyncBase?: try {
-      guard case .setSyncBase(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 32)
-    }()
-    case .probePorts?: try {
-      guard case .probePorts(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
-    }()
-    case .copyFrom?: try {
-      guard case .copyFrom(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
-    }()
-    case .copyTo?: try {
-      guard case .copyTo(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 51)
-    }()
-    case .listProcesses?: try {
-      guard case .listProcesses(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 52)
-    }()
-    case .signal?: try {
-      guard case .signal(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 53)
-    }()
-    case .fetchSnapshot?: try {
-      guard case .fetchSnapshot(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
-    }()
-    case .switchPath?: try {
-      guard case .switchPath(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 71)
-    }()
-    case .findLayer?: try {
-      guard case .findLayer(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularStringField(value: v, fieldNumber: 72)
-    }()
-    case .lookUpTag?: try {
-      guard case .lookUpTag(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 73)
-    }()
-    case .moveTag?: try {
-      guard case .moveTag(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularStringField(value: v, fieldNumber: 74)
-    }()
-    case .cloneData?: try {
-      guard case .cloneData(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 75)
-    }()
-    case .checkPlatform?: try {
-      guard case .checkPlatform(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularStringField(value: v, fieldNumber: 76)
-    }()
-    case .probeRepository?: try {
-      guard case .probeRepository(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
-    }()
-    case .runBackup?: try {
-      guard case .runBackup(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 81)
-    }()
-    case .listBackupRecords?: try {
-      guard case .listBackupRecords(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 82)
-    }()
-    case .listReplicas?: try {
-      guard case .listReplicas(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 110)
-    }()
-    case .syncReplica?: try {
-      guard case .syncReplica(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 111)
-    }()
-    case .promoteReplica?: try {
-      guard case .promoteReplica(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 112)
-    }()
-    case .getGrantorStatus?: try {
-      guard case .getGrantorStatus(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularStringField(value: v, fieldNumber: 120)
-    }()
-    case .probeAddress?: try {
-      guard case .probeAddress(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularFixed32Field(value: v, fieldNumber: 160)
-    }()
-    case .measureDisks?: try {
-      guard case .measureDisks(let v)? = self.request else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 170)
-    }()
-    default: break
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._number != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._number, fieldNumber: 1)
+      }
+      switch _storage._request {
+      case .logs?: try {
+        guard case .logs(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      }()
+      case .exec?: try {
+        guard case .exec(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      }()
+      case .listImages?: try {
+        guard case .listImages(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      }()
+      case .loadImages?: try {
+        guard case .loadImages(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      }()
+      case .pullImage?: try {
+        guard case .pullImage(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      }()
+      case .pruneImages?: try {
+        guard case .pruneImages(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      }()
+      default: break
+      }
+      try { if let v = _storage._login {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      switch _storage._request {
+      case .listPeers?: try {
+        guard case .listPeers(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      }()
+      case .listVolumes?: try {
+        guard case .listVolumes(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      }()
+      case .exportVolume?: try {
+        guard case .exportVolume(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      }()
+      case .importVolume?: try {
+        guard case .importVolume(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      }()
+      case .checksumVolume?: try {
+        guard case .checksumVolume(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      }()
+      case .deleteVolume?: try {
+        guard case .deleteVolume(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      }()
+      case .exportImage?: try {
+        guard case .exportImage(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      }()
+      case .listUsage?: try {
+        guard case .listUsage(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      }()
+      case .trashVolume?: try {
+        guard case .trashVolume(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      }()
+      case .restoreVolume?: try {
+        guard case .restoreVolume(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
+      }()
+      case .listTrash?: try {
+        guard case .listTrash(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
+      }()
+      case .surveyData?: try {
+        guard case .surveyData(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+      }()
+      case .syncFiles?: try {
+        guard case .syncFiles(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
+      }()
+      case .getSyncBase?: try {
+        guard case .getSyncBase(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
+      }()
+      case .setSyncBase?: try {
+        guard case .setSyncBase(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 32)
+      }()
+      case .probePorts?: try {
+        guard case .probePorts(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
+      }()
+      case .copyFrom?: try {
+        guard case .copyFrom(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+      }()
+      case .copyTo?: try {
+        guard case .copyTo(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 51)
+      }()
+      case .listProcesses?: try {
+        guard case .listProcesses(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 52)
+      }()
+      case .signal?: try {
+        guard case .signal(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 53)
+      }()
+      case .fetchSnapshot?: try {
+        guard case .fetchSnapshot(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+      }()
+      case .switchPath?: try {
+        guard case .switchPath(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 71)
+      }()
+      case .findLayer?: try {
+        guard case .findLayer(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 72)
+      }()
+      case .lookUpTag?: try {
+        guard case .lookUpTag(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 73)
+      }()
+      case .moveTag?: try {
+        guard case .moveTag(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 74)
+      }()
+      case .cloneData?: try {
+        guard case .cloneData(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 75)
+      }()
+      case .checkPlatform?: try {
+        guard case .checkPlatform(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 76)
+      }()
+      case .probeRepository?: try {
+        guard case .probeRepository(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
+      }()
+      case .runBackup?: try {
+        guard case .runBackup(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 81)
+      }()
+      case .listBackupRecords?: try {
+        guard case .listBackupRecords(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 82)
+      }()
+      case .listReplicas?: try {
+        guard case .listReplicas(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 110)
+      }()
+      case .syncReplica?: try {
+        guard case .syncReplica(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 111)
+      }()
+      case .promoteReplica?: try {
+        guard case .promoteReplica(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 112)
+      }()
+      case .getGrantorStatus?: try {
+        guard case .getGrantorStatus(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 120)
+      }()
+      case .probeAddress?: try {
+        guard case .probeAddress(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularFixed32Field(value: v, fieldNumber: 160)
+      }()
+      case .measureDisks?: try {
+        guard case .measureDisks(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 170)
+      }()
+      case .listListeners?: try {
+        guard case .listListeners(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 175)
+      }()
+      case .guardReserve?: try {
+        guard case .guardReserve(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 176)
+      }()
+      default: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_OperationStart, rhs: Warren_V1_OperationStart) -> Bool {
-    if lhs.number != rhs.number {return false}
-    if lhs.request != rhs.request {return false}
-    if lhs._login != rhs._login {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._number != rhs_storage._number {return false}
+        if _storage._request != rhs_storage._request {return false}
+        if _storage._login != rhs_storage._login {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5167,7 +5274,7 @@ nonisolated extension Warren_V1_VolumeOperation: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotFetch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}access\0\u{3}snapshot_id\0\u{1}top\0\u{1}volume\0\u{3}file_name\0\u{3}requires_empty_path\0\u{3}is_scratch\0\u{3}is_partial\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}access\0\u{3}snapshot_id\0\u{1}top\0\u{1}volume\0\u{3}file_name\0\u{3}requires_empty_path\0\u{3}is_scratch\0\u{3}is_partial\0\u{3}is_in_trash\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5183,6 +5290,7 @@ nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProto
       case 6: try { try decoder.decodeSingularBoolField(value: &self.requiresEmptyPath) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isScratch) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.isPartial) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.isInTrash) }()
       default: break
       }
     }
@@ -5217,6 +5325,9 @@ nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProto
     if self.isPartial != false {
       try visitor.visitSingularBoolField(value: self.isPartial, fieldNumber: 8)
     }
+    if self.isInTrash != false {
+      try visitor.visitSingularBoolField(value: self.isInTrash, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5229,6 +5340,7 @@ nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProto
     if lhs.requiresEmptyPath != rhs.requiresEmptyPath {return false}
     if lhs.isScratch != rhs.isScratch {return false}
     if lhs.isPartial != rhs.isPartial {return false}
+    if lhs.isInTrash != rhs.isInTrash {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5365,7 +5477,7 @@ nonisolated extension Warren_V1_DataClones: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_DataClone: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DataClone"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}target\0\u{3}file_name\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}target\0\u{3}file_name\0\u{3}is_overlay\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5376,6 +5488,7 @@ nonisolated extension Warren_V1_DataClone: SwiftProtobuf.Message, SwiftProtobuf.
       case 1: try { try decoder.decodeSingularMessageField(value: &self._source) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._target) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.fileName) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.isOverlay) }()
       default: break
       }
     }
@@ -5395,6 +5508,9 @@ nonisolated extension Warren_V1_DataClone: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.fileName.isEmpty {
       try visitor.visitSingularStringField(value: self.fileName, fieldNumber: 3)
     }
+    if self.isOverlay != false {
+      try visitor.visitSingularBoolField(value: self.isOverlay, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5402,6 +5518,7 @@ nonisolated extension Warren_V1_DataClone: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs._source != rhs._source {return false}
     if lhs._target != rhs._target {return false}
     if lhs.fileName != rhs.fileName {return false}
+    if lhs.isOverlay != rhs.isOverlay {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6030,7 +6147,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{3}has_platform\0\u{4}\u{4}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}\u{1e}held_tasks\0\u{4}\u{a}address_probe\0\u{4}\u{a}disk_report\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{3}has_platform\0\u{4}\u{4}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}\u{1e}held_tasks\0\u{4}\u{a}address_probe\0\u{4}\u{a}disk_report\0\u{4}\u{5}listening_port\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6427,6 +6544,14 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .diskReport(v)
         }
       }()
+      case 175: try {
+        var v: UInt32?
+        try decoder.decodeSingularUInt32Field(value: &v)
+        if let v = v {
+          if self.output != nil {try decoder.handleConflictingOneOf()}
+          self.output = .listeningPort(v)
+        }
+      }()
       default: break
       }
     }
@@ -6569,6 +6694,10 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .diskReport?: try {
       guard case .diskReport(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 170)
+    }()
+    case .listeningPort?: try {
+      guard case .listeningPort(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 175)
     }()
     case nil: break
     }

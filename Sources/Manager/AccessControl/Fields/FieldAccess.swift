@@ -79,6 +79,7 @@ enum FieldAccess {
     CreateVolumeResponse: volume
     DNSChallenge: provider secret resolvers skip_propagation_check
     DataKey: kind scope slot name
+    DataCheckpoint: taken_at copies uncovered
     DataLocation: node_id data_id volume trashed
     DeliveryFailure: count since last_at retry_at reason
     DeployIntent: services scope pull_missing start_exited builds files
@@ -129,7 +130,7 @@ enum FieldAccess {
     HealthCheck: exec http tcp grpc interval timeout retries start_period start_interval wait_for_first_success
     HealthTimings: interval timeout retries start_period start_interval
     Image: reference digest size_bytes created_at node_id in_use recorded_at
-    ImageChange: service image old_digest new_digest revision
+    ImageChange: service image old_digest new_digest revision ports
     ImageCheck: service image state checked_at running_digest tag_digest new_since newer_tag newer_major_tag note
       problem tag_problem failing_since announced announced_at scheduled_at tried_digests failure
     ImageFetch: request failure
@@ -212,11 +213,11 @@ enum FieldAccess {
     ResolvedPath: service_name target volume subpath
     Resources: nano_cpus memory_bytes
     RestartPolicy: condition delay max_attempts window
-    Restore: scope name destination at new_name node_id alone choices accept_rewritten partial
+    Restore: scope name destination at new_name node_id alone choices accept_rewritten partial rollback
     RollBackStackRequest: name to request_id from
     RollBackStackResponse: services findings operation_id deploy
     Rollout: kind state from_revision to_revision started_at ended_at message failures failed_tasks last_lines strategy
-      keep canary_weights promotions promoted_at paused_by_failure rolled_back_by_failure rebalance
+      keep canary_weights promotions promoted_at paused_by_failure rolled_back_by_failure rebalance patience
     ScheduleState: next_run_at basis since used
     ScheduleState.Span: first last
     Secret: id meta name ~labels -sealed_data kind version version_created_at no_offline username bindings services
@@ -236,9 +237,10 @@ enum FieldAccess {
     Stack: name meta members borrowed deploys deleting pruned_images failed_deploys disowned -sealed_files files_deploy
       image_checks
     StackDeploy: stack number meta previous restores adopted changes images -services -networks -secrets volumes failed
-      caller digests previous_digests
+      caller digests previous_digests checkpoint
+    StackRollback: to from caller stopped
     StackUpdate: source stage services no_rehearsal caller changes backup_destination backup_time previous_deploy fault
-      ~last_lines serving
+      ~last_lines serving start_time
     StandbyPolicy: node_id interval failover max_loss max_freeze bandwidth
     StandbyStatus: node_id state age reason policy volumes failover_obstacle auto_ready last_failover verification
       size_bytes

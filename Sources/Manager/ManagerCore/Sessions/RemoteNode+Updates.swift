@@ -17,4 +17,14 @@ extension RemoteNode {
     request.maxFreeze = maxFreeze.wire
     try await perform(.cloneData(request)) { _ in }
   }
+
+  func listeningPorts(of task: TaskID) async throws -> Set<UInt16> {
+    var ports: Set<UInt16> = []
+    try await perform(.listListeners(task.rawValue)) { output in
+      if case .listeningPort(let port) = output { ports.insert(UInt16(clamping: port)) }
+    }
+    return ports
+  }
+
+  func guardReserve(from stack: String) async throws { try await perform(.guardReserve(stack)) { _ in } }
 }

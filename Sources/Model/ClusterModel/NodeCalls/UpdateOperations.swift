@@ -9,6 +9,15 @@ package protocol UpdateOperations: Sendable {
 
   /// Copies data of one moment into new volumes, while its services run. The copies are on disk when this returns.
   func cloneData(_ clones: [DataClone], maxFreeze: Duration) async throws
+
+  /// The TCP ports that the task's processes listen on, except ephemeral ones and those on a loopback address. Needs
+  /// `FeatureLevel.operability`.
+  func listeningPorts(of task: TaskID) async throws -> Set<UInt16>
+
+  /// Waits until the node's disk is down to its reserve, and then suspends the containers of a drill or a rehearsal.
+  /// Needs `FeatureLevel.operability`.
+  /// - Parameter stack: see `Drill.stack(of:)`.
+  func guardReserve(from stack: String) async throws
 }
 
 package struct TagQuery: Hashable, Sendable {
@@ -35,8 +44,12 @@ package struct TagAnswer: Hashable, Sendable {
 package struct DataClone: Hashable, Sendable {
   package var source: ClusterVolume
   package var target: VolumeCopy
-  /// The name of the copy inside the target. Empty if the copy is the target's top directory.
+  /// The name of the copy inside the target. If it is empty, a directory becomes the target's top directory, and a
+  /// single file keeps its name.
   package var fileName: String
+  /// A directory is not copied: the target shows it through an overlay, which takes the writes. A node before
+  /// `FeatureLevel.operability` copies it all the same.
+  package var isOverlay = false
 
   package init(of source: ClusterVolume, as target: VolumeCopy, fileName: String) {
     self.source = source

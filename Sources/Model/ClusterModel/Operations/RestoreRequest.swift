@@ -7,6 +7,22 @@ package struct RestoreRequest: Hashable, Sendable {
     case lost
   }
 
+  /// The data comes from the checkpoint of a deploy, and the stack returns to that deploy in the same transaction.
+  package struct Rollback: Hashable, Sendable {
+    package var to: UInt64
+    /// The deploy that must still be the current one.
+    package var from: UInt64
+    /// In the format of `AuditRecord.caller`.
+    package var caller = ""
+    /// The services that the operation has stopped, and has to start again.
+    package var stopped: [String] = []
+
+    package init(from: UInt64, to: UInt64) {
+      self.from = from
+      self.to = to
+    }
+  }
+
   package var scope: Scope
   /// The name of the volume or the stack.
   package var name: String
@@ -25,6 +41,7 @@ package struct RestoreRequest: Hashable, Sendable {
   package var isPartial = false
   /// The plan that the user confirmed: the target node for each snapshot id. Empty lets the leader choose.
   package var choices: [String: NodeID] = [:]
+  package var rollback: Rollback?
 
   package init(_ scope: Scope, name: String = "") {
     self.scope = scope
@@ -42,6 +59,7 @@ package struct RestoreRequest: Hashable, Sendable {
     if scope != .volume, isAlone || !newName.isEmpty {
       throw .invalid(what, "--as and --alone apply to one volume", "name a volume, or leave them out")
     }
+    if scope != .stack, rollback != nil { throw .invalid(what, "a rollback is of a stack", "name a stack") }
     if !newName.isEmpty { try ClusterVolume.validate(name: newName) }
   }
 }

@@ -23,6 +23,8 @@ package struct StackUpdate: Hashable, Sendable {
     package var newDigest: String
     /// The revision that the deploy gave the service.
     package var revision: UInt64 = 0
+    /// The fixed TCP ports that the service listened on before the deploy.
+    package var ports: [UInt16] = []
 
     package init(service: String, image: String, from oldDigest: String, to newDigest: String) {
       self.service = service
@@ -43,6 +45,8 @@ package struct StackUpdate: Hashable, Sendable {
   package var changes: [Change] = []
   /// The services that were up before the deploy. They have to be up afterwards, also if they are not changed.
   package var serving: [String] = []
+  /// The time that the copy needed to start in the rehearsal. Nil without a rehearsal.
+  package var startTime: Duration?
   package var backupDestination = ""
   package var backupTime: Timestamp?
   /// The deploy that a rollback returns to. 0 if the stack was not deployed.

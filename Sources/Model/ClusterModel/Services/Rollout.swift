@@ -38,6 +38,8 @@ package struct Rollout: Hashable, Sendable {
   package var promotions = 0
   /// When a blue-green rollout was promoted.
   package var promotedAt: Timestamp?
+  /// For how long a new task may be unready, if its checks allow less. `stack update` sets it.
+  package var patience = Duration.zero
   package var unknown = UnknownFields()
 
   package init(_ kind: Kind, from: UInt64, to: UInt64, at time: Timestamp) {

@@ -1,5 +1,5 @@
-/// An immutable record of a stack's contents after one deploy. It is stored separately from its stack, so that a log
-/// entry holds one deploy and not the whole history.
+/// A record of a stack's contents after one deploy. Only its checkpoint ever changes. It is stored separately from its
+/// stack, so that a log entry holds one deploy and not the whole history.
 package struct StackDeploy: Hashable, Sendable, Identifiable {
   package let id: Identifier<StackDeploy>
   package var meta = Meta()
@@ -28,6 +28,8 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
   package var networks: [ClusterNetwork] = []
   package var secrets: [ClusterSecret] = []
   package var volumes: [String] = []
+  /// The stack's data when an update, or a rollback with data, left this deploy.
+  package var checkpoint: DataCheckpoint?
   package var unknown = UnknownFields()
 
   /// The size limit of `services`. The same log entry also has to hold the services themselves, and their secrets.

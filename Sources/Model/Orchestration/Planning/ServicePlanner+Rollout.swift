@@ -248,6 +248,10 @@ extension ServicePlanner {
   /// Whether the task has used up its time to become ready, and is still not ready.
   private mutating func isLate(_ task: ClusterTask) -> Bool {
     guard task.status.state == .running, !task.status.isUp, task.nodeID.map(nodes.isUp) == true else { return false }
+    if let patience = service.rollout?.patience, case let due = task.ranFrom + patience, due > now {
+      wakeAt = min(wakeAt ?? due, due)
+      return false
+    }
     if service.spec.stack != nil, task.imageCheck != nil || task.spec.liveness?.waitsForFirstSuccess == true {
       // A Compose health check has its own timings, so the task is late only once it is unhealthy. If no old task is
       // left, a pause would protect nothing, and would only fail the deploy of a database that is still importing.

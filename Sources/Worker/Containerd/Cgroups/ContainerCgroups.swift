@@ -25,12 +25,17 @@ struct ContainerCgroups: Sendable {
   ///   stranger's.
   func endGroup(_ group: Int32, of id: String) {
     guard group > 1 else { return }
-    let members = hierarchies().flatMap { Self.processes("\($0)/\(namespace)/\(id)") }
+    let members = members(of: id)
     // crun starts the session in a helper process, so it has another number than the command.
     let reported = members.contains(group) ? getsid(group) : -1
     let session = reported > 1 ? reported : group
     if members.contains(where: { getpgid($0) == group }) { kill(-group, SIGKILL) }
     for pid in members where getsid(pid) == session { kill(pid, SIGKILL) }
+  }
+
+  /// The pids of the container's processes.
+  func members(of id: String) -> Set<Int32> {
+    id.isEmpty ? [] : Set(hierarchies().flatMap { Self.processes("\($0)/\(namespace)/\(id)") })
   }
 
   func contains(_ pid: Int32, in id: String) -> Bool {

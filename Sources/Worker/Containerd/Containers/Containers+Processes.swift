@@ -26,6 +26,11 @@ extension Containers {
       return process
     }
   }
+
+  /// Stops the container's processes until they are killed. It bypasses containerd, to take effect at once.
+  package func suspend(_ id: String) {
+    for pid in ContainerCgroups(namespace: client.namespace).members(of: id) { Glibc.kill(pid, SIGSTOP) }
+  }
 }
 
 extension TaskProcess {

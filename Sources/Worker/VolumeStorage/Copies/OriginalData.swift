@@ -15,6 +15,8 @@ package struct OriginalData: Sendable {
   /// Differs when the directory was made anew. Nil for a file, since programs save those by replacing them.
   package private(set) var identity: String?
 
+  package var isDirectory: Bool { identity != nil }
+
   /// Blocks.
   /// - Parameter hostPath: nil for a volume's own directory.
   init(_ id: String, name: String, hostPath: String?, in directories: VolumeDirectories) throws {

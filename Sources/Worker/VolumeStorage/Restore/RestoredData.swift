@@ -27,7 +27,9 @@ package struct RestoredData: Sendable {
   /// Makes a volume's directory out of a point-in-time copy, which is moved there.
   package func makeVolume(_ clone: DataClone, fromCopyAt path: String) async throws {
     try await directories.make(clone.target.dataID, name: clone.target.name) { data in
-      try checked(rename(path, Self.isPlainName(clone.fileName) ? "\(data)/\(clone.fileName)" : data))
+      let keepsName = clone.fileName.isEmpty && fileType(of: path) != S_IFDIR
+      let name = keepsName ? FilePath(Self.resolved(clone.source.hostPath ?? "")).lastComponent?.string : clone.fileName
+      try checked(rename(path, name.flatMap { Self.isPlainName($0) ? "\(data)/\($0)" : nil } ?? data))
       try await onOwnThread { try StoredRecord(clone.target).write(to: "\(data)/../record.json") }
     }
   }
@@ -39,6 +41,32 @@ package struct RestoredData: Sendable {
     let top = try await Self.fetch(fetch, in: staged.work, allowsFile: !staged.isMountPoint, download)
     try await blocking(staged.path) { try staged.take(top) }
     try await VolumeDirectories.syncFileSystem(of: staged.work)
+  }
+
+  /// The `Download` of a directory in the trash. On one file system it makes hard links, which need no time or room.
+  /// - Parameter requireRoom: called with the size before the files are copied to another file system.
+  package func takeFromTrash(
+    _ fetch: SnapshotFetch, into directory: String, requireRoom: (Int64) throws -> Void
+  ) async throws {
+    let id = fetch.snapshot.id
+    let gone = WarrenError(.notFound, "the trash no longer has its copy")
+    guard directories.trash.contains(id) else { throw gone }
+    var source = "\(try directories.trash.path(id))/data"
+    let live = Self.resolved(fetch.volume.path)
+    if fileType(of: live) == S_IFREG, let name = FilePath(live).lastComponent { source += "/\(name)" }
+    let target = "\(directory)/\(fetch.snapshot.top)"
+    let arguments = ["--archive", "--no-target-directory", source, target]
+    // Two mounts of one device cannot share links either, so only an attempt tells.
+    let probe = "\(directory)/.link"
+    if link("\(try directories.trash.path(id))/name", probe) == 0 {
+      unlink(probe)
+      try await Program.run("cp", ["--link"] + arguments, to: "link the files of \(fetch.volume.name)")
+    } else {
+      try requireRoom(try await DiskUsage.bytes(of: source) ?? 0)
+      try await Program.run("cp", ["--reflink=auto"] + arguments, to: "copy the files of \(fetch.volume.name)")
+    }
+    // A purge first renames the directory, so no file was missed if it is still there.
+    guard directories.trash.contains(id) else { throw gone }
   }
 
   /// The path that these staged files are for.

@@ -81,7 +81,7 @@ struct StagedPath: Codable, Sendable {
   }
 
   /// The owner, the mode and the extended attributes.
-  private static func copyAttributes(of source: String, to target: String) throws {
+  static func copyAttributes(of source: String, to target: String) throws {
     var file = clinux_file()
     guard clinux_lstat(source, &file) else { throw Errno(rawValue: errno) }
     try checked(chown(target, file.uid, file.gid))

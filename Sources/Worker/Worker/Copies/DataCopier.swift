@@ -140,7 +140,15 @@ package struct DataCopier: DataCopying {
   func clone(_ clones: [DataClone], maxFreeze: Duration) async throws {
     try await waitForAdoption()
     var originals: [String: OriginalData] = [:]
-    for clone in clones { originals[clone.target.dataID] = try await locate(CopiedData(clone.source)) }
+    for clone in clones {
+      let original = try await locate(CopiedData(clone.source))
+      if clone.isOverlay, original.isDirectory {
+        try await directories.makeOverlay(clone, of: original)
+      } else {
+        originals[clone.target.dataID] = original
+      }
+    }
+    if originals.isEmpty { return }
     // The clones stay on the disk and grow, so they leave as much room as a standby's copies do.
     try await withCopy(of: originals, maxFreeze: maxFreeze, isOfStandby: true) { copy in
       for clone in clones {

@@ -239,4 +239,21 @@ extension WorkerOperations {
   package func cloneData(_ clones: [DataClone], maxFreeze: Duration) async throws {
     try await copies.clone(clones, maxFreeze: maxFreeze)
   }
+
+  package func listeningPorts(of task: TaskID) async throws -> Set<UInt16> {
+    let container = try await agent.container(of: task).id
+    return try await onOwnThread { runtime.containerStore.listeningPorts(of: container) }
+  }
+
+  package func guardReserve(from stack: String) async throws {
+    try await ReserveWatch(directories: await directories()).waitUntilReached()
+    for container in await agent.containers(ofDrill: stack) { runtime.containerStore.suspend(container) }
+  }
+}
+
+extension Agent {
+  fileprivate func containers(ofDrill stack: String) -> [String] {
+    let tasks = supervisors.values.filter { $0.firstTask.spec.container.labels[Drill.label] == stack }
+    return tasks.compactMap { try? container(of: $0.id).id }
+  }
 }

@@ -23,6 +23,10 @@ struct SnapshotRestorer: Sendable {
 
   /// - Returns: the files that a partial fetch could not read.
   func fetch(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws -> [String] {
+    if fetch.isInTrash {
+      try await stage(fetch) { try await takeFromTrash(fetch, into: $0) }
+      return []
+    }
     var unreadable: [String] = []
     try await stage(fetch) { unreadable = try await download(fetch, into: $0, report: report) }
     return unreadable
@@ -53,16 +57,32 @@ struct SnapshotRestorer: Sendable {
     }
   }
 
+  private func takeFromTrash(_ fetch: SnapshotFetch, into directory: String) async throws {
+    try await data.takeFromTrash(fetch, into: directory) { size in
+      guard let disk = DiskSpace(of: directory),
+        case let room = Int64(clamping: disk.freeBytes) - Self.reserve(of: disk),
+        size > room
+      else { return }
+      throw WarrenError(
+        .resourceExhausted,
+        "it needs \(ByteCount.text(size)) beside the present data, and that disk has room for "
+          + "\(ByteCount.text(max(room, 0))); free some space")
+    }
+  }
+
+  /// What a restore leaves for the running services.
+  private static func reserve(of disk: DiskSpace?) -> Int64 { Int64(min((disk?.totalBytes ?? 0) / 50, 256 << 20)) }
+
   /// Restores the snapshot into `directory`. It fails rather than fill the disk, which running services still write to.
   private func download(
     _ fetch: SnapshotFetch, into directory: String, report: @escaping FetchReport
   ) async throws -> [String] {
     do {
       let restic = Restic(fetch.access, .volumes)
-      let size = DiskSpace(of: directory)?.totalBytes ?? 0
+      let disk = DiskSpace(of: directory)
       // A drill leaves a larger reserve. Otherwise the disk would count as low, and Warren would delete the trash and
       // the standbys' copies for a mere drill.
-      let reserve = Int64(fetch.isScratch ? min(size / 100 * 15, 10 << 30) : min(size / 50, 256 << 20))
+      let reserve = fetch.isScratch ? Int64(min((disk?.totalBytes ?? 0) / 100 * 15, 10 << 30)) : Self.reserve(of: disk)
       let room: @Sendable () -> Int64 = { Int64(clamping: DiskSpace(of: directory)?.freeBytes ?? .max) - reserve }
       let (total, holesAdvice) = try await need(of: fetch, in: restic, room: room())
       if total > room() { await copies.removeIdleCopies() }

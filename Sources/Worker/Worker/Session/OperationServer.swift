@@ -139,6 +139,12 @@ struct OperationServer: Sendable {
     case .cloneData(let request):
       let clones = try request.clones.map(DataClone.init(wire:))
       try await operations.cloneData(clones, maxFreeze: Duration(wire: request.maxFreeze))
+    case .listListeners(let task):
+      for port in try await operations.listeningPorts(of: TaskID(task)) {
+        try await writer.write(.with { $0.listeningPort = UInt32(port) })
+      }
+    case .guardReserve(let stack):
+      try await operations.guardReserve(from: stack)
     case .exportImage(let image):
       let archive = try await operations.exportImage(image.reference)
       try await started(writer)
@@ -167,7 +173,6 @@ struct OperationServer: Sendable {
       let usage = try await operations.usage()
       try await writer.write(.with { $0.usage.usage = usage.map { $0.wire(on: node) } })
     case .measureDisks(let query):
-      try await started(writer)
       let report = try await operations.measureDisks(DiskQuery(wire: query))
       try await writer.write(.with { $0.diskReport = report.wire(on: node) })
     case .listVolumes(let volume):

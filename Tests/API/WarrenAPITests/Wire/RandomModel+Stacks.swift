@@ -50,6 +50,10 @@ extension RandomModel {
     value.networks = list { $0.network() }
     value.secrets = list { $0.secret() }
     value.volumes = texts()
+    value.checkpoint = optional {
+      let copy = DataLocation(node: "n1", dataID: $0.text(), volume: $0.text())
+      return DataCheckpoint(at: $0.time(), copies: [copy], uncovered: $0.texts())
+    }
     value.unknown = unknown()
     return value
   }
@@ -86,6 +90,12 @@ extension RandomModel {
     value.acceptsRewritten = bool()
     value.isPartial = bool()
     value.choices = labels().mapValues { NodeID($0) }
+    value.rollback = optional {
+      var rollback = RestoreRequest.Rollback(from: $0.uint64(), to: $0.uint64())
+      rollback.caller = $0.text()
+      rollback.stopped = $0.texts()
+      return rollback
+    }
     return value
   }
 

@@ -38,11 +38,13 @@ extension RandomModel {
     value.fault = text()
     value.services = texts()
     value.serving = texts()
+    value.startTime = pick([nil, .seconds(40)])
     value.lastLines = texts()
     value.backupTime = optional { $0.time() }
     value.changes = list {
       var change = StackUpdate.Change(service: $0.text(), image: $0.text(), from: $0.text(), to: $0.text())
       change.revision = $0.uint64()
+      change.ports = $0.pick([[], [80, .max]])
       return change
     }
     return value

@@ -296,6 +296,7 @@ extension RandomModel {
     value.isPausedByFailure = bool()
     value.isRolledBackByFailure = bool()
     value.isRebalance = bool()
+    value.patience = pick([.zero, .seconds(180)])
     value.promotedAt = pick([nil, time()])
     value.lastLines = texts()
     value.endedAt = pick([nil, time()])

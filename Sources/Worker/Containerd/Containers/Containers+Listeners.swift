@@ -1,0 +1,46 @@
+import Foundation
+
+extension Containers {
+  /// The TCP ports that the container's own processes listen on, except ephemeral ones and those on a loopback address.
+  /// It blocks while it reads /proc.
+  package func listeningPorts(of id: String) -> Set<UInt16> {
+    let pids = ContainerCgroups(namespace: client.namespace).members(of: id)
+    guard let first = pids.min() else { return [] }
+    // The tables also list the sockets of all else that shares the network namespace.
+    let files = Set(pids.flatMap(Self.openFiles))
+    let rows = ["tcp", "tcp6"].flatMap { kernelText("/proc/\(first)/net/\($0)").split(separator: "\n") }
+    let listeners = rows.compactMap(TCPListener.init(row:))
+    return Set(listeners.filter { $0.isFixedAndReachable && files.contains("socket:[\($0.inode)]") }.map(\.port))
+  }
+
+  private static func openFiles(of pid: Int32) -> [String] {
+    let directory = "/proc/\(pid)/fd"
+    let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
+    return names.compactMap { try? FileManager.default.destinationOfSymbolicLink(atPath: "\(directory)/\($0)") }
+  }
+}
+
+/// A row of /proc/net/tcp or tcp6 in the state LISTEN. https://docs.kernel.org/networking/proc_net_tcp.html
+struct TCPListener {
+  /// The default of `net.ipv4.ip_local_port_range`.
+  private static let firstEphemeralPort = 32768
+
+  /// In hexadecimal, as 32-bit words in little-endian order.
+  let address: Substring
+  let port: UInt16
+  let inode: Substring
+
+  init?(row: Substring) {
+    let fields = row.split(separator: " ")
+    guard fields.count > 9, fields[3] == "0A", let port = UInt16(fields[1].suffix(4), radix: 16) else { return nil }
+    address = fields[1].dropLast(5)
+    inode = fields[9]
+    self.port = port
+  }
+
+  var isFixedAndReachable: Bool {
+    let isIPv4 = address.count == 8 || address.hasPrefix("0000000000000000FFFF0000")
+    let isLoopback = isIPv4 ? address.hasSuffix("7F") : address == "00000000000000000000000001000000"
+    return !isLoopback && port < Self.firstEphemeralPort
+  }
+}

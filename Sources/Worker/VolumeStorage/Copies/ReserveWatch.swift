@@ -1,0 +1,31 @@
+import ClusterModel
+import FileCopy
+
+/// Notices when a disk is down to the reserve that copies leave for the services. See `CopyRoom`.
+package struct ReserveWatch: Sendable {
+  /// About what one writer puts into the page cache.
+  private static let bytesPerMillisecond = 2 << 20
+  private static let intervals = 2...500
+
+  private let directories: [String]
+
+  /// - Parameter directories: one or more on each disk.
+  package init(directories: [String]) { self.directories = directories }
+
+  /// It looks more often as the room shrinks, so that even a fast writer cannot get far into the reserve.
+  package func waitUntilReached() async throws {
+    try await BlockingExecutor.run {
+      // A disk that is below its reserve from the start, such as a small /run, is not being filled by the copy.
+      let watched = directories.filter { Self.room(in: $0) > 0 }
+      while case let room = watched.map(Self.room).min() ?? .max, room > 0 {
+        let interval = min(max(room / Self.bytesPerMillisecond, Self.intervals.lowerBound), Self.intervals.upperBound)
+        try await Task.sleep(for: .milliseconds(interval))
+      }
+    }
+  }
+
+  private static func room(in directory: String) -> Int {
+    guard let room = try? CopyRoom(in: directory) else { return .max }
+    return room.files == 0 ? 0 : room.bytes
+  }
+}
