@@ -47,6 +47,7 @@ struct OperationDispatch: OperationPerformer {
   func release(_ operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws {
     try FailoverRunner.withdrawPromotion(of: &operation, in: &transaction)
     try StackOperations.endDeletion(operation, in: &transaction)
+    try DataRollback.startStack(after: &operation, now: context.store.now(), in: &transaction)
     try Drills.end(operation, in: &transaction)
     try StackUpdates.end(operation, now: context.store.now(), in: &transaction)
   }

@@ -17,10 +17,15 @@ extension ManagerAPI {
     try restore.validate()
     if restore.acceptsRewritten { try view.require(.verification) }
     if restore.isPartial { try view.require(.resilience) }
+    if restore.rollback != nil { try view.require(.operability) }
+    restore.rollback?.stopped = []
     restore.node = try restore.node.map { try view.findNode($0.rawValue).id }
     var plan: RestorePlan?
     // A repeated request is answered from its record.
-    if view.request(Identifier(request.requestID)) == nil {
+    let isNew = view.request(Identifier(request.requestID)) == nil
+    if isNew, let rollback = DataRollback(restore, operationContext) {
+      plan = try await rollback.plan()
+    } else if isNew {
       let listing = try await context.whileConnected { [restore] in
         try await RestoreSources(sealer: sealer).list(for: restore, in: view)
       }

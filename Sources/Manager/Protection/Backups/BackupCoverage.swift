@@ -47,6 +47,9 @@ struct BackupCoverage {
     return !view.tasks(using: tree).contains { $0.isMeantToRun && !$0.awaitsVerification }
   }
 
+  /// The data with `backup: false`.
+  var optedOut: Set<VolumeID> { Set(entries.filter { $0.item.policy.method == .off }.map(\.item.volume.id)) }
+
   func covered(by destination: BackupDestination) -> [Entry] {
     entries.filter { $0.exclusion == nil && $0.isIn(stack: destination.stack) }
   }

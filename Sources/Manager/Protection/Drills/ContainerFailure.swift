@@ -5,21 +5,22 @@ import Stacks
 /// How a service failed in a drill, a rehearsal or an update. The summary is apart from the container's output, which
 /// may hold data and so must not go into an alert.
 struct ContainerFailure: Error {
+  /// The name of the original, also if its copy has failed.
+  let service: String
   let summary: String
   let lastLines: [String]
   /// The whole story in one line, with the output.
   let details: String
   /// False if the task never came to a node, so its image is not to blame.
   private(set) var hasStarted = true
+  /// It may only have been slow.
+  private(set) var isTimeout = false
 
-  init(_ summary: String, output: [String] = []) {
+  init(of service: String, _ summary: String, output: [String] = []) {
+    self.service = service
     self.summary = summary
     lastLines = output
     details = ([summary] + output).joined(separator: ": ")
-  }
-
-  init(endedServer name: String, task: ClusterTask) {
-    self.init("\(name) exited with 0, although it has been a server", output: task.lastLines)
   }
 
   init(_ problem: DeployVerdict.Problem, of service: String, task: ClusterTask?) {
@@ -27,12 +28,18 @@ struct ContainerFailure: Error {
     let reason = problem.message.split(separator: "; ").prefix(2).joined(separator: "; ")
     let lines = problem.lastLines.isEmpty ? task?.lastLines ?? [] : problem.lastLines
     details = "\(service) \(reason)" + (lines.isEmpty ? "" : "; its last lines: \(lines.joined(separator: " | "))")
-    if let exit = task?.status.lastExit, exit.isOwnFault {
+    self.service = service
+    if problem.isOwnWords {
+      summary = "\(service) \(problem.message)"
+      lastLines = lines
+      isTimeout = task?.status.state == .running && task?.readinessCheck == nil
+    } else if let exit = task?.status.lastExit, exit.isOwnFault {
       summary = "\(service) exited with \(exit.code)"
       lastLines = lines
     } else if let health = task?.status.health, !health.isReady {
       summary = "\(service) did not become healthy"
       lastLines = lines + ["health check: \(health.output)"]
+      isTimeout = true
     } else if let task, task.status.state == .pending {
       summary = "\(service) fits no node (\(task.status.message))"
       lastLines = []
@@ -41,5 +48,10 @@ struct ContainerFailure: Error {
       summary = "\(service) did not come up"
       lastLines = lines + [reason]
     }
+  }
+
+  /// The summary, with the key that gives a slow start more time.
+  var explanation: String {
+    summary + (isTimeout ? " (if it needs more time, give it a healthcheck with a longer start_period)" : "")
   }
 }

@@ -5,7 +5,6 @@ import Stacks
 
 /// Starts the isolated copy of a stack, runs its checks, and removes it. Drills and rehearsals share it.
 package struct DrillCopy: Sendable {
-  private static let startTimeout = Duration.seconds(15 * 60)
   private static let verifyTimeout = Duration.seconds(3600)
   /// A service without a health check may need this long before it answers the user's check.
   private static let verifyGrace = Duration.seconds(60)
@@ -51,47 +50,72 @@ package struct DrillCopy: Sendable {
     }
   }
 
-  /// Creates the copy, whose volumes must be on their nodes, and waits until it is up.
-  /// - Parameter unhealthyLimit: for how long a container may be unhealthy; nil for the whole timeout.
-  /// - Throws: `ContainerFailure`.
-  func start(_ plan: DrillPlan, unhealthyLimit: Duration? = nil) async throws {
-    let services = try await context.update { transaction in
-      try transaction.advance(id) { $0.copies = [] }
-      return try plan.create(sealer: context.sealer, in: &transaction)
+  /// Creates the copy, whose volumes must be on their nodes, waits until it is up, and runs its checks.
+  /// - Parameters:
+  ///   - patience: see `DeployVerdict.Watch`.
+  ///   - ports: by the names of the originals, the ports on which their copies have to listen.
+  /// - Returns: the time that it needed to start, and a finding for each service.
+  /// - Throws: `ContainerFailure`, or `resourceExhausted` if it fills a disk.
+  func run(
+    _ plan: DrillPlan, patience: Duration? = nil, ports: [String: Set<UInt16>] = [:]
+  ) async throws -> (startTime: Duration, findings: [Finding]) {
+    var watch = DeployVerdict.Watch()
+    watch.patience = patience
+    for service in plan.services where service.isServer {
+      watch.servers[service.id] = ports[service.original.spec.name] ?? []
     }
-    let since = store.now()
-    let stopwatch = Stopwatch(context.clock)
-    var unhealthy = stopwatch
-    while true {
-      let verdict = DeployVerdict(of: services, in: store.view, since: since, now: store.now(), waitsForNodes: false)
-      if let problem = verdict.failures.first { throw failure(problem, plan) }
-      let sick = plan.services.compactMap(task).first { $0.status.health?.state == .unhealthy }
-      guard let waiting = verdict.waiting.first(where: { $0.name == sick?.displayName }) ?? verdict.waiting.first else {
-        return
+    let nodes = Set(plan.services.map(\.node)).filter { store.view.featureLevel(of: $0) >= .operability }
+    return try await withCancellation(when: { try await fullDisk(on: nodes) }) { [watch] in
+      let starting = Stopwatch(context.clock)
+      try await context.update { transaction in
+        try transaction.advance(id) { $0.copies = [] }
+        try plan.create(sealer: context.sealer, in: &transaction)
       }
-      if sick == nil { unhealthy = Stopwatch(context.clock) }
-      if stopwatch.elapsed > Self.startTimeout || unhealthy.elapsed > unhealthyLimit ?? Self.startTimeout {
-        throw failure(waiting, plan)
-      }
-      let reason = stopwatch.elapsed > .seconds(15) ? "; \(failure(waiting, plan).details.prefix(200))" : ""
-      report("starting the copy\(reason)")
-      try await context.pause()
+      try await requireUp(plan, watch)
+      return (starting.elapsed, try await check(plan, watch))
     }
   }
 
+  private func requireUp(_ plan: DrillPlan, _ watch: DeployVerdict.Watch) async throws {
+    var loop = VerdictLoop(context: context, id: id, step: "starting the copy")
+    loop.originals = plan.services.indexed(by: \.spec.name).mapValues(\.original.spec.name)
+    let failure = try await loop.failure { view in (plan.services.map(\.id).compactMap(view.service), watch) }
+    if let failure { throw failure }
+  }
+
   /// Runs the verify commands, and makes sure that the copy stays up.
-  /// - Returns: a finding for each service.
-  /// - Throws: `ContainerFailure`.
-  func check(_ plan: DrillPlan) async throws -> [Finding] {
+  private func check(_ plan: DrillPlan, _ watch: DeployVerdict.Watch) async throws -> [Finding] {
     let up = plan.services.map(task)
     let settling = Stopwatch(context.clock)
-    for service in plan.services { try requireSameRole(service) }
+    for service in plan.services { try requireImageVolumes(service) }
     var findings: [Finding] = []
-    for service in plan.services { findings.append(try await verify(service)) }
+    for service in plan.services { findings.append(try await verify(service, ports: watch.servers[service.id] ?? [])) }
     try await context.clock.sleep(for: max(.zero, Self.settleTime - settling.elapsed))
     for (service, before) in zip(plan.services, up) { try requireUnchanged(service, since: before) }
-    for service in plan.services { try requireSameRole(service) }
+    try await requireUp(plan, watch)
     return findings
+  }
+
+  /// Returns once the copy has used up the room on one of the nodes, which has then suspended its containers.
+  private func fullDisk(on nodes: Set<NodeID>) async throws -> WarrenError {
+    let full = try await withThrowingTaskGroup(of: NodeID.self) { group in
+      for node in nodes { group.addTask { try await awaitFullDisk(on: node) } }
+      defer { group.cancelAll() }
+      while nodes.isEmpty { try await context.clock.sleep(for: VerdictLoop.stallLimit) }
+      return try await group.next()
+    }
+    return WarrenError(
+      .resourceExhausted,
+      "the copy was stopped, because the disk of node \(full ?? "") is down to its reserve; see: warren df")
+  }
+
+  private func awaitFullDisk(on node: NodeID) async throws -> NodeID {
+    let stack = Drill.stack(of: id)
+    // The verdict reports a node that stays away.
+    while (try? await context.operations(on: node, needing: .operability).guardReserve(from: stack)) == nil {
+      try await context.clock.sleep(for: .seconds(1))
+    }
+    return node
   }
 
   private func report(_ step: String) { context.activity.report(CopyProgress(step), of: id) }
@@ -112,22 +136,16 @@ package struct DrillCopy: Sendable {
         + "\(ByteCount.text(max(spare, 0))); try again when the node is less busy")
   }
 
-  private func failure(_ problem: DeployVerdict.Problem, _ plan: DrillPlan) -> ContainerFailure {
-    let service = plan.services.first { [$0.spec.name, "\($0.spec.name).1"].contains(problem.name) }
-    return ContainerFailure(problem, of: service?.original.spec.name ?? problem.name, task: service.flatMap(task))
-  }
-
   func hasCheck(_ service: DrillPlan.Service) -> Bool {
     task(of: service)?.readinessCheck != nil || !service.verifyCommands.isEmpty
   }
 
   /// A new image can pass every check, and yet not serve the old one's data.
-  private func requireSameRole(_ service: DrillPlan.Service) throws {
+  private func requireImageVolumes(_ service: DrillPlan.Service) throws {
     guard let task = task(of: service) else { return }
     let name = service.original.spec.name
-    if service.isServer, task.status.state == .complete { throw ContainerFailure(endedServer: name, task: task) }
     guard let lost = service.imageVolumes.first(where: { !task.status.anonymousVolumes.contains($0) }) else { return }
-    throw ContainerFailure("\(name) did not get its data, because the new image has no VOLUME \(lost)")
+    throw ContainerFailure(of: name, "\(name) did not get its data, because the new image has no VOLUME \(lost)")
   }
 
   private func requireUnchanged(_ service: DrillPlan.Service, since before: ClusterTask?) throws {
@@ -136,10 +154,11 @@ package struct DrillCopy: Sendable {
     let isSame = now?.id == before.id && now?.status.attempt == before.status.attempt
     if isSame, now?.status.isUp == true || now?.status.state == .complete { return }
     let reason = now?.status.lastExit.map { "exited with \($0.code)" } ?? "became unhealthy"
-    throw ContainerFailure("\(service.original.spec.name) started, and then \(reason)", output: now?.lastLines ?? [])
+    let name = service.original.spec.name
+    throw ContainerFailure(of: name, "\(name) started, and then \(reason)", output: now?.lastLines ?? [])
   }
 
-  private func verify(_ service: DrillPlan.Service) async throws -> Finding {
+  private func verify(_ service: DrillPlan.Service, ports: Set<UInt16>) async throws -> Finding {
     let name = service.original.spec.name
     report("verifying \(name)")
     let hasHealthCheck = task(of: service)?.readinessCheck != nil
@@ -152,21 +171,23 @@ package struct DrillCopy: Sendable {
     }
     let passed = (hasHealthCheck ? ["health check"] : []) + (service.verifyCommands.isEmpty ? [] : ["verify command"])
     let caveats = service.caveats + (passed.isEmpty ? ["it has no health check and no verify command"] : [])
+    let started = ports.isEmpty || hasHealthCheck ? "has started" : "has started and opened its ports"
     let object = ObjectName(.service, name)
     if task(of: service)?.status.state == .complete {
       return Finding(.drillStarted, object, text: "\(name) has completed")
     }
     guard caveats.isEmpty else {
-      return Finding(.drillStarted, object, text: "\(name) has started, but \(caveats.joined(separator: ", and "))")
+      return Finding(.drillStarted, object, text: "\(name) \(started), but \(caveats.joined(separator: ", and "))")
     }
     return Finding(.drillHealthy, object, text: "\(name) has passed its \(passed.joined(separator: " and its "))")
   }
 
   /// - Returns: nil if the command exits with 0.
   private func failure(of command: [String], in service: DrillPlan.Service) async throws -> ContainerFailure? {
-    let subject = "the verify command of \(service.original.spec.name)"
+    let name = service.original.spec.name
+    let subject = "the verify command of \(name)"
     guard let task = task(of: service), task.status.state == .running else {
-      return ContainerFailure("\(subject) found it not running")
+      return ContainerFailure(of: name, "\(subject) found it not running")
     }
     let node = try context.operations(on: service.node, needing: .verification)
     do {
@@ -181,15 +202,15 @@ package struct DrillCopy: Sendable {
           case .exit(0): return nil
           case .exit(let status):
             let lines = String(decoding: output, as: UTF8.self).split(whereSeparator: \.isNewline)
-            return ContainerFailure("\(subject) exited with \(status)", output: lines.map(String.init))
+            return ContainerFailure(of: name, "\(subject) exited with \(status)", output: lines.map(String.init))
           }
         }
-        return ContainerFailure("\(subject) ended without a status")
+        return ContainerFailure(of: name, "\(subject) ended without a status")
       }
     } catch is DeadlineExceeded {
-      return ContainerFailure("\(subject) did not end within \(DurationText.format(Self.verifyTimeout))")
+      return ContainerFailure(of: name, "\(subject) did not end within \(DurationText.format(Self.verifyTimeout))")
     } catch let error as WarrenError where error.code != .unavailable {
-      return ContainerFailure("\(subject) could not run", output: [error.message])
+      return ContainerFailure(of: name, "\(subject) could not run", output: [error.message])
     }
   }
 

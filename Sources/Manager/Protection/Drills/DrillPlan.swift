@@ -34,6 +34,8 @@ struct DrillPlan: Sendable {
     let original: ClusterVolume?
     /// The name of the copied files in the volume; empty if they are the volume.
     let fileName: String
+    /// See `DataClone.isOverlay`.
+    var isOverlay = false
   }
 
   /// A dump cannot replace a database's files. The check of the service finds it here, as the file `dump`.
@@ -42,6 +44,8 @@ struct DrillPlan: Sendable {
   private(set) var services: [Service] = []
   private(set) var volumes: [Volume] = []
   private(set) var skipped: [Finding] = []
+  /// In a rehearsal: by name, why each service that runs has no copy.
+  private(set) var leftOut: [String: String] = [:]
   /// The names of all that the destination has of the stack's data.
   private var saved: Set<String> = []
   private var networks: [String: ClusterNetwork] = [:]
@@ -51,6 +55,8 @@ struct DrillPlan: Sendable {
   private let isRehearsal: Bool
   /// The records that the destination is meant to have, or that a rehearsal copies.
   private let covered: [ClusterVolume]
+  /// Those of them that a rehearsal shows through an overlay.
+  private var overlaid: Set<VolumeID> = []
 
   private var labels: [String: String] { [ServiceSpec.stackLabel: name, Drill.label: name] }
 
@@ -97,9 +103,10 @@ struct DrillPlan: Sendable {
   }
 
   /// Plans a copy on today's data.
-  /// - Parameter view: the store as it would be after the change.
-  /// - Throws: if a service that is meant to run cannot be isolated.
-  init(rehearsing stack: String, as name: String, in view: StoreView) throws {
+  /// - Parameters:
+  ///   - unfit: by name, why further services are left out.
+  ///   - view: the store as it would be after the change.
+  init(rehearsing stack: String, as name: String, without unfit: [String: String] = [:], in view: StoreView) throws {
     self.name = name
     self.view = view
     isRehearsal = true
@@ -113,8 +120,11 @@ struct DrillPlan: Sendable {
         ? record.hasData && written.contains(where: record.path.isWithin)
         : record.hasData && record.kind != .mount || record.hostPath != nil
     }
+    overlaid = BackupCoverage(view).optedOut
+    leftOut = unfit
     try add(originals, resolver)
   }
+
   static func isMeantToRun(_ service: ClusterService) -> Bool {
     !service.deleting && !service.control.isStopped && service.spec.mode.replicas != 0
   }
@@ -128,19 +138,17 @@ struct DrillPlan: Sendable {
   }
 
   /// Stores the copy. Its volumes must be on their nodes.
-  func create(sealer: SecretSealer, in transaction: inout StoreTransaction) throws -> [ServiceID] {
+  func create(sealer: SecretSealer, in transaction: inout StoreTransaction) throws {
     for network in networks.values { try NetworkRules.create(network, in: &transaction) }
     for volume in volumes { try VolumeRecords.create(volume.record, in: &transaction) }
-    let ids = try services.map { service in
+    for service in services {
       var spec = service.spec
       try spec.task.container.updateSecretReferences { try copyIfUnstored(&$1, sealer, in: &transaction) }
       var copy = try ServiceCreation.createService(id: service.id, spec: spec, in: &transaction)
       copy.imageDigests[copy.revision] = service.original.imageDigests[service.original.revision]
       try transaction.put(copy)
-      return copy.id
     }
     try StackRecords.syncStack(name, in: &transaction)
-    return ids
   }
 
   /// A rehearsed file may bring a secret or a config that only its deploy will store.
@@ -165,23 +173,45 @@ struct DrillPlan: Sendable {
     for service in originals.sorted(on: \.spec.task.networkOf.count) {
       let name = service.spec.name
       let data = resolver.data(of: service)
-      guard let reason = obstacle(to: service) ?? obstacle(toCopying: data) else {
+      guard let reason = leftOut[name] ?? obstacle(to: service) ?? obstacle(toRehearsing: service, on: data) else {
         try add(service, data: data)
         continue
       }
-      if isRehearsal, Self.isMeantToRun(service), service.spec.schedule == nil {
-        throw WarrenError(.failedPrecondition, "a copy of \(name) cannot be isolated, because \(reason)")
-      }
+      if isRehearsal, Self.isMeantToRun(service), service.spec.schedule == nil { leftOut[name] = reason }
       let result = isRehearsal ? "was not rehearsed" : "is skipped"
       skipped.append(Finding(.drillSkipped, ObjectName(.service, name), text: "\(name) \(result), because \(reason)"))
     }
     link()
   }
 
-  private func obstacle(toCopying data: [MountedData]) -> String? {
+  private func obstacle(toRehearsing service: ClusterService, on data: [MountedData]) -> String? {
     guard isRehearsal else { return nil }
+    if node(of: service, data: data) == nil { return "its node is not up" }
+    if let address = calledAddress(of: service) { return "it calls the fixed address \(address), which a copy lacks" }
     let share = data.map(\.record).first { $0.kind == .mount && $0.hostPath == nil && $0.options.type != "tmpfs" }
     return share.map { "its volume \($0.name) is a mount of type \($0.options.type)" }
+  }
+
+  /// The copy's networks cannot have the subnets of the live ones, so only names lead to its services.
+  private func calledAddress(of service: ClusterService) -> String? {
+    let container = service.spec.task.container
+    let texts =
+      container.env + container.args + (container.entrypoint ?? []) + container.options.extraHosts
+      + container.options.dns
+    let words = Set(texts.flatMap { $0.split { !$0.isNumber && $0 != "." } })
+    let others = view.services(ofStack: service.spec.stack ?? "").filter { $0.id != service.id }
+    return others.flatMap(\.spec.task.fixedAddresses).map(\.description).first { words.contains($0[...]) }
+  }
+
+  /// Nil if it is not up.
+  private func node(of service: ClusterService, data: [MountedData]) -> NodeID? {
+    let running = view.wantedTasks(of: service).sorted(on: \.slot).compactMap(\.nodeID)
+    let homes = data.filter(\.isWritten).compactMap(\.record.nodeID)
+    // A rehearsed file may give the service data on another node than that of its tasks.
+    let current = running.first { view.isReady($0) && (!isRehearsal || homes.isEmpty || homes.contains($0)) }
+    let node =
+      copy(of: service.spec.task.networkOf)?.node ?? current ?? homes.first ?? firstNode(of: service, data: data)
+    return view.isReady(node) ? node : nil
   }
 
   /// The node of a service that has no task, such as one that a rehearsed file adds.
@@ -195,7 +225,7 @@ struct DrillPlan: Sendable {
     let task = service.spec.task
     if service.spec.schedule != nil { return "it is a scheduled job" }
     if !Self.isMeantToRun(service) { return "it is stopped" }
-    if !task.networkOf.isEmpty, copyName(of: task.networkOf) == nil {
+    if !task.networkOf.isEmpty, copy(of: task.networkOf) == nil {
       return "it uses the network of \(task.networkOf)"
     }
     // Through a directory above it, it would reach the sockets of a running service.
@@ -206,19 +236,13 @@ struct DrillPlan: Sendable {
     return DrillIsolation.obstacle(to: task) ?? above.map { "it reads \($0), in which other services write" }
   }
 
-  private func copyName(of original: String) -> String? {
-    services.first { $0.original.spec.name.lowercased() == original.lowercased() }?.spec.name
+  private func copy(of original: String) -> Service? {
+    services.first { $0.original.spec.name.lowercased() == original.lowercased() }
   }
 
   private mutating func add(_ original: ClusterService, data: [MountedData]) throws {
     let spec = original.spec
-    let owner = services.first { $0.original.spec.name.lowercased() == spec.task.networkOf.lowercased() }
-    let running = view.wantedTasks(of: original).sorted(on: \.slot).compactMap(\.nodeID)
-    let homes = data.filter(\.isWritten).compactMap(\.record.nodeID)
-    // A rehearsed file may give the service data on another node than that of its tasks.
-    let current = running.first { view.isReady($0) && (!isRehearsal || homes.isEmpty || homes.contains($0)) }
-    guard let node = owner?.node ?? current ?? homes.first ?? firstNode(of: original, data: data), view.isReady(node)
-    else {
+    guard let node = node(of: original, data: data) else {
       throw WarrenError(.failedPrecondition, "the node of \(spec.name) is not up; see: warren service ps \(spec.name)")
     }
     let key = spec.name.trimmingPrefix("\(spec.stack ?? "")_").prefix(48)
@@ -236,7 +260,7 @@ struct DrillPlan: Sendable {
     service.spec.labels = labels
     // The node hides the pipes and sockets in the bind mounts of a container with this label.
     service.spec.task.container.labels = [Drill.label: name]
-    service.spec.task.networkOf = owner?.spec.name ?? ""
+    service.spec.task.networkOf = copy(of: spec.task.networkOf)?.spec.name ?? ""
     service.spec.task.networks = spec.task.memberships.map { membership in
       NetworkAttachment(
         name: network(for: membership.name), aliases: (membership.aliases + [spec.name]).distinct(by: \.self))
@@ -320,7 +344,11 @@ struct DrillPlan: Sendable {
   private func savedRecord(for record: ClusterVolume?, path: String?, on node: NodeID) -> ClusterVolume? {
     guard let path else { return covered.first { $0.id == record?.id } }
     let around = covered.filter { $0.nodeID == node && $0.hostPath.map(path.isWithin) == true }
-    return around.min { ($0.hostPath?.count ?? 0, $0.id) < ($1.hostPath?.count ?? 0, $1.id) }
+    // An overlay does not show one moment, which a database inside a library needs.
+    let copied = around.filter { !overlaid.contains($0.id) }
+    return (copied.isEmpty ? around : copied).min {
+      ($0.hostPath?.count ?? 0, $0.id) < ($1.hostPath?.count ?? 0, $1.id)
+    }
   }
 
   /// - Returns: the name of the scratch volume.
@@ -336,7 +364,9 @@ struct DrillPlan: Sendable {
     record.nodeID = node
     record.hasData = snapshot != nil || original != nil
     record.backup = BackupPolicy(.off)
-    volumes.append(Volume(source: source, record: record, snapshot: snapshot, original: original, fileName: fileName))
+    var volume = Volume(source: source, record: record, snapshot: snapshot, original: original, fileName: fileName)
+    volume.isOverlay = original.map { overlaid.contains($0.id) } ?? false
+    volumes.append(volume)
     return record.name
   }
 
@@ -352,7 +382,7 @@ struct DrillPlan: Sendable {
   private mutating func link() {
     for index in services.indices {
       for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion] {
-        let names = services[index].original.spec[keyPath: list].compactMap(copyName)
+        let names = services[index].original.spec[keyPath: list].compactMap(copy).map(\.spec.name)
         services[index].spec[keyPath: list] = names
       }
     }

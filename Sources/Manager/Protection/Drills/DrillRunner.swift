@@ -31,12 +31,11 @@ package struct DrillRunner: Sendable {
     let restoring = Stopwatch(context.clock)
     try await restore(plan, from: listing, with: try sources.access(destination))
     result.restoreTime = restoring.elapsed
-    let starting = Stopwatch(context.clock)
     let findings: [Finding]
     do {
-      try await copy.start(plan)
-      result.startTime = starting.elapsed
-      findings = try await copy.check(plan) + plan.untested(after: plan.services.filter(copy.hasCheck))
+      let run = try await copy.run(plan)
+      result.startTime = run.startTime
+      findings = run.findings + plan.untested(after: plan.services.filter(copy.hasCheck))
     } catch let failure as ContainerFailure {
       throw WarrenError(.failedPrecondition, "on the restored data, \(failure.details)")
     }

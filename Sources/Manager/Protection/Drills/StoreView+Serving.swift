@@ -1,6 +1,7 @@
 import ClusterModel
 import ClusterStore
 import ManagerCore
+import Stacks
 
 extension StoreView {
   /// Whether the service is a server whose tasks are all up, with no check failing.
@@ -9,9 +10,4 @@ extension StoreView {
     return !tasks.isEmpty && tasks.allSatisfy(\.isServing)
       && !services.contains { $0.spec.startsAfterCompletion.contains(service.spec.name) }
   }
-}
-
-extension ClusterTask {
-  /// A failed check counts at once, because its retries may take minutes.
-  var isServing: Bool { status.isUp && status.health?.output.isEmpty != false }
 }

@@ -20,6 +20,7 @@ package struct BackupRestorer {
   }
 
   private var store: ClusterStore { context.store }
+  private var rollback: DataRollback? { DataRollback(request, context) }
 
   package func run() async throws {
     try await context.settlePaths(of: id)
@@ -27,6 +28,7 @@ package struct BackupRestorer {
     for node in Set(request.choices.values) { try await context.awaitReturn(of: node, for: id) }
     // An earlier attempt's copies may fill the disk.
     try await context.collectGarbage(of: id)
+    if let rollback { return try await carryOut(try await rollback.plan(), from: RestoreSources.Listing()) }
     report("reading the snapshots")
     let listing = try await sources.list(for: request, in: store.view)
     try await carryOut(try RestorePlan(request, from: listing, in: store.view), from: listing)
@@ -43,6 +45,7 @@ package struct BackupRestorer {
       }
       unreadable += Self.findings(about: files, of: item)
     }
+    try await rollback?.stopStack(for: id)
     while try await !context.update({
       try RestoreSteps.stopUsers(of: plan, for: id, term: context.term, now: store.now(), in: &$0)
     }) {
@@ -59,9 +62,11 @@ package struct BackupRestorer {
         _ = try await $0.switchPath(location.dataID, .install)
       }
     }
+    let survey = await rollback?.survey()
     try await context.update { [unreadable] transaction in
       try RestoreSteps.commit(plan, fetched: locations, for: id, now: store.now(), in: &transaction)
       try transaction.advance(id) { $0.findings += unreadable }
+      if let survey { try rollback?.commit(plan, fetched: locations, survey: survey, for: id, in: &transaction) }
     }
   }
 
@@ -115,6 +120,14 @@ package struct BackupRestorer {
   private func fetch(
     of item: RestorePlan.Item, into location: DataLocation, from listing: RestoreSources.Listing
   ) throws -> SnapshotFetch {
+    var volume = VolumeCopy(item.record)
+    volume.dataID = location.dataID
+    volume.path = item.record.hostPath ?? ""
+    if item.isInTrash {
+      var fetch = SnapshotFetch(item.snapshot, from: BackupAccess(repository: "", password: ""), into: volume)
+      fetch.isInTrash = true
+      return fetch
+    }
     guard let destination = listing.destinations[item.snapshot.id] else {
       throw WarrenError(.internalError, "snapshot \(item.snapshot.id) has no destination; try again")
     }
@@ -123,9 +136,6 @@ package struct BackupRestorer {
     if request.isPartial, store.view.featureLevel(of: item.node) < level {
       throw WarrenError(.failedPrecondition, "node \(item.node) is too old for --partial; upgrade Warren there")
     }
-    var volume = VolumeCopy(item.record)
-    volume.dataID = location.dataID
-    volume.path = item.record.hostPath ?? ""
     var fetch = SnapshotFetch(item.snapshot, from: try sources.access(destination), into: volume)
     // Nothing has been confirmed, and the files may be the newer ones of a disk that survived.
     fetch.requiresEmptyPath = request.scope == .lost

@@ -11,10 +11,12 @@ package struct RestorePlan: Sendable {
     var record: ClusterVolume
     let snapshot: BackupSnapshot
     let node: NodeID
+    /// See `SnapshotFetch.isInTrash`.
+    var isInTrash = false
 
     var text: String {
-      "\(record.hostPath ?? "volume \(record.name)") on node \(node), as of \(snapshot.timeText) "
-        + "(snapshot \(snapshot.shortID))"
+      "\(record.hostPath ?? "volume \(record.name)") on node \(node), as of \(snapshot.timeText)"
+        + (isInTrash ? "" : " (snapshot \(snapshot.shortID))")
     }
   }
 
@@ -24,6 +26,11 @@ package struct RestorePlan: Sendable {
   private(set) var warnings: [Finding] = []
   /// The names of the data that stays as it is, because its backup is a dump.
   private(set) var dumped: [String] = []
+
+  init(items: [Item], warnings: [Finding]) {
+    self.items = items
+    self.warnings = warnings
+  }
 
   /// - Throws: when nothing can be restored, or not all of it on suitable nodes.
   package init(_ request: RestoreRequest, from listing: RestoreSources.Listing, in view: StoreView) throws {

@@ -12,6 +12,7 @@ package enum RestoreSteps {
   ) throws -> OperationID {
     var confirmed = request
     confirmed.choices = plan?.choices ?? [:]
+    confirmed.rollback?.caller = transaction.caller
     var operation = ClusterOperation(restoring: confirmed)
     operation.volumes = plan?.items.map(\.record.name) ?? []
     for running in transaction.view.operations where running.kind == .restoreBackup && !running.isFinished {

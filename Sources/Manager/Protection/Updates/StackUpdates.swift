@@ -1,6 +1,5 @@
 package import ClusterModel
 package import ClusterStore
-import DataRules
 import ManagerCore
 import Stacks
 
@@ -15,6 +14,9 @@ package enum StackUpdates {
     let view = transaction.view
     try view.require(.resilience)
     if let other = view.unfinishedOperation(.updateStack, of: stack) { throw other.busyError }
+    if let restore = view.unfinishedOperation(.restoreBackup, of: RestoreRequest(.stack, name: stack).subject) {
+      throw restore.busyError
+    }
     var update = update
     update.caller = transaction.caller
     if update.source == .tags {
@@ -25,10 +27,16 @@ package enum StackUpdates {
   }
 
   /// Why the service keeps its image for now.
-  static func obstacle(to service: ClusterService) -> String? {
+  static func obstacle(to service: ClusterService, in view: StoreView) -> String? {
     // Its first start would be the first run of the new image.
     if !DrillPlan.isMeantToRun(service) { return "it is stopped" }
-    return service.isRolling ? "a rollout of it is not finished" : nil
+    let hasFailed =
+      service.rollout?.isPausedByFailure == true
+      || view.wantedTasks(of: service).contains { task in
+        task.revision == service.revision
+          && (task.keepsFailing || task.status.state == .failed || task.status.health?.state == .unhealthy)
+      }
+    return service.isRolling && !hasFailed ? "a rollout of it is not finished" : nil
   }
 
   private static func serving(ofStack stack: String, in view: StoreView) -> [String] {
@@ -61,7 +69,8 @@ package enum StackUpdates {
   static func deploy(_ operation: ClusterOperation, now: Timestamp, in transaction: inout StoreTransaction) throws {
     guard var update = operation.update else { return }
     for change in update.changes {
-      guard let service = transaction.view.service(named: change.service), obstacle(to: service) == nil,
+      guard let service = transaction.view.service(named: change.service),
+        obstacle(to: service, in: transaction.view) == nil,
         service.spec.task.container.image == change.image, service.imageDigest == change.oldDigest
       else { throw changedMeanwhile(operation.subject) }
     }
@@ -73,7 +82,17 @@ package enum StackUpdates {
     }
     update.serving = serving(ofStack: operation.subject, in: transaction.base)
     update.stage = .deploying
+    try extendRollouts(of: update, in: &transaction)
     try transaction.advance(operation.id) { $0.update = update }
+  }
+
+  /// The services' own checks would otherwise end a rollout that the update still waits for.
+  private static func extendRollouts(of update: StackUpdate, in transaction: inout StoreTransaction) throws {
+    guard transaction.view.supports(.operability) else { return }
+    for var service in update.changes.map(\.service).compactMap(transaction.view.service(named:)) {
+      service.rollout?.patience = update.patience
+      try transaction.put(service)
+    }
   }
 
   /// The id of the operation that watches the deploy of a rehearsed file. A repeated request derives the same one.
@@ -104,7 +123,11 @@ package enum StackUpdates {
     if transaction.view.stack(stack)?.deploys.last != update.previousDeploy {
       update.serving = serving(ofStack: stack, in: transaction.base)
     }
+    for (index, change) in update.changes.enumerated() {
+      update.changes[index].ports = rehearsed[change.service]?.ports ?? []
+    }
     update.stage = .deploying
+    try extendRollouts(of: update, in: &transaction)
     try start(update, ofStack: stack, as: watcher(ofRehearsal: id), in: &transaction)
   }
 
@@ -129,30 +152,6 @@ package enum StackUpdates {
       try transaction.advance(operation.id) { $0.findings += warnings }
     }
     try transaction.advance(operation.id) { $0.update?.stage = .rollingBack }
-  }
-
-  /// Says how to get the data back that the failed containers may have changed. Empty if they write none.
-  static func restoreAdvice(after update: StackUpdate, ofStack stack: String, in view: StoreView) -> String {
-    // A service without data of its own, such as a migration, changes that of the stack's database.
-    let data = view.services(ofStack: stack).flatMap(MountResolver(view).data).filter(\.isWritten)
-    if data.isEmpty { return "" }
-    let warning = "; the new containers may have changed the data"
-    guard let time = update.backupTime?.inWholeSeconds else { return "\(warning), and this update made no backup" }
-    // A restore starts the services again.
-    let first = update.stage == .rollingBack ? "" : "deploy the earlier version first, and then "
-    return "\(warning)\(noteOnEarlierFailure(before: update, ofStack: stack, in: view)); to return to the backup from "
-      + "before them, and lose all later writes, \(first)run: "
-      + "warren backup restore --stack \(stack) --destination \(update.backupDestination) --at \(time)"
-  }
-
-  /// A second attempt has backed up whatever the first one did to the data.
-  private static func noteOnEarlierFailure(before update: StackUpdate, ofStack stack: String, in view: StoreView)
-    -> String
-  {
-    guard let own = update.backupTime else { return "" }
-    let times = view.operations.filter { $0.subject == stack }.compactMap(\.unprovenUpdate?.backupTime)
-    guard let first = times.filter({ $0 < own && own - $0 < StackUpdate.backupHold }).min() else { return "" }
-    return ", and so may an earlier failed update, whose backup is --at \(first.inWholeSeconds)"
   }
 
   /// Notes the result with the services' checks, in the transaction that finishes the update.

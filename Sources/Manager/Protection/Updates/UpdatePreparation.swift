@@ -4,12 +4,9 @@ import DataRules
 package import ManagerCore
 import Stacks
 
-/// The steps of an update before its deploy: resolve the tags, pull, back up and rehearse. None changes the stack.
+/// The steps of an update before its deploy: resolve the tags, pull, back up, rehearse and copy the data. None changes
+/// the stack.
 package struct UpdatePreparation: Sendable {
-  /// A copy first recovers as from a crash, which may take longer than its health check allows.
-  private static let unhealthyLimit = Duration.seconds(60)
-  private static let defaultFreeze = Duration.seconds(5)
-
   private let context: OperationContext
   private let id: OperationID
   private let stack: String
@@ -32,9 +29,11 @@ package struct UpdatePreparation: Sendable {
     if try update.changes.isEmpty { try await findMovedTags() }
     if try update.changes.isEmpty { return }
     let basis = store.view
-    var dryRun = StoreTransaction(base: basis)
-    try StackUpdates.deploy(try basis.findOperation(id.rawValue), now: store.now(), in: &dryRun)
-    try await prepare(changing: basis, to: dryRun.view)
+    try await prepare(changing: basis) {
+      var dryRun = StoreTransaction(base: basis)
+      try StackUpdates.deploy(try store.view.findOperation(id.rawValue), now: store.now(), in: &dryRun)
+      return dryRun.view
+    }
     try await context.update { transaction in
       try StackUpdates.requireUnchanged(stack, since: basis, in: &transaction)
       try StackUpdates.deploy(try transaction.view.findOperation(id.rawValue), now: store.now(), in: &transaction)
@@ -61,7 +60,7 @@ package struct UpdatePreparation: Sendable {
     }
     let changes = StackUpdates.changes(ofStack: stack, from: basis, to: view)
     try await context.advance(id) { $0.update?.changes = changes }
-    try await prepare(changing: basis, to: view)
+    try await prepare(changing: basis) { view }
   }
 
   private func beginAttempt() async throws {
@@ -86,7 +85,7 @@ package struct UpdatePreparation: Sendable {
     for (service, check) in zip(results.map(\.service), checks) {
       guard check.problem.isEmpty else { throw Self.refusal("\(check.image) could not be checked", check.problem) }
       guard check.state == .outdated else { continue }
-      guard let obstacle = StackUpdates.obstacle(to: service) else {
+      guard let obstacle = StackUpdates.obstacle(to: service, in: store.view) else {
         changes.append(StackUpdate.Change(check))
         continue
       }
@@ -104,22 +103,65 @@ package struct UpdatePreparation: Sendable {
     }
   }
 
-  private func prepare(changing basis: StoreView, to view: StoreView) async throws {
+  /// - Parameter planned: the store after the update's current changes.
+  private func prepare(changing basis: StoreView, to planned: () throws -> StoreView) async throws {
+    let view = try planned()
     let isRemoval = ImageChecks.services(ofStack: stack, in: basis).contains { view.service($0.id)?.deleting != false }
+    var checkpoint: DataCheckpoint?
     if try isRemoval || !update.changes.isEmpty {
-      // Planned first, so that a stack that cannot be rehearsed is refused at once.
-      let plan = try await orSuggestingNoRehearsal {
-        try update.rehearses ? DrillPlan(rehearsing: stack, as: Drill.stack(of: id), in: view) : nil
-      }
+      // Planned first, so that a change that cannot be rehearsed is refused at once.
+      let plan = try await update.rehearses ? planRehearsal(of: planned, without: [:]) : nil
       try await pull(for: plan, in: view)
       try await backUp()
-      if let plan { try await rehearse(plan) }
+      let ports = try await noteLivePorts(changing: basis, to: view)
+      if let plan { try await rehearse(plan, changing: basis, to: planned, ports: ports) }
+      let services = basis.services(ofStack: stack) + view.services(ofStack: stack)
+      checkpoint = try await takeCheckpoint(CheckpointPlan(for: services, in: store.view))
     }
-    try await context.update { transaction in
+    try await context.update { [checkpoint] transaction in
       try StackUpdates.requireUnchanged(stack, since: basis, in: &transaction)
       let current = try DeployHistory.recordCurrentState(ofStack: stack, in: &transaction)
       try transaction.advance(id) { $0.update?.previousDeploy = current }
+      guard let checkpoint, current != 0 else { return }
+      try DeployHistory.setCheckpoint(checkpoint, ofDeploy: current, ofStack: stack, in: &transaction)
+      try transaction.advance(id) { $0.copies = [] }
     }
+  }
+
+  /// A changed service that cannot be rehearsed keeps its image, and the update goes on with the others.
+  private func planRehearsal(
+    of planned: () throws -> StoreView, without unfit: [String: String]
+  ) async throws -> DrillPlan {
+    let plan = try DrillPlan(rehearsing: stack, as: Drill.stack(of: id), without: unfit, in: try planned())
+    let update = try update
+    guard let blocked = update.changes.first(where: { plan.leftOut[$0.service] != nil }) else { return plan }
+    let reason = "\(blocked.service) cannot be rehearsed, because \(plan.leftOut[blocked.service] ?? "")"
+    // The services of one image are parts of one program, and a file is deployed whole.
+    let kept = update.changes.filter { $0.image == blocked.image }.map(\.service)
+    if kept.count == update.changes.count || update.source == .file { throw Self.refusal(reason, try skipAdvice) }
+    let advice = try skipAdvice
+    try await context.advance(id) {
+      $0.update?.changes.removeAll { kept.contains($0.service) }
+      $0.findings += kept.map {
+        Finding(.kept, ObjectName(.service, $0), text: "\($0) keeps its outdated image; \(reason); \(advice)")
+      }
+    }
+    return try await planRehearsal(of: planned, without: unfit)
+  }
+
+  /// - Returns: by service, the ports that it listens on now. A file that changes more than a service's image may also
+  ///   change its ports, so that service is left out.
+  private func noteLivePorts(changing basis: StoreView, to view: StoreView) async throws -> [String: Set<UInt16>] {
+    var ports: [String: Set<UInt16>] = [:]
+    for old in basis.services(ofStack: stack) {
+      var new = view.service(old.id)?.spec.task
+      new?.container.image = old.spec.task.container.image
+      if new == old.spec.task { ports[old.spec.name] = await context.listeningPorts(of: old) }
+    }
+    var changes = try update.changes
+    for index in changes.indices { changes[index].ports = ports[changes[index].service]?.sorted() ?? [] }
+    try await context.advance(id) { [changes] in $0.update?.changes = changes }
+    return ports
   }
 
   /// Pulls by digest. The nodes' tags keep the old image until the update has succeeded.
@@ -177,41 +219,64 @@ package struct UpdatePreparation: Sendable {
     throw Self.refusal("the backup to \(destinations.map(\.name).abridgedList) failed", "see: warren backup list")
   }
 
-  private func rehearse(_ plan: DrillPlan) async throws {
-    try await orSuggestingNoRehearsal {
-      try await copy.requireMemory(for: plan)
-      try await cloneData(for: plan)
-    }
-    do {
-      try await copy.start(plan, unhealthyLimit: Self.unhealthyLimit)
-      let findings = try await copy.check(plan)
-      try await context.advance(id) { $0.findings += findings + plan.skipped }
-    } catch let failure as ContainerFailure {
-      if let lost = plan.services.first(where: { !store.view.isReady($0.node) }) {
-        throw Self.refusal("node \(lost.node) went down during the rehearsal", "try again when it is back")
+  private func rehearse(
+    _ first: DrillPlan, changing basis: StoreView, to planned: () throws -> StoreView, ports: [String: Set<UInt16>]
+  ) async throws {
+    let rehearsal = Rehearsal(context: context, id: id, ports: ports)
+    var plan = first
+    var unfit: [String: String] = [:]
+    while true {
+      let control = try DrillPlan(rehearsing: stack, as: Drill.stack(of: id), without: unfit, in: basis)
+      switch try await orSuggestingNoRehearsal({ try await rehearsal.run(plan, control: control) }) {
+      case .passed(let startTime, let findings):
+        return try await context.advance(id) {
+          $0.update?.startTime = startTime
+          $0.update?.lastLines = []
+          $0.findings += findings
+        }
+      case .failed(let failure):
+        try await context.advance(id) {
+          $0.update?.fault = failure.summary
+          $0.update?.lastLines = failure.lastLines
+        }
+        throw WarrenError(.failedPrecondition, "in the rehearsal, \(failure.explanation); \(Self.unchanged)")
+      case .unfit(let failure):
+        try await context.advance(id) { $0.update?.lastLines = failure.lastLines }
+        unfit[failure.service] =
+          "it fails in a copy also without the update (\(failure.summary)); a copy reaches no other stack or machine"
+        plan = try await planRehearsal(of: planned, without: unfit)
       }
-      guard failure.hasStarted else { throw Self.refusal("the copy of \(failure.summary)", try skipAdvice) }
-      try await context.advance(id) {
-        $0.update?.fault = failure.summary
-        $0.update?.lastLines = failure.lastLines
-      }
-      let shared = store.view.stack(stack)?.borrowed.filter { $0.kind == .network }.map(\.name) ?? []
-      let hint = shared.isEmpty ? "" : "; a copy reaches no other stack in \(shared.abridgedList); \(try skipAdvice)"
-      throw WarrenError(.failedPrecondition, "in the rehearsal, \(failure.summary); \(Self.unchanged)\(hint)")
     }
-    try await copy.remove()
   }
 
-  private func cloneData(for plan: DrillPlan) async throws {
-    let volumes = plan.volumes.filter { $0.original != nil }
-    try await context.advance(id) { $0.copies = volumes.compactMap(\.record.location) }
-    let maxFreeze = store.view.backupDestinations.map(\.maxFreeze).max() ?? Self.defaultFreeze
-    for case (let node?, let volumes) in Dictionary(grouping: volumes, by: \.record.nodeID) {
-      let clones = volumes.compactMap { volume in
-        volume.original.map { DataClone(of: $0, as: VolumeCopy(volume.record), fileName: volume.fileName) }
+  /// Without a rehearsal the update goes on if the copy fails, since that is the way for a server without room.
+  private func takeCheckpoint(_ plan: CheckpointPlan) async throws -> DataCheckpoint? {
+    let warnings = plan.warnings(in: store.view)
+    try await context.advance(id) { $0.findings += warnings }
+    if plan.records.isEmpty { return nil }
+    do {
+      try store.view.require(.operability)
+      let time = store.now()
+      let clones = plan.clones()
+      let copies = try await context.clone(clones, needing: .operability, for: id)
+      for (clone, copy) in zip(clones, copies) {
+        var trashed = clone.target
+        trashed.deletedAt = time
+        try await context.operations(on: copy.node, needing: .operability).trashVolume(trashed)
       }
-      report("copying the data on node \(node)")
-      try await context.operations(on: node, needing: .resilience).cloneData(clones, maxFreeze: maxFreeze)
+      return DataCheckpoint(at: time, copies: copies, uncovered: plan.uncovered.map(\.record.backupName))
+    } catch let error as WarrenError where error.code != .unavailable {
+      let reason = "no copy of the data was kept for a rollback, because \(error.message)"
+      let isUpgraded = store.view.nodes.allSatisfy { $0.description.featureLevel >= .operability }
+      if try update.rehearses, isUpgraded { throw Self.refusal(reason, try skipAdvice) }
+      try await context.update { transaction in
+        try Operations.abandonAttempt(of: id, in: &transaction)
+        try transaction.advance(id) {
+          $0.findings.append(Finding(.drillSkipped, ObjectName(.volume, ""), text: reason))
+        }
+      }
+      try await context.collectGarbage(of: id)
+      return nil
     }
   }
 

@@ -8,12 +8,6 @@ import Stacks
 ///
 /// A new leader begins the preparation again, with the same digests. After the deploy it only goes on watching.
 package struct UpdateRunner: Sendable {
-  /// For how long a rollout may wait for one task, besides the times of its own policy.
-  private static let stallLimit = Duration.seconds(15 * 60)
-
-  /// For how long a service may need to reconnect to one that was replaced.
-  private static let recoveryLimit = Duration.seconds(120)
-
   private let context: OperationContext
   private let id: OperationID
   private let stack: String
@@ -47,14 +41,12 @@ package struct UpdateRunner: Sendable {
   private func watchDeploy() async throws {
     guard let failure = try await awaitVerdict("deploying") else { return try await finishDeploy() }
     try await context.advance(id) {
-      $0.update?.fault = failure.summary
+      $0.update?.fault = failure.explanation
       $0.update?.lastLines = failure.lastLines
     }
     let previous = try update.previousDeploy
     if previous == 0 { throw try error("it was not rolled back, because the stack has no earlier deploy") }
-    let specs = store.view.stackDeploys[StackDeploy.id(of: stack, number: previous)]?.services ?? []
-    let paths = DataSurvey.pathsToSurvey(for: specs, in: store.view) ?? []
-    let survey = await context.nodes.survey(paths: paths, in: store.view, clock: context.clock)
+    let survey = await context.survey(forDeploy: previous, ofStack: stack)
     do {
       try await context.update { transaction in
         _ = try Self.services(of: try update, in: transaction.view)
@@ -72,57 +64,23 @@ package struct UpdateRunner: Sendable {
   }
 
   private func error(_ result: String) throws -> WarrenError {
-    let advice = StackUpdates.restoreAdvice(after: try update, ofStack: stack, in: store.view)
+    let advice = DataAdvice(after: try update, ofStack: stack, in: store.view).text
     return WarrenError(.failedPrecondition, "in the deploy, \(try update.fault); \(result)\(advice)")
   }
 
   /// - Returns: nil once the changed services run.
   private func awaitVerdict(_ step: String) async throws -> ContainerFailure? {
-    context.activity.report(CopyProgress(step), of: id)
     let update = try update
-    let since = store.now()
-    var reached: Set<String> = []
-    var stall = Stopwatch(context.clock)
-    while true {
-      let view = store.view
+    return try await VerdictLoop(context: context, id: id, step: step).failure { view in
       let services = try Self.services(of: update, in: view)
       var watch = DeployVerdict.Watch()
       watch.jobs = view.services(ofStack: stack).flatMap(\.spec.startsAfterCompletion)
+      watch.patience = update.stage == .deploying ? update.patience : Rehearsal.patience
       for service in services { watch.rollouts[service.id] = update.awaitedRollout(of: service) }
-      let verdict = DeployVerdict(
-        of: services.map(\.id), in: view, since: since, now: store.now(), waitsForNodes: false, watch: watch)
-      let tasks = services.flatMap { service in
-        view.tasks(ofService: service.id).filter { $0.revision == watch.rollouts[service.id]?.to ?? service.revision }
+      for server in update.serving.compactMap(view.service(named:)) where DrillPlan.isMeantToRun(server) {
+        watch.servers[server.id] = Set(update.changes.first { $0.service == server.spec.name }?.ports ?? [])
       }
-      for task in tasks where reached.insert(task.displayName).inserted { stall = Stopwatch(context.clock) }
-      let limit = Self.stallLimit + (services.map { $0.rolloutPolicy.delay + $0.rolloutPolicy.monitor }.max() ?? .zero)
-      if let problem = verdict.failures.first ?? (stall.elapsed > limit ? verdict.waiting.first : nil) {
-        let task = tasks.sorted(on: \.meta.createdAt).last { $0.displayName == problem.name }
-        return ContainerFailure(problem, of: task?.serviceName ?? problem.name, task: task)
-      }
-      if verdict.waiting.isEmpty { return update.stage == .deploying ? try await awaitServing(update) : nil }
-      try await context.pause()
-    }
-  }
-  /// The verdict knows only the changed services, and takes an exit with 0 for a success.
-  private func awaitServing(_ update: StackUpdate) async throws -> ContainerFailure? {
-    let stopwatch = Stopwatch(context.clock)
-    while true {
-      let view = store.view
-      let changed = try Self.services(of: update, in: view).map(\.id)
-      let tasks = update.serving.compactMap(view.service(named:)).filter(DrillPlan.isMeantToRun).flatMap(
-        view.wantedTasks
-      )
-      .filter { !$0.isServing && view.isReady($0.nodeID) }
-      if let ended = tasks.first(where: { $0.status.state == .complete && changed.contains($0.serviceID) }) {
-        return ContainerFailure(endedServer: ended.serviceName, task: ended)
-      }
-      guard let failing = tasks.first(where: { $0.status.state != .complete }) else { return nil }
-      if stopwatch.elapsed > Self.recoveryLimit {
-        return ContainerFailure("\(failing.serviceName) is no longer healthy", output: failing.lastLines)
-      }
-      context.activity.report(CopyProgress("waiting for \(failing.serviceName) to recover"), of: id)
-      try await context.pause()
+      return (services, watch)
     }
   }
 
@@ -145,11 +103,22 @@ package struct UpdateRunner: Sendable {
       let text = "the update of \(name) is only staged; finish it with: warren service promote \(name)"
       findings.append(Finding(.kept, ObjectName(.service, name), text: text))
     }
+    let previous = try update.previousDeploy
+    if store.view.checkpoint(ofDeploy: previous, ofStack: stack) != nil {
+      let text =
+        "the data from before the update is in the trash for up to 7 days; to return to it with the earlier images: "
+        + DataCheckpoint.command(forStack: stack, deploy: previous)
+      findings.append(Finding(.kept, ObjectName(.volume, ""), text: text))
+    }
     try await context.advance(id) { $0.findings += findings }
   }
 }
 
 extension StackUpdate {
+  /// For how long a new task may be unready. A migration that is killed halfway wrecks the data, and it is slower on
+  /// the live system than on the copy.
+  var patience: Duration { startTime.map { Rehearsal.patience + $0 * 3 } ?? VerdictLoop.stallLimit }
+
   /// The rollout that this stage began, also if the service's own policy has rolled it back since.
   fileprivate func awaitedRollout(of service: ClusterService) -> Rollout? {
     guard stage == .deploying, let rollout = service.rollout, rollout.kind == .rollback else { return service.rollout }
@@ -158,6 +127,10 @@ extension StackUpdate {
 }
 
 extension StoreView {
+  func checkpoint(ofDeploy number: UInt64, ofStack stack: String) -> DataCheckpoint? {
+    stackDeploys[StackDeploy.id(of: stack, number: number)]?.checkpoint
+  }
+
   func findUpdate(_ id: OperationID) throws -> StackUpdate {
     guard let update = operation(id)?.update else { throw CancellationError() }
     return update

@@ -39,7 +39,8 @@ enum UpdateSchedule {
       let isFirst = check.scheduledAt.map { $0 > now } ?? true
       check.scheduledAt = now
       try ImageChecks.store(check, of: service, in: &transaction)
-      guard !isFirst, isReady(check, policy, now: now), StackUpdates.obstacle(to: service) == nil else { continue }
+      guard !isFirst, isReady(check, policy, now: now), StackUpdates.obstacle(to: service, in: transaction.view) == nil
+      else { continue }
       update.changes.append(StackUpdate.Change(check))
       update.rehearses = update.rehearses || policy.rehearses
     }

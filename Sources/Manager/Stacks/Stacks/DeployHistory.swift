@@ -58,6 +58,15 @@ package enum DeployHistory {
     try transaction.put(stack)
   }
 
+  /// Does nothing if the deploy is no longer kept.
+  package static func setCheckpoint(
+    _ checkpoint: DataCheckpoint?, ofDeploy number: UInt64, ofStack name: String, in transaction: inout StoreTransaction
+  ) throws {
+    guard var deploy = transaction.view.stackDeploys[StackDeploy.id(of: name, number: number)] else { return }
+    deploy.checkpoint = checkpoint
+    try transaction.put(deploy)
+  }
+
   private static func runningDigests(of deploy: StackDeploy, in view: StoreView) -> [String: String] {
     let services = deploy.images.keys.compactMap(view.service(named:)).filter { deploy.has($0.spec.task, for: $0) }
     return services.indexed(by: \.spec.name).compactMapValues(\.imageDigest)

@@ -15,6 +15,8 @@ package struct DeployVerdict {
     package var lastLines: [String] = []
     /// The message has its subject and the way back.
     package var isComplete = false
+    /// The message quotes no output of the container, so it may go into an alert.
+    package var isOwnWords = false
   }
 
   /// See `DeployWatch` in the API. Clients before 0.4.0 send none, and judge these things themselves.
@@ -25,6 +27,13 @@ package struct DeployVerdict {
     package var isLenient = false
     /// Narrows a lenient watch to whether each replica is up, which is what `service create` and `scale` ask.
     package var awaitsOnlyReplicas = false
+    /// For an update: the services that served before it and have to serve again, also if it does not change them. Each
+    /// has the ports on which a task without a check has to listen.
+    package var servers: [ServiceID: Set<UInt16>] = [:]
+    /// The ports on which tasks listen, as far as their nodes have been asked.
+    package var listening: [TaskID: Set<UInt16>] = [:]
+    /// For how long after its start a task may be unhealthy, or lack a port. Nil for no limit.
+    package var patience: Duration?
 
     package init() {}
   }
@@ -38,6 +47,8 @@ package struct DeployVerdict {
   package private(set) var failures: [Problem] = []
   /// At most one for each service. The deploy has succeeded when this and `failures` are empty.
   package private(set) var waiting: [Problem] = []
+  /// The servers whose last check has failed, although nothing else is wrong with them. They may be reconnecting.
+  package private(set) var recovering: [Problem] = []
   package private(set) var notes: [String] = []
   package private(set) var progress: [DeployProgress] = []
   /// The failures do not end the wait yet, because the other services can still succeed.
@@ -88,6 +99,7 @@ package struct DeployVerdict {
       } else {
         judge(service, outcome, isDeclared: ids.contains(service.id))
       }
+      if failures.count == before.failures { judgeStart(of: service, isWaiting: waiting.count > before.waiting) }
       if failures.count > before.failures { failed.insert(service.spec.name) }
       // Starting takes a moment, but waiting for a dependency to be healthy or to complete can take minutes.
       let mayWaitLong = !Set(service.spec.startsAfter).isSubset(of: service.spec.startsAfterStart)
@@ -101,6 +113,7 @@ package struct DeployVerdict {
         DeployProgress(
           of: service, outcome, settled: settled, hasSucceeded: hasSucceeded, showsLogs: showsLogs, in: view))
     }
+    for server in (watch?.servers ?? [:]).keys.sorted().compactMap(view.service) { judgeRecovery(of: server) }
     let blockers = (services + others).flatMap { StartGate.blockers(of: $0, in: view) }
     keepsWaiting = isLenient && !waiting.isEmpty && failed.isDisjoint(with: blockers)
   }
@@ -136,6 +149,36 @@ package struct DeployVerdict {
       let count = rollout.failures == 1 ? "1 new task" : "\(rollout.failures) new tasks"
       notes.append("\(count) of \(name) failed, which its policy tolerates; see 'warren service ps \(name)'")
     }
+  }
+
+  /// What an update asks of a new task besides its own checks, which take an exit with 0 or a closed port for success.
+  private mutating func judgeStart(of service: ClusterService, isWaiting: Bool) {
+    guard let watch, !service.control.isStopped else { return }
+    var closed: Problem?
+    for task in currentTasks(of: service) {
+      var problem = Problem(name: task.displayName, message: "", lastLines: task.lastLines, isOwnWords: true)
+      if task.status.state == .complete, watch.servers[service.id] != nil {
+        problem.message = "exited with 0, although it has been a server"
+        return failures.append(problem)
+      }
+      guard task.status.state == .running else { continue }
+      let isLate = watch.patience.map { task.ranFrom + $0 <= now } ?? false
+      if isLate, task.status.health?.state == .unhealthy {
+        return failures.append(Problem(name: task.displayName, message: task.delayText, lastLines: task.lastLines))
+      }
+      guard let port = watch.closedPorts(of: task).min() else { continue }
+      problem.message = "does not listen on port \(port), as it did before"
+      if isLate { return failures.append(problem) }
+      closed = closed ?? problem
+    }
+    if let closed, !isWaiting { waiting.append(closed) }
+  }
+
+  private mutating func judgeRecovery(of server: ClusterService) {
+    let tasks = view.wantedTasks(of: server).filter { $0.status.state != .complete && !isAway($0) }
+    guard !server.control.isStopped, !server.deleting, let task = tasks.first(where: { !$0.isServing }) else { return }
+    recovering.append(
+      Problem(name: task.displayName, message: "is no longer healthy", lastLines: task.lastLines, isOwnWords: true))
   }
 
   /// Whether it still has to be scaled down, or a task that was retired has to stop.
@@ -318,6 +361,14 @@ package struct DeployVerdict {
   }
 }
 
+extension DeployVerdict.Watch {
+  /// The ports that a running task without a check is not known to listen on, although its service did.
+  package func closedPorts(of task: ClusterTask) -> Set<UInt16> {
+    guard task.status.state == .running, task.readinessCheck == nil else { return [] }
+    return servers[task.serviceID, default: []].subtracting(listening[task.id] ?? [])
+  }
+}
+
 extension StoreView {
   /// Whether something is under way that may free a port, memory or a volume for a pending task.
   fileprivate var mayMakeRoom: Bool {
@@ -334,6 +385,9 @@ extension StoreView {
 }
 
 extension ClusterTask {
+  /// A failed check counts at once, because its retries may take minutes.
+  package var isServing: Bool { status.isUp && status.health?.output.isEmpty != false }
+
   fileprivate var logsHint: String { "see 'warren service logs \(serviceName)'" }
   fileprivate var retryHint: String { "run it again with 'warren service update \(serviceName) --force'" }
 

@@ -1,0 +1,170 @@
+package import ClusterModel
+package import ClusterStore
+import DataRules
+package import ManagerCore
+import Stacks
+
+/// What `stack rollback --with-data` adds to a restore. The data comes from a deploy's checkpoint, the whole stack is
+/// stopped for the switch, and one transaction returns images and data.
+///
+/// The replaced data becomes the checkpoint of the deploy that is left, so the same command undoes it.
+package struct DataRollback: Sendable {
+  private let stack: String
+  private let request: RestoreRequest.Rollback
+  private let context: OperationContext
+
+  /// Nil for a restore from a backup.
+  package init?(_ restore: RestoreRequest, _ context: OperationContext) {
+    guard let request = restore.rollback else { return nil }
+    stack = restore.name
+    self.request = request
+    self.context = context
+  }
+
+  private var store: ClusterStore { context.store }
+
+  /// - Throws: unless all of the checkpoint can return.
+  package func plan() async throws -> RestorePlan {
+    let view = store.view
+    _ = try deploy(in: view)
+    guard let checkpoint = view.checkpoint(ofDeploy: request.to, ofStack: stack) else {
+      throw refusal("no copy of its data is kept; see: warren stack history \(stack)")
+    }
+    var items: [RestorePlan.Item] = []
+    for copy in checkpoint.copies {
+      let trash = try await context.operations(on: copy.node, needing: .operability).listTrash(withSizes: false)
+      guard trash.contains(where: { $0.dataID == copy.dataID }) else {
+        throw refusal(
+          "the trash of node \(copy.node) no longer has the copy of \(copy.volume); see: warren backup snapshots")
+      }
+      guard let record = view.volumes.first(where: { $0.name == copy.volume && $0.nodeID == copy.node }) else {
+        throw refusal(
+          "\(copy.volume) is no longer on node \(copy.node); move it back, or get the copy as a volume of its own: "
+            + "warren volume undelete \(copy.dataID)")
+      }
+      var snapshot = BackupSnapshot(name: record.name, kind: .copy, cluster: "", time: checkpoint.takenAt)
+      snapshot.id = copy.dataID
+      snapshot.top = "data"
+      items.append(RestorePlan.Item(record: record, snapshot: snapshot, node: copy.node, isInTrash: true))
+    }
+    let warnings = checkpoint.uncovered.map { "\($0) has no copy, and stays as it is" } + sharers(of: items, in: view)
+    return RestorePlan(
+      items: items, warnings: warnings.map { Finding(.dataLeftBehind, ObjectName(.volume, ""), text: $0) })
+  }
+
+  /// A service without data of its own is stopped too, since its new image could migrate the returned data again.
+  func stopStack(for id: OperationID) async throws {
+    let stopped = try await context.update { transaction in
+      _ = try deploy(in: transaction.view)
+      let running = transaction.view.services(ofStack: stack).filter { !$0.deleting && !$0.control.isStopped }
+      for service in running {
+        try ControlRules.control(service, .stop, grace: nil, now: store.now(), in: &transaction)
+      }
+      try transaction.advance(id) { $0.changeRollback { $0.stopped += running.map(\.spec.name) } }
+      return transaction.view.services(ofStack: stack).filter { !$0.deleting }
+    }
+    let failure = try await VerdictLoop(context: context, id: id, step: "stopping").failure { view in
+      (stopped.map(\.id).compactMap(view.service), DeployVerdict.Watch())
+    }
+    if let failure { throw refusal(failure.details) }
+  }
+
+  /// What the commit needs to know of the nodes' paths.
+  func survey() async -> DataSurvey {
+    await context.survey(forDeploy: request.to, ofStack: stack)
+  }
+
+  /// Follows `RestoreSteps.commit` in its transaction.
+  /// - Parameter fetched: as there.
+  func commit(
+    _ plan: RestorePlan, fetched: [DataLocation], survey: DataSurvey, for id: OperationID,
+    in transaction: inout StoreTransaction
+  ) throws {
+    let now = store.now()
+    let used = transaction.view.checkpoint(ofDeploy: request.to, ofStack: stack)
+    transaction.caller = request.caller
+    let outcome = try deploy(in: transaction.view).apply(
+      to: &transaction, Deploy.Context(sealer: context.sealer, now: now, survey: survey))
+    try skipRollouts(now: now, in: &transaction)
+    // The trash knows a replaced path by the id of the files that have replaced it.
+    let replaced = zip(plan.items, fetched).map { item, location in
+      item.record.hostPath == nil ? item.record.location ?? location : location
+    }
+    try DeployHistory.setCheckpoint(nil, ofDeploy: request.to, ofStack: stack, in: &transaction)
+    try DeployHistory.setCheckpoint(
+      DataCheckpoint(at: now, copies: replaced, uncovered: used?.uncovered ?? []), ofDeploy: request.from,
+      ofStack: stack, in: &transaction)
+    try forgetFailedUpdates(in: &transaction)
+    var operation = try transaction.view.findOperation(id.rawValue)
+    operation.garbage = (used?.copies ?? []) + operation.garbage
+    operation.findings += outcome.findings.filter { $0.severity == .warning }
+    try Self.startStack(after: &operation, now: now, in: &transaction)
+    try transaction.put(operation)
+  }
+
+  /// Starts the services that a rollback has stopped, whatever its result. The caller stores the operation.
+  package static func startStack(
+    after operation: inout ClusterOperation, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
+    for name in operation.restore?.rollback?.stopped ?? [] {
+      guard let service = transaction.view.service(named: name), !service.deleting else { continue }
+      try ControlRules.control(service, .start, grace: nil, now: now, in: &transaction)
+    }
+    operation.changeRollback { $0.stopped = [] }
+  }
+
+  private func deploy(in view: StoreView) throws -> Deploy {
+    if let update = view.unfinishedOperation(.updateStack, of: stack) { throw update.busyError }
+    return try Deploy(
+      rollingBack: stack, from: request.from, to: request.to, in: view, sealer: context.sealer, newID: ServiceID.random)
+  }
+
+  /// A rollout would start slots on the image that is being left, until their turn.
+  private func skipRollouts(now: Timestamp, in transaction: inout StoreTransaction) throws {
+    for var service in transaction.view.services(ofStack: stack) where service.isRolling && !service.deleting {
+      service.rollout?.state = .completed
+      service.rollout?.endedAt = now
+      service.rollout?.isPausedByFailure = false
+      try transaction.put(service)
+      try VolumeRecords.stop(transaction.view.wantedTasks(of: service), now: now, in: &transaction)
+    }
+  }
+
+  /// Their conditions advise what has just been done. The schedule still remembers not to take those images again.
+  private func forgetFailedUpdates(in transaction: inout StoreTransaction) throws {
+    for service in ImageChecks.services(ofStack: stack, in: transaction.view) {
+      guard var check = ImageChecks.last(of: service, in: transaction.view), check.failure != nil else { continue }
+      check.failure = nil
+      try ImageChecks.store(check, of: service, in: &transaction)
+    }
+  }
+
+  private func sharers(of items: [RestorePlan.Item], in view: StoreView) -> [String] {
+    let users = RestoreSteps.tasks(affectedBy: RestorePlan(items: items, warnings: []), in: view)
+    let others = Set(users.compactMap { view.service($0.serviceID) }.filter { $0.spec.stack != stack }.map(\.spec.name))
+    return others.sorted().map { "\($0) is not of this stack, but uses the data; it is restarted on the earlier files" }
+  }
+
+  private func refusal(_ reason: String) -> WarrenError {
+    WarrenError(
+      .failedPrecondition,
+      "stack \(stack) cannot return to deploy \(request.to) with its data; nothing was changed; \(reason)")
+  }
+}
+
+extension OperationContext {
+  func survey(forDeploy number: UInt64, ofStack stack: String) async -> DataSurvey {
+    let specs = store.view.stackDeploys[StackDeploy.id(of: stack, number: number)]?.services ?? []
+    let paths = DataSurvey.pathsToSurvey(for: specs, in: store.view) ?? []
+    return await nodes.survey(paths: paths, in: store.view, clock: clock)
+  }
+}
+
+extension ClusterOperation {
+  fileprivate mutating func changeRollback(_ change: (inout RestoreRequest.Rollback) -> Void) {
+    guard case .restoreBackup(var request, let paths, let step) = work, var rollback = request.rollback else { return }
+    change(&rollback)
+    request.rollback = rollback
+    work = .restoreBackup(request, paths, step)
+  }
+}

@@ -1,0 +1,56 @@
+import ClusterModel
+import ClusterStore
+import DataRules
+import ManagerCore
+
+/// The data that an update copies just before its deploy: all that the stack writes. Pure.
+///
+/// A service without data of its own, such as a migration, changes that of the stack's database.
+struct CheckpointPlan {
+  private(set) var records: [ClusterVolume] = []
+  /// The written data that gets no copy, with the reasons.
+  private(set) var uncovered: [(record: ClusterVolume, reason: String)] = []
+
+  /// - Parameter services: of the stack, before and after the update.
+  init(for services: [ClusterService], in view: StoreView) {
+    let written = services.flatMap(MountResolver(view).data).filter(\.isWritten).compactMap {
+      view.volume($0.record.id)
+    }
+    .filter { $0.hasData && $0.options.type != "tmpfs" }.distinct(by: \.id).sorted(on: \.backupName)
+    let optedOut = BackupCoverage(view).optedOut
+    let obstacle = { (record: ClusterVolume) -> String? in
+      if optedOut.contains(record.id) { return "it has 'backup: false'" }
+      if record.kind == .mount, record.hostPath == nil { return "it is a mount of type \(record.options.type)" }
+      return view.isReady(record.nodeID) ? nil : "its node is not up"
+    }
+    let copied = written.filter { obstacle($0) == nil }
+    for record in written {
+      // Of two records of one path, the first stands for both.
+      let isWithinAnother = copied.contains {
+        record.isInside($0) && (record.hostPath != $0.hostPath || $0.id < record.id)
+      }
+      if isWithinAnother { continue }
+      if let reason = obstacle(record) { uncovered.append((record, reason)) } else { records.append(record) }
+    }
+  }
+
+  /// The copies have no labels and names of their own, so that nothing takes them for deleted volumes of the stack.
+  func clones() -> [DataClone] {
+    records.map { record in
+      let name = ClusterVolume.Origin(project: "before-update", path: record.hostPath ?? record.name).name
+      return DataClone(of: record, as: VolumeCopy(dataID: VolumeID.random().rawValue, name: name), fileName: "")
+    }
+  }
+
+  func warnings(in view: StoreView) -> [Finding] {
+    let gaps = uncovered.map { record, reason in
+      record.finding(.drillSkipped, "the copy for a rollback does not cover \(record.backupName), because \(reason)")
+    }
+    let low = Set(records.compactMap(\.nodeID)).sorted().filter { view.node($0)?.faults?.isDiskLow == true }
+    return gaps
+      + low.map { node in
+        let text = "the disk of node \(node) is low, so it will soon delete the copy for a rollback; see: warren df"
+        return Finding(.drillSkipped, ObjectName(.volume, ""), on: node, text: text)
+      }
+  }
+}
