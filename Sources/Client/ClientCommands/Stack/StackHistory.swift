@@ -15,7 +15,7 @@ struct StackHistory: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   private struct Row: ListDisplayable {
-    static let header = ["DEPLOY", "STATUS", "AGE", "BY", "CHANGES"]
+    static let header = ["DEPLOY", "STATUS", "AGE", "BY", "CHANGES", "DATA"]
     static let emptyText = "No deploys found"
     private static let mostChanges = 5
 
@@ -24,7 +24,11 @@ struct StackHistory: AsyncParsableCommand {
 
     var identifier: String { "\(deploy.number)" }
     var cells: [String] {
-      [identifier, status, TimeText.age(of: deploy.meta.createdAt), deploy.caller.orDash, changes]
+      [identifier, status, TimeText.age(of: deploy.meta.createdAt), deploy.caller.orDash, changes, data]
+    }
+
+    private var data: String {
+      deploy.hasCheckpoint ? "copied \(TimeText.age(of: deploy.checkpoint.takenAt)) ago" : "-"
     }
 
     private var status: String {

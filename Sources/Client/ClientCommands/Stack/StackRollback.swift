@@ -10,11 +10,15 @@ struct StackRollback: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "rollback", abstract: "Return a stack's services, secrets and configs to an earlier deploy.",
     discussion: example(
-      "warren stack rollback shop", "warren stack rollback shop --to 3",
-      note: "It is one transaction. Data in volumes is not rolled back. 'warren stack history' lists the deploys."))
+      "warren stack rollback shop", "warren stack rollback shop --to 3", "warren stack rollback shop --with-data",
+      note: "It is one transaction. Data is rolled back only with --with-data. 'warren stack history' lists the "
+        + "deploys, and those whose data 'warren stack update' has kept."))
 
   @Argument(help: "Name of the stack.") var name: String
   @Option(help: ArgumentHelp("Which deploy (default: the previous one).", valueName: "number")) var to: UInt64?
+  @Flag(help: "Also return to the data from before an update (default: the latest). Later writes go to the trash.")
+  var withData = false
+  @OptionGroup var confirmation: Confirmation
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -25,6 +29,7 @@ struct StackRollback: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
+      if withData { return try await rollBackWithData(client) }
       if !waiting.detach { try await client.require(.verification, options.callOptions) }
       let current = try await client.stack(name, options.callOptions).deploys.first
       let from = current?.number ?? 0

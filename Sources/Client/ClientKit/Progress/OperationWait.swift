@@ -11,6 +11,8 @@ package struct OperationWait {
   let client: WarrenClient
   /// Nil waits for as long as it takes.
   let timeout: Duration?
+  /// The lines to print for a state of the operation. Each is printed once.
+  package var notes: @Sendable (ClusterOperation) -> [String] = { _ in [] }
 
   package init(client: WarrenClient, timeout: Duration?) {
     self.client = client
@@ -87,8 +89,13 @@ package struct OperationWait {
     var backoff = ExponentialBackoff(.milliseconds(10)...(.milliseconds(200)))
     var lastAnswer = clock.now
     var answer = first
+    var printed: Set<String> = []
     while true {
       let operation = try ClusterOperation(wire: answer)
+      for note in notes(operation) where printed.insert(note).inserted {
+        bar.finish()
+        Terminal.safeNote(note)
+      }
       if operation.isFinished { return operation }
       bar.show(answer.progress, answer.doneBytes, of: answer.totalBytes)
       try await clock.sleep(for: backoff.next())
@@ -130,10 +137,11 @@ extension ClusterOperation {
 extension Finding {
   package var isAboutAccess: Bool { kind == .portYielded || kind == .notPublished }
 
-  package func printNote() {
-    let place = position.isEmpty ? "" : "\(position): "
-    Terminal.safeNote("\(severity == .warning ? "warning" : "note"): \(place)\(text)")
+  package var note: String {
+    "\(severity == .warning ? "warning" : "note"): \(position.isEmpty ? "" : "\(position): ")\(text)"
   }
+
+  package func printNote() { Terminal.safeNote(note) }
 }
 
 extension [Finding] {

@@ -24,21 +24,27 @@ package struct UpdateWait {
 
   /// - Returns: the operation when it has finished, whatever its result.
   package func wait(for started: Warren_V1_Operation) async throws -> ClusterOperation {
-    let operation = try await OperationWait(client: client, timeout: options.timeout).wait(for: started)
+    var wait = OperationWait(client: client, timeout: options.timeout)
+    wait.notes = { [hadBackup = started.update.hasBackupTime] in Self.notes(on: $0, withBackup: !hadBackup) }
+    let operation = try await wait.wait(for: started)
     guard let update = operation.update else { return operation }
-    if let time = update.backupTime, !started.update.hasBackupTime {
-      Terminal.safeNote(
-        "✓ Backed up to \(update.backupDestination) as of \(Timestamp(seconds: time.seconds).wire.rfc3339)")
-    }
-    for finding in operation.findings {
-      switch finding.kind {
-      case .drillHealthy: Terminal.safeNote("✓ In the rehearsal, \(finding.text)")
-      case .drillStarted: Terminal.safeNote("! In the rehearsal, \(finding.text)")
-      default: finding.printNote()
-      }
-    }
     if !update.lastLines.isEmpty { Terminal.note("Last lines:") }
     for line in update.lastLines { Terminal.safeNote("  \(line)") }
     return operation
+  }
+
+  private static func notes(on operation: ClusterOperation, withBackup: Bool) -> [String] {
+    var notes: [String] = []
+    if withBackup, let update = operation.update, let time = update.backupTime {
+      notes.append("✓ Backed up to \(update.backupDestination) as of \(Timestamp(seconds: time.seconds).wire.rfc3339)")
+    }
+    return notes
+      + operation.findings.map { finding in
+        switch finding.kind {
+        case .drillHealthy: "✓ In the rehearsal, \(finding.text)"
+        case .drillStarted: "! In the rehearsal, \(finding.text)"
+        default: finding.note
+        }
+      }
   }
 }

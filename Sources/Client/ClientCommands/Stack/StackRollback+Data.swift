@@ -1,0 +1,49 @@
+import ClientKit
+import ClusterModel
+import CommandKit
+import Deploying
+import WarrenAPI
+import WarrenProto
+
+extension StackRollback {
+  func rollBackWithData(_ client: WarrenClient) async throws {
+    // An older manager would take the request for a restore from the backups.
+    try await client.require(.operability, options.callOptions)
+    let deploys = try await client.stack(name, options.callOptions).deploys
+    let latest = deploys.filter(\.hasCheckpoint).sorted {
+      $0.checkpoint.takenAt.seconds > $1.checkpoint.takenAt.seconds
+    }
+    guard let from = deploys.first?.number, let target = to ?? latest.first?.number else {
+      throw WarrenError(
+        .failedPrecondition,
+        "stack \(name) has no copy of its data; only 'warren stack update' and --rehearse keep one; "
+          + "see: warren backup snapshots")
+    }
+    var request = RestoreRequest(.stack, name: name)
+    request.rollback = RestoreRequest.Rollback(from: from, to: target)
+    try await confirm(request, to: target, with: client)
+    let start = { try await client.startRestore(request, isDryRun: false, options.streamOptions).operation }
+    if waiting.detach {
+      let started = try await start()
+      return try format.print(started, id: started.id, text: "Rollback of stack \(name) has begun\n")
+    }
+    let operation = try await OperationWait(client: client, timeout: options.settings.timeout).run(start)
+    for finding in operation.findings where !finding.isChange { finding.printNote() }
+    try operation.requireSuccess()
+    let undo = DataCheckpoint.command(forStack: name, deploy: from)
+    Terminal.note("note: to undo this rollback: \(undo)")
+    let services = try await client.allServices(options.callOptions).filter { $0.stack == name && !$0.deleting }
+    try await VerdictWait(for: services, client, options.settings).wait()
+    let text = "✓ Stack rolled back with its data: \(name)\n  Deploy: \(from) → \(target)\n"
+    try format.print(operation.wire, id: name, text: text)
+  }
+
+  private func confirm(_ request: RestoreRequest, to deploy: UInt64, with client: WarrenClient) async throws {
+    let plan = try await client.startRestore(request, isDryRun: true, options.streamOptions)
+    let findings = try [Finding](wire: plan.findings)
+    for finding in findings where finding.isChange { Terminal.safeNote("replace \(finding.text)") }
+    findings.printAboutData()
+    try confirmation.require(
+      "Stop stack \(name), return to deploy \(deploy), and give up all that it has written since that time?")
+  }
+}
