@@ -132,7 +132,8 @@ enum FieldAccess {
     Image: reference digest size_bytes created_at node_id in_use recorded_at
     ImageChange: service image old_digest new_digest revision ports
     ImageCheck: service image state checked_at running_digest tag_digest new_since newer_tag newer_major_tag note
-      problem tag_problem failing_since announced announced_at scheduled_at tried_digests failure
+      problem tag_problem failing_since announced announced_at scheduled_at tried_digests failure tags_compared
+      may_follow
     ImageFetch: request failure
     ImageRequest: requested_at revision reference digest pull_policy
     ImageUpdatePolicy: schedule min_age no_rehearsal
@@ -265,7 +266,7 @@ enum FieldAccess {
       ignore_image_health networks network_aliases pin dns_round_robin network_of image_check_timings
     TaskStatus: attempt state message since container_id pid address last_exit next_attempt_at health image_check
       standby image_digest mounted_volumes anonymous_volumes exposed_ports next_image post_start_done post_start_failure
-      warnings stopped control_generation
+      warnings stopped control_generation loaded_digest
     TerminalSize: columns rows
     Ulimit: name soft hard
     Undelete: node_id trashed new_name replace replaces_empty
