@@ -16,6 +16,8 @@ struct UndoDecision {
   private let restarted: [String]
   private let services: [Warren_V1_Service]
   private let volumes: [Warren_V1_Volume]
+  /// The digests of the node's images that came from archives, as Docker's did.
+  private let loadedDigests: Set<String>
 
   private var copies: [Warren_V1_Volume] { record.copies(among: volumes).filter { $0.options.isEmpty } }
 
@@ -26,6 +28,8 @@ struct UndoDecision {
     restarted = try await site.restartedContainers(since: record)
     services = try await site.services(of: record.stacks)
     volumes = try await site.volumes()
+    let images = try? await site.client.images(on: site.node.id.rawValue, site.options.callOptions)
+    loadedDigests = Set(images?.filter(\.hasRecordedAt).map(\.digest) ?? [])
     self.record = record
     self.site = site
   }
@@ -136,9 +140,12 @@ struct UndoDecision {
   /// An update that was rolled back counts, since it may have changed the data first.
   private func hasRunAnotherImage(_ service: Warren_V1_Service) -> Bool {
     if let name = record.imageNames?[service.spec.name], name != service.spec.task.container.image { return true }
-    let digest = record.imageDigests[service.spec.name]
-    // An image from an archive has no digest, so a service that has one now has pulled its image.
-    return service.imageDigests[service.revision] != digest || service.imageDigests.values.contains { $0 != digest }
+    let pins = Set(service.imageDigests.values)
+    // The record has no digest if the service had not started, or if it is from a release that pinned no loaded image.
+    guard let digest = record.imageDigests[service.spec.name] else {
+      return pins.count > 1 || !pins.isSubset(of: loadedDigests)
+    }
+    return service.imageDigests[service.revision] != digest || pins != [digest]
   }
 
   private func missingInDocker(_ what: String) -> WarrenError {
