@@ -61,14 +61,6 @@ enum Unfit: Hashable {
     }
   }
 
-  /// Whether the node is lost or ruled out for the task, and not merely short of something such as memory or a port.
-  var excludesNode: Bool {
-    switch self {
-    case .notWorker, .down, .runtime, .constraint, .platform: true
-    default: false
-    }
-  }
-
   private var free: Int64 {
     switch self {
     case .memory(_, let free), .cpus(_, let free): free
