@@ -49,17 +49,35 @@ actor RegistryAuthorizer {
       origin == endpoint.origin
       && (endpoint.mirrorOf == nil || endpoint.authority == RegistryEndpoint(registry: registry).authority)
     let host = origin == endpoint.origin ? endpoint.authority : RegistryTransport.authority(of: origin)
-    var credential = isRegistry ? transport.configuration.login : nil
-    if credential == nil { credential = try await credentials.credential(for: isRegistry ? registry : host) }
-    var answer: String?
-    if let bearer = challenges.first(where: { $0.scheme == "bearer" }) {
-      answer = "Bearer " + (try await token(for: bearer, of: key, credential: credential, endpoint: endpoint))
-    } else if challenges.contains(where: { $0.scheme == "basic" }), case .basic(let user, let password)? = credential {
-      answer = Self.basic(user, password)
+    func accepts(_ credential: RegistryCredential?) async throws -> Bool {
+      let answer = try await header(for: challenges, of: key, credential: credential, endpoint: endpoint)
+      guard let answer, answer != rejected else { return false }
+      answers[key] = answer
+      return true
     }
-    guard let answer, answer != rejected else { return false }
-    answers[key] = answer
-    return true
+    guard isRegistry, let login = transport.configuration.login else {
+      return try await accepts(try await credentials.credential(for: isRegistry ? registry : host))
+    }
+    var refusal: RegistryFailure?
+    do {
+      if try await accepts(login) { return true }
+    } catch let failure as RegistryFailure where failure.error.code == .unauthenticated { refusal = failure }
+    // A login can expire, as ECR's does after 12 hours, and must not hide the node's credential helper.
+    if let own = try? await credentials.credential(for: registry) { return try await accepts(own) }
+    if let refusal { throw refusal }
+    return false
+  }
+
+  private func header(
+    for challenges: [AuthChallenge], of key: Key, credential: RegistryCredential?, endpoint: RegistryEndpoint
+  ) async throws -> String? {
+    if let bearer = challenges.first(where: { $0.scheme == "bearer" }) {
+      return "Bearer " + (try await token(for: bearer, of: key, credential: credential, endpoint: endpoint))
+    }
+    guard challenges.contains(where: { $0.scheme == "basic" }), case .basic(let user, let password)? = credential else {
+      return nil
+    }
+    return Self.basic(user, password)
   }
 
   private func token(

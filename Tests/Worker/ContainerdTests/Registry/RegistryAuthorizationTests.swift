@@ -64,6 +64,26 @@ import Testing
     }
   }
 
+  @Test(arguments: [true, false]) func anExpiredLoginDoesNotHideTheNodesCredentials(usesTokens: Bool) async throws {
+    try await FakeRegistry.with({ request, address in
+      if usesTokens { return Self.tokenServer(request, address, needsLogin: true) }
+      return request.authorization == Self.basic
+        ? RegistryClientTests.served : .json(.unauthorized, "{}", ["WWW-Authenticate": #"Basic realm="x""#])
+    }) { server in
+      try await RegistryClientTests.temporary(["config.json": Self.config(server.address)]) { directory in
+        try await RegistryClientTests.client(
+          for: server,
+          {
+            $0.dockerConfigPath = "\(directory)/config.json"
+            $0.login = .basic(user: "bob", password: "expired")
+          }
+        ) { client, reference, _ in _ = try await client.resolve(reference) }
+      }
+      let logins = server.requests.compactMap(\.authorization).filter { $0.hasPrefix("Basic") }
+      #expect(logins.count == 2 && logins.last == Self.basic)
+    }
+  }
+
   @Test func exchangesAnIdentityToken() async throws {
     try await FakeRegistry.with({ request, address in
       if request.path == "/token" {
