@@ -12,9 +12,37 @@ struct TakeoverCopies {
   private var client: WarrenClient { site.client }
   private var options: ClientSettings { site.options }
 
-  /// A tag that the cluster has is not moved, because other stacks and nodes rely on what it means.
   /// - Returns: its name in Warren.
   func load(_ image: ProjectPlan.Image) async throws -> String {
+    let name = try await copy(image)
+    if image.build == nil, name == image.name { try await noteOrigin(of: image) }
+    return name
+  }
+
+  /// Has updates follow the tag if Docker has pulled the image.
+  private func noteOrigin(of image: ProjectPlan.Image) async throws {
+    let repository = try ImageReference(image.name).name
+    let known = try await site.docker.image(image.source)?["RepoDigests"].texts ?? []
+    let driver = try await site.docker.run(
+      ["info", "--format", "{{json .DriverStatus}}"], to: "ask Docker about itself")
+    var request = Warren_V1_FollowImagesRequest.with { $0.references = [image.name] }
+    if String(decoding: driver, as: UTF8.self).contains("io.containerd.snapshotter") {
+      // The containerd store lists local builds in RepoDigests too. But its ids are digests that a registry would know.
+      request.ifDigest = image.source
+    } else if !known.contains(where: { (try? ImageReference($0))?.name == repository }) {
+      return
+    }
+    do {
+      _ = try await client.call { [request] in try await $0.followImages(request, options: options.callOptions) }
+    } catch let error as WarrenError
+      where [.notFound, .invalidArgument, .unimplemented].contains(error.code) || error.reason == .managersTooOld
+    {
+      // The cluster has pulled the image itself, its name has no registry, or the managers are too old to note this.
+    }
+  }
+
+  /// A tag that the cluster has is not moved, because other stacks and nodes rely on what it means.
+  private func copy(_ image: ProjectPlan.Image) async throws -> String {
     let inventory = await ImageInventory(of: site.nodes, client)
     let id = String(image.source.trimmingPrefix("sha256:").prefix(12))
     if let build = image.build {

@@ -54,10 +54,13 @@ extension ManagerAPI {
       }
       return nil
     }
-    let hasStacks = store.view.services.contains { $0.spec.stack != nil }
-    let before = hasStacks ? try await context.whileConnected { try await node.operations.listImages() } : []
+    let view = store.view
+    let hasStacks = view.services.contains { $0.spec.stack != nil }
+    let mayReplace = hasStacks || !view.images.isEmpty
+    let before = mayReplace ? try await context.whileConnected { try await node.operations.listImages() } : []
     let images = try await context.whileConnected { try await load(archive, on: node.id, node.operations) }
     for image in images where before.contains(where: { $0.reference == image.reference && $0.digest != image.digest }) {
+      try await noteMove(of: view.imageRecords(named: image.reference), on: node.id, node.operations)
       try await store.update { try ControlRules.noteLoad(of: image, in: &$0) }
     }
     return .with { $0.images = images.map { $0.wire(on: node.id) } }
@@ -97,27 +100,24 @@ extension ManagerAPI {
     return images
   }
 
-  package func pullImage(
-    request: Warren_V1_PullImageRequest, response: RPCWriter<Warren_V1_PullImageProgress>, context: ServerContext
-  ) async throws {
-    try ServiceSpec.checkImage(request.reference)
-    let node = try await imageNode(request.nodeID)
-    let login = try sealer.login(for: request.reference, in: store.view)
-    try await context.whileConnected {
-      for try await progress in try await node.operations.pullImage(request.reference, login: login) {
-        if let image = progress.image, store.view.images[Identifier(image.reference)] != nil {
-          try await store.update { try ImageRecords.forgetImages([image.reference], on: node.id, in: &$0) }
-        }
-        if let digest = progress.image?.digest, !request.forServices.isEmpty {
-          try await store.update {
-            for name in request.forServices {
-              try ControlRules.notePull(of: request.reference, digest: digest, for: name, in: &$0)
-            }
-          }
-        }
-        try await response.write(progress.wire(on: node.id))
-      }
+  /// See `ImageRecords.noteMove`.
+  func noteMove(of known: [ImageRecord], on node: NodeID, _ operations: any NodeOperations) async throws {
+    if known.isEmpty { return }
+    let images = try await operations.listImages()
+    try await store.update { try ImageRecords.noteMove(of: known, on: node, to: images, in: &$0) }
+  }
+
+  package func followImages(
+    request: Warren_V1_FollowImagesRequest, context: ServerContext
+  ) async throws -> Warren_V1_FollowImagesResponse {
+    for reference in request.references { try ServiceSpec.checkImage(reference) }
+    if !request.ifDigest.isEmpty, (try? Digest(request.ifDigest)) == nil {
+      throw WarrenError(.invalidArgument, "if_digest is not a digest; give sha256:HEX, or leave it out")
     }
+    try await store.update {
+      for image in request.references { try ImageRecords.follow(image, ifRegistryHas: request.ifDigest, in: &$0) }
+    }
+    return .init()
   }
 
   package func shareImage(
@@ -132,7 +132,11 @@ extension ManagerAPI {
     }
     let target = try operations(on: id, for: "the image's destination")
     guard let name = try? ImageReference(request.reference).description else { return }
-    let copy = imageCopy(of: name, to: id, in: view)
+    let missing = MissingImage(reference: request.reference, digest: request.digest, ownDigest: request.ownDigest)
+    let supply = ImageSupply(of: missing, name: name, for: id, in: view)
+    if supply == .own { try await response.write(.init()) }
+    guard case .copy(let source) = supply else { return }
+    let copy = imageCopy(of: source, to: id, in: view)
     // A node turns to the registry after five seconds of silence, and a source may be on a slow link.
     let backups = copy.record.map { ImageBackups.sources(of: $0, in: view) } ?? []
     if copy.record != nil, !copy.sources.isEmpty || !backups.isEmpty { try await response.write(.init()) }
@@ -146,6 +150,12 @@ extension ManagerAPI {
     }
     if isCopied, let record = copy.record {
       try await store.update { try ImageRecords.noteCopy(of: record, to: id, in: &$0) }
+      if !missing.ownDigest.isEmpty { try await noteMove(of: view.imageRecords(named: name), on: id, target) }
+    } else if !isCopied, !missing.ownDigest.isEmpty {
+      throw WarrenError(
+        .unavailable,
+        "no connected node has the version that the service is pinned to; start one that does, "
+          + "or take the present version with 'warren service update --force'")
     }
   }
 

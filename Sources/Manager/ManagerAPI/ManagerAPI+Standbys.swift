@@ -61,27 +61,31 @@ extension ManagerAPI {
     let digest = service.imageDigests[service.revision] ?? ""
     // A task looks for this name, which has the tag also where the service leaves it out.
     let pinned = digest.isEmpty || name.contains("@") ? name : "\(name)@\(digest)"
-    let record = view.images[Identifier(name)]
+    let record = view.imageRecord(of: service)
+    // An image that was imported into containerd has no record.
+    let isLoaded =
+      record != nil
+      || view.tasks(ofService: service.id).contains {
+        $0.revision == service.revision
+          && ($0.status.isImageLoaded || $0.status.state == .running && $0.status.imageDigest.isEmpty)
+      }
     let target = try operations(on: node, for: "the image's destination")
     let isPresent = try await target.listImages().contains { image in
       guard image.reference == name || image.reference == pinned else { return false }
-      return digest.isEmpty ? record?.matches(image) ?? true : image.digest == digest
+      return image.digest == digest || (digest.isEmpty || isLoaded) && record?.matches(image) ?? true
     }
     if isPresent { return }
     // The node would remove it again to make room.
     if view.node(node)?.diskPressure.isEmpty == false {
       throw WarrenError(.resourceExhausted, "the disk of node \(node) is nearly full; free some space")
     }
-    if digest.isEmpty, try await imageCopy(of: name, to: node, in: view).run(to: target, onStart: { _ in }) {
+    let copy = imageCopy(of: record?.id.rawValue ?? name, to: node, in: view)
+    if digest.isEmpty || isLoaded, try await copy.run(to: target, onStart: { _ in }) {
       if let record { try await store.update { try ImageRecords.noteCopy(of: record, to: node, in: &$0) } }
-      return
+      return try await noteMove(of: view.imageRecords(named: name), on: node, target)
     }
-    // An image that was imported into containerd has neither a record nor a digest to pull by.
-    let isImported = view.tasks(ofService: service.id).contains {
-      $0.revision == service.revision && $0.status.state == .running && $0.status.imageDigest.isEmpty
-    }
-    let isPinned = pinned.contains("@")
-    if !isPinned, record != nil || isImported || container.options.pullPolicy == .never {
+    let isPinned = name.contains("@") || !digest.isEmpty && !isLoaded
+    if !isPinned, isLoaded || container.options.pullPolicy == .never {
       throw WarrenError(.notFound, "no connected node can share it; run: warren image load FILE --node \(node)")
     }
     // Until a task has resolved the tag, it is not known which image to pull.

@@ -20,7 +20,9 @@ extension ManagerAPI {
     let services = ImageChecks.services(ofStack: request.stack, in: view).filter {
       caller?.deployer?.stacks.contains($0.spec.stack ?? "") ?? true
     }
-    let results = try await whileLeading(context) { await ImageChecker(operationContext).check(services) }
+    let results = try await whileLeading(context) {
+      await ImageChecker(operationContext).check(services) { _ in true }
+    }
     let now = store.now()
     var checks: [ImageCheck] = []
     for result in results {

@@ -122,6 +122,7 @@ struct RPCPolicy: Sendable {
     "PullImage": RPCPolicy(.admins, .forwardedToLeader, .deployers, .acts("image pull")),
     "ListImages": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
     "PruneImages": RPCPolicy(.admins, .forwardedToLeader, .acts("image prune")),
+    "FollowImages": RPCPolicy(.admins, .changes("image follow")),
 
     "ShareImage": RPCPolicy(.nodesOwnObjects, .forwardedToLeader),
     "CreateSecret": RPCPolicy(.admins, .changes("secret create")),

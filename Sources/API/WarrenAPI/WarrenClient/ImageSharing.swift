@@ -6,10 +6,10 @@ package import WarrenProto
 
 extension Warren_V1_WarrenAPI.ClientProtocol {
   /// Has the managers load an image on this node from another.
-  /// - Returns: whether the image may be here now. False when no node has it, and when no manager answers soon: a
-  ///   site without managers must still pull.
+  /// - Returns: whether the node's loaded image of that name may be used now. False when no node has the image, and
+  ///   when no manager answers soon: a site without managers must still pull.
   /// - Throws: when a copy has begun and failed.
-  package func loadFromPeer(_ reference: String, on node: NodeID) async throws -> Bool {
+  package func loadFromPeer(_ image: MissingImage, on node: NodeID) async throws -> Bool {
     let hasBegun = NIOLockedValueBox(false)
     do {
       try await withCancellation {
@@ -19,7 +19,9 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         return CancellationError()
       } _: {
         var request = Warren_V1_ShareImageRequest()
-        request.reference = reference
+        request.reference = image.reference
+        request.digest = image.digest
+        request.ownDigest = image.ownDigest
         request.nodeID = node.rawValue
         try await self.shareImage(request) { response in
           for try await _ in response.messages { hasBegun.withLockedValue { $0 = true } }
@@ -29,7 +31,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
       try Task.checkCancellation()
       let reason = (error as? RPCError).map { WarrenError($0).message } ?? "it took too long"
       if hasBegun.withLockedValue({ $0 }) {
-        throw WarrenError(.unavailable, "the image \(reference) was not copied from another node; \(reason)")
+        throw WarrenError(.unavailable, "the image \(image.reference) was not copied from another node; \(reason)")
       }
     }
     return hasBegun.withLockedValue { $0 }

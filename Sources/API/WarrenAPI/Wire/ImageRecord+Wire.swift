@@ -9,6 +9,9 @@ extension ImageRecord {
     nodes = Set(wire.nodeIds.map { NodeID($0) })
     lastUser = wire.lastUser
     unusedSince = wire.hasUnusedSince ? Timestamp(wire: wire.unusedSince) : nil
+    origin = Origin(rawValue: UInt8(clamping: wire.origin.rawValue)) ?? .local
+    originDigest = wire.originDigest
+    isReplaced = wire.replaced
     unknown = UnknownFields(of: wire)
   }
 
@@ -21,6 +24,9 @@ extension ImageRecord {
       $0.nodeIds = nodes.map(\.rawValue).sorted()
       $0.lastUser = lastUser
       if let unusedSince { $0.unusedSince = unusedSince.wire }
+      $0.origin = Warren_V1_ImageOrigin(rawValue: Int(origin.rawValue)) ?? .unspecified
+      $0.originDigest = originDigest
+      $0.replaced = isReplaced
       $0.restore(unknown)
     }
   }

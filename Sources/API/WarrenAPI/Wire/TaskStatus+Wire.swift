@@ -15,7 +15,8 @@ extension TaskStatus {
     if wire.hasHealth { health = try TaskHealth(wire: wire.health) }
     if wire.hasImageCheck { imageCheck = try HealthCheck(wire: wire.imageCheck) }
     isStandby = wire.standby
-    imageDigest = wire.imageDigest
+    isImageLoaded = !wire.loadedDigest.isEmpty
+    imageDigest = isImageLoaded ? wire.loadedDigest : wire.imageDigest
     (hasMountedVolumes, anonymousVolumes, exposedPorts) = (
       wire.mountedVolumes, wire.anonymousVolumes, wire.exposedPorts
     )
@@ -42,7 +43,8 @@ extension TaskStatus {
       if let health { $0.health = health.wire }
       if let imageCheck { $0.imageCheck = imageCheck.wire }
       $0.standby = isStandby
-      $0.imageDigest = imageDigest
+      // An older leader would have other nodes pull a digest in `image_digest`.
+      if isImageLoaded { $0.loadedDigest = imageDigest } else { $0.imageDigest = imageDigest }
       $0.mountedVolumes = hasMountedVolumes
       $0.anonymousVolumes = anonymousVolumes
       $0.exposedPorts = exposedPorts

@@ -24,7 +24,9 @@ extension ImageCheck {
     tagDigest = wire.tagDigest
     newerTag = wire.newerTag
     newerMajorTag = wire.newerMajorTag
+    hasComparedTags = wire.tagsCompared
     note = wire.note
+    mayFollow = wire.mayFollow
     problem = wire.problem
     tagProblem = wire.tagProblem
     announced = wire.announced
@@ -45,7 +47,9 @@ extension ImageCheck {
       $0.tagDigest = tagDigest
       $0.newerTag = newerTag
       $0.newerMajorTag = newerMajorTag
+      $0.tagsCompared = hasComparedTags
       $0.note = note
+      $0.mayFollow = mayFollow
       $0.problem = problem
       $0.tagProblem = tagProblem
       $0.announced = announced
@@ -135,6 +139,10 @@ extension TagQuery {
     self.init(reference: wire.reference)
     runningDigests = wire.runningDigests
     comparedDigest = wire.comparedDigest
+    skipsTags = wire.skipsTags
+    includesLoaded = wire.includesLoaded
+    originDigests = wire.originDigests
+    comparedTags = wire.comparedTags
   }
 
   package var wire: Warren_V1_TagQuery {
@@ -142,6 +150,10 @@ extension TagQuery {
       $0.reference = reference
       $0.runningDigests = runningDigests
       $0.comparedDigest = comparedDigest
+      $0.skipsTags = skipsTags
+      $0.includesLoaded = includesLoaded
+      $0.originDigests = originDigests
+      $0.comparedTags = comparedTags
     }
   }
 }
@@ -154,6 +166,8 @@ extension TagAnswer {
     newerTag = wire.newerTag
     newerMajorTag = wire.newerMajorTag
     tagProblem = wire.tagProblem
+    isOrigin = wire.isOrigin
+    hasComparedTags = wire.tagsCompared
   }
 
   package var wire: Warren_V1_TagAnswer {
@@ -163,6 +177,8 @@ extension TagAnswer {
       $0.newerTag = newerTag
       $0.newerMajorTag = newerMajorTag
       $0.tagProblem = tagProblem
+      $0.isOrigin = isOrigin
+      $0.tagsCompared = hasComparedTags
     }
   }
 }

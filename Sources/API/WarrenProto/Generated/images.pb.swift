@@ -27,6 +27,46 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
+package nonisolated enum Warren_V1_ImageOrigin: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+
+  /// not known
+  case unspecified // = 0
+  case local // = 1
+  case registry // = 2
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .local
+    case 2: self = .registry
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .local: return 1
+    case .registry: return 2
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_ImageOrigin] = [
+    .unspecified,
+    .local,
+    .registry,
+  ]
+
+}
+
 package nonisolated struct Warren_V1_ImageRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -161,12 +201,47 @@ package nonisolated struct Warren_V1_ImageRecord: Sendable {
   /// Clears the value of `unusedSince`. Subsequent reads from it will return its default value.
   package mutating func clearUnusedSince() {self._unusedSince = nil}
 
+  /// These need feature level 13.
+  package var origin: Warren_V1_ImageOrigin = .unspecified
+
+  /// under which Docker knew it
+  package var originDigest: String = String()
+
+  /// its tag has moved on, so its reference is NAME:TAG@DIGEST
+  package var replaced: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _meta: Warren_V1_Meta? = nil
   fileprivate var _unusedSince: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// Says that loaded images are copies of what their registries had, so that updates follow their tags.
+package nonisolated struct Warren_V1_FollowImagesRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var references: [String] = []
+
+  /// only once the registry is seen to have this digest
+  package var ifDigest: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_FollowImagesResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// Of calls about images, the node is the one whose images are meant; empty: the manager that is asked.
@@ -345,11 +420,18 @@ package nonisolated struct Warren_V1_ShareImageRequest: Sendable {
 
   package var nodeID: String = String()
 
+  /// that the task is pinned to
+  package var digest: String = String()
+
+  /// of another image that the node has under this name from an archive
+  package var ownDigest: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
 
+/// Without a message the node does not use its own image.
 /// The first has no source if the leader is still asking the nodes of the record.
 package nonisolated struct Warren_V1_ShareImageResponse: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -366,6 +448,10 @@ package nonisolated struct Warren_V1_ShareImageResponse: Sendable {
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "warren.v1"
+
+nonisolated extension Warren_V1_ImageOrigin: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0IMAGE_ORIGIN_UNSPECIFIED\0\u{1}IMAGE_ORIGIN_LOCAL\0\u{1}IMAGE_ORIGIN_REGISTRY\0")
+}
 
 nonisolated extension Warren_V1_ImageRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ImageRequest"
@@ -526,7 +612,7 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ImageRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}meta\0\u{1}digests\0\u{3}archive_bytes\0\u{3}node_ids\0\u{3}last_user\0\u{3}unused_since\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}meta\0\u{1}digests\0\u{3}archive_bytes\0\u{3}node_ids\0\u{3}last_user\0\u{3}unused_since\0\u{1}origin\0\u{3}origin_digest\0\u{1}replaced\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -541,6 +627,9 @@ nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobu
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.nodeIds) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.lastUser) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._unusedSince) }()
+      case 8: try { try decoder.decodeSingularEnumField(value: &self.origin) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.originDigest) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.replaced) }()
       default: break
       }
     }
@@ -572,6 +661,15 @@ nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobu
     try { if let v = self._unusedSince {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     } }()
+    if self.origin != .unspecified {
+      try visitor.visitSingularEnumField(value: self.origin, fieldNumber: 8)
+    }
+    if !self.originDigest.isEmpty {
+      try visitor.visitSingularStringField(value: self.originDigest, fieldNumber: 9)
+    }
+    if self.replaced != false {
+      try visitor.visitSingularBoolField(value: self.replaced, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -583,6 +681,63 @@ nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobu
     if lhs.nodeIds != rhs.nodeIds {return false}
     if lhs.lastUser != rhs.lastUser {return false}
     if lhs._unusedSince != rhs._unusedSince {return false}
+    if lhs.origin != rhs.origin {return false}
+    if lhs.originDigest != rhs.originDigest {return false}
+    if lhs.replaced != rhs.replaced {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_FollowImagesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FollowImagesRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}references\0\u{3}if_digest\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.references) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.ifDigest) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.references.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.references, fieldNumber: 1)
+    }
+    if !self.ifDigest.isEmpty {
+      try visitor.visitSingularStringField(value: self.ifDigest, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_FollowImagesRequest, rhs: Warren_V1_FollowImagesRequest) -> Bool {
+    if lhs.references != rhs.references {return false}
+    if lhs.ifDigest != rhs.ifDigest {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_FollowImagesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FollowImagesResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_FollowImagesResponse, rhs: Warren_V1_FollowImagesResponse) -> Bool {
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -959,7 +1114,7 @@ nonisolated extension Warren_V1_PruneImagesResponse: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_ShareImageRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ShareImageRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{3}node_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{3}node_id\0\u{1}digest\0\u{3}own_digest\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -969,6 +1124,8 @@ nonisolated extension Warren_V1_ShareImageRequest: SwiftProtobuf.Message, SwiftP
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.reference) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.digest) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.ownDigest) }()
       default: break
       }
     }
@@ -981,12 +1138,20 @@ nonisolated extension Warren_V1_ShareImageRequest: SwiftProtobuf.Message, SwiftP
     if !self.nodeID.isEmpty {
       try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 2)
     }
+    if !self.digest.isEmpty {
+      try visitor.visitSingularStringField(value: self.digest, fieldNumber: 3)
+    }
+    if !self.ownDigest.isEmpty {
+      try visitor.visitSingularStringField(value: self.ownDigest, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_ShareImageRequest, rhs: Warren_V1_ShareImageRequest) -> Bool {
     if lhs.reference != rhs.reference {return false}
     if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.digest != rhs.digest {return false}
+    if lhs.ownDigest != rhs.ownDigest {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -754,6 +754,12 @@ package nonisolated struct Warren_V1_TaskStatus: @unchecked Sendable {
     set {_uniqueStorage()._controlGeneration = newValue}
   }
 
+  /// in place of image_digest, for an image from an archive
+  package var loadedDigest: String {
+    get {_storage._loadedDigest}
+    set {_uniqueStorage()._loadedDigest = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1967,7 +1973,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}state\0\u{1}message\0\u{1}since\0\u{3}container_id\0\u{1}pid\0\u{1}address\0\u{3}last_exit\0\u{3}next_attempt_at\0\u{1}health\0\u{3}image_check\0\u{1}standby\0\u{3}image_digest\0\u{3}mounted_volumes\0\u{3}anonymous_volumes\0\u{3}exposed_ports\0\u{3}next_image\0\u{3}post_start_done\0\u{3}post_start_failure\0\u{1}warnings\0\u{1}stopped\0\u{3}control_generation\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}state\0\u{1}message\0\u{1}since\0\u{3}container_id\0\u{1}pid\0\u{1}address\0\u{3}last_exit\0\u{3}next_attempt_at\0\u{1}health\0\u{3}image_check\0\u{1}standby\0\u{3}image_digest\0\u{3}mounted_volumes\0\u{3}anonymous_volumes\0\u{3}exposed_ports\0\u{3}next_image\0\u{3}post_start_done\0\u{3}post_start_failure\0\u{1}warnings\0\u{1}stopped\0\u{3}control_generation\0\u{3}loaded_digest\0")
 
   fileprivate class _StorageClass {
     var _attempt: UInt32 = 0
@@ -1992,6 +1998,7 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
     var _warnings: [String] = []
     var _stopped: Bool = false
     var _controlGeneration: UInt64 = 0
+    var _loadedDigest: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2024,6 +2031,7 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
       _warnings = source._warnings
       _stopped = source._stopped
       _controlGeneration = source._controlGeneration
+      _loadedDigest = source._loadedDigest
     }
   }
 
@@ -2064,6 +2072,7 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
         case 20: try { try decoder.decodeRepeatedStringField(value: &_storage._warnings) }()
         case 21: try { try decoder.decodeSingularBoolField(value: &_storage._stopped) }()
         case 22: try { try decoder.decodeSingularUInt64Field(value: &_storage._controlGeneration) }()
+        case 23: try { try decoder.decodeSingularStringField(value: &_storage._loadedDigest) }()
         default: break
         }
       }
@@ -2142,6 +2151,9 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
       if _storage._controlGeneration != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._controlGeneration, fieldNumber: 22)
       }
+      if !_storage._loadedDigest.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._loadedDigest, fieldNumber: 23)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2173,6 +2185,7 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._warnings != rhs_storage._warnings {return false}
         if _storage._stopped != rhs_storage._stopped {return false}
         if _storage._controlGeneration != rhs_storage._controlGeneration {return false}
+        if _storage._loadedDigest != rhs_storage._loadedDigest {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -291,6 +291,18 @@ package nonisolated struct Warren_V1_ImageCheck: @unchecked Sendable {
   /// Clears the value of `failure`. Subsequent reads from it will return its default value.
   package mutating func clearFailure() {_uniqueStorage()._failure = nil}
 
+  /// the tag's version was compared with the registry's other tags
+  package var tagsCompared: Bool {
+    get {_storage._tagsCompared}
+    set {_uniqueStorage()._tagsCompared = newValue}
+  }
+
+  /// it is untracked, and may be a registry's image; see FollowImages
+  package var mayFollow: Bool {
+    get {_storage._mayFollow}
+    set {_uniqueStorage()._mayFollow = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -450,7 +462,7 @@ nonisolated extension Warren_V1_UpdateStage: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_ImageCheck: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ImageCheck"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}image\0\u{1}state\0\u{3}checked_at\0\u{3}running_digest\0\u{3}tag_digest\0\u{3}new_since\0\u{3}newer_tag\0\u{3}newer_major_tag\0\u{1}note\0\u{1}problem\0\u{3}tag_problem\0\u{3}failing_since\0\u{1}announced\0\u{3}announced_at\0\u{3}scheduled_at\0\u{3}tried_digests\0\u{1}failure\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}image\0\u{1}state\0\u{3}checked_at\0\u{3}running_digest\0\u{3}tag_digest\0\u{3}new_since\0\u{3}newer_tag\0\u{3}newer_major_tag\0\u{1}note\0\u{1}problem\0\u{3}tag_problem\0\u{3}failing_since\0\u{1}announced\0\u{3}announced_at\0\u{3}scheduled_at\0\u{3}tried_digests\0\u{1}failure\0\u{3}tags_compared\0\u{3}may_follow\0")
 
   fileprivate class _StorageClass {
     var _service: String = String()
@@ -471,6 +483,8 @@ nonisolated extension Warren_V1_ImageCheck: SwiftProtobuf.Message, SwiftProtobuf
     var _scheduledAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _triedDigests: [String] = []
     var _failure: Warren_V1_UpdateFailure? = nil
+    var _tagsCompared: Bool = false
+    var _mayFollow: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -499,6 +513,8 @@ nonisolated extension Warren_V1_ImageCheck: SwiftProtobuf.Message, SwiftProtobuf
       _scheduledAt = source._scheduledAt
       _triedDigests = source._triedDigests
       _failure = source._failure
+      _tagsCompared = source._tagsCompared
+      _mayFollow = source._mayFollow
     }
   }
 
@@ -535,6 +551,8 @@ nonisolated extension Warren_V1_ImageCheck: SwiftProtobuf.Message, SwiftProtobuf
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._scheduledAt) }()
         case 17: try { try decoder.decodeRepeatedStringField(value: &_storage._triedDigests) }()
         case 18: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
+        case 19: try { try decoder.decodeSingularBoolField(value: &_storage._tagsCompared) }()
+        case 20: try { try decoder.decodeSingularBoolField(value: &_storage._mayFollow) }()
         default: break
         }
       }
@@ -601,6 +619,12 @@ nonisolated extension Warren_V1_ImageCheck: SwiftProtobuf.Message, SwiftProtobuf
       try { if let v = _storage._failure {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
       } }()
+      if _storage._tagsCompared != false {
+        try visitor.visitSingularBoolField(value: _storage._tagsCompared, fieldNumber: 19)
+      }
+      if _storage._mayFollow != false {
+        try visitor.visitSingularBoolField(value: _storage._mayFollow, fieldNumber: 20)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -628,6 +652,8 @@ nonisolated extension Warren_V1_ImageCheck: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._scheduledAt != rhs_storage._scheduledAt {return false}
         if _storage._triedDigests != rhs_storage._triedDigests {return false}
         if _storage._failure != rhs_storage._failure {return false}
+        if _storage._tagsCompared != rhs_storage._tagsCompared {return false}
+        if _storage._mayFollow != rhs_storage._mayFollow {return false}
         return true
       }
       if !storagesAreEqual {return false}

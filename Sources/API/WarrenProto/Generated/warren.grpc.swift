@@ -638,6 +638,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "FollowImages" metadata.
+        package enum FollowImages: Sendable {
+            /// Request type for "FollowImages".
+            package typealias Input = Warren_V1_FollowImagesRequest
+            /// Response type for "FollowImages".
+            package typealias Output = Warren_V1_FollowImagesResponse
+            /// Descriptor for "FollowImages".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "FollowImages",
+                type: .unary
+            )
+        }
         /// Namespace for "CreateSecret" metadata.
         package enum CreateSecret: Sendable {
             /// Request type for "CreateSecret".
@@ -1506,6 +1519,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             PullImage.descriptor,
             ListImages.descriptor,
             PruneImages.descriptor,
+            FollowImages.descriptor,
             CreateSecret.descriptor,
             UpdateSecret.descriptor,
             GetSecretByName.descriptor,
@@ -2375,6 +2389,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_PruneImagesRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_PruneImagesResponse>
+
+        /// Handle the "FollowImages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > needs feature level 13
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_FollowImagesRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_FollowImagesResponse` messages.
+        func followImages(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_FollowImagesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_FollowImagesResponse>
 
         /// Handle the "CreateSecret" method.
         ///
@@ -4151,6 +4183,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_PruneImagesRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_PruneImagesResponse>
+
+        /// Handle the "FollowImages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > needs feature level 13
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_FollowImagesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_FollowImagesResponse` message.
+        func followImages(
+            request: GRPCCore.ServerRequest<Warren_V1_FollowImagesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_FollowImagesResponse>
 
         /// Handle the "CreateSecret" method.
         ///
@@ -5932,6 +5982,24 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_PruneImagesResponse
 
+        /// Handle the "FollowImages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > needs feature level 13
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_FollowImagesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_FollowImagesResponse` to respond with.
+        func followImages(
+            request: Warren_V1_FollowImagesRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_FollowImagesResponse
+
         /// Handle the "CreateSecret" method.
         ///
         /// > Source IDL Documentation:
@@ -7453,6 +7521,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.FollowImages.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_FollowImagesRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_FollowImagesResponse>(),
+            handler: { request, context in
+                try await self.followImages(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.CreateSecret.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CreateSecretRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CreateSecretResponse>(),
@@ -8640,6 +8719,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_PruneImagesResponse> {
         let response = try await self.pruneImages(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func followImages(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_FollowImagesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_FollowImagesResponse> {
+        let response = try await self.followImages(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -9971,6 +10061,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_PruneImagesResponse> {
         return GRPCCore.ServerResponse<Warren_V1_PruneImagesResponse>(
             message: try await self.pruneImages(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func followImages(
+        request: GRPCCore.ServerRequest<Warren_V1_FollowImagesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_FollowImagesResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_FollowImagesResponse>(
+            message: try await self.followImages(
                 request: request.message,
                 context: context
             ),
@@ -11865,6 +11968,29 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_PruneImagesResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_PruneImagesResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "FollowImages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > needs feature level 13
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_FollowImagesRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_FollowImagesRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_FollowImagesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func followImages<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_FollowImagesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_FollowImagesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_FollowImagesResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_FollowImagesResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "CreateSecret" method.
@@ -14699,6 +14825,40 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.PruneImages.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "FollowImages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > needs feature level 13
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_FollowImagesRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_FollowImagesRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_FollowImagesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func followImages<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_FollowImagesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_FollowImagesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_FollowImagesResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_FollowImagesResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.FollowImages.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -17969,6 +18129,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "FollowImages" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > needs feature level 13
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_FollowImagesRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func followImages<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_FollowImagesRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_FollowImagesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.followImages(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_FollowImagesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_FollowImagesResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "CreateSecret" method.
     ///
     /// > Source IDL Documentation:
@@ -21102,6 +21291,39 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.pruneImages(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "FollowImages" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > needs feature level 13
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func followImages<Result>(
+        _ message: Warren_V1_FollowImagesRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_FollowImagesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_FollowImagesRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.followImages(
             request: request,
             options: options,
             onResponse: handleResponse

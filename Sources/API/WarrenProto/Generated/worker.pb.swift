@@ -1703,6 +1703,18 @@ package nonisolated struct Warren_V1_TagQuery: Sendable {
   /// if the tag still has it, nothing is compared
   package var comparedDigest: String = String()
 
+  /// A node below feature level 13 ignores these.
+  package var skipsTags: Bool = false
+
+  /// ask the registry even if the node has the tag from an archive
+  package var includesLoaded: Bool = false
+
+  /// asks whether the running image, known under these, is the registry's
+  package var originDigests: [String] = []
+
+  /// their images are known not to be older than the running one
+  package var comparedTags: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1724,6 +1736,12 @@ package nonisolated struct Warren_V1_TagAnswer: Sendable {
   package var newerMajorTag: String = String()
 
   package var tagProblem: String = String()
+
+  /// the answer to origin_digests
+  package var isOrigin: Bool = false
+
+  /// the tag's version was compared with the other tags
+  package var tagsCompared: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -5348,7 +5366,7 @@ nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_TagQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TagQuery"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{3}running_digests\0\u{3}compared_digest\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{3}running_digests\0\u{3}compared_digest\0\u{3}skips_tags\0\u{3}includes_loaded\0\u{3}origin_digests\0\u{3}compared_tags\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5359,6 +5377,10 @@ nonisolated extension Warren_V1_TagQuery: SwiftProtobuf.Message, SwiftProtobuf._
       case 1: try { try decoder.decodeSingularStringField(value: &self.reference) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.runningDigests) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.comparedDigest) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.skipsTags) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.includesLoaded) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.originDigests) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.comparedTags) }()
       default: break
       }
     }
@@ -5374,6 +5396,18 @@ nonisolated extension Warren_V1_TagQuery: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.comparedDigest.isEmpty {
       try visitor.visitSingularStringField(value: self.comparedDigest, fieldNumber: 3)
     }
+    if self.skipsTags != false {
+      try visitor.visitSingularBoolField(value: self.skipsTags, fieldNumber: 4)
+    }
+    if self.includesLoaded != false {
+      try visitor.visitSingularBoolField(value: self.includesLoaded, fieldNumber: 5)
+    }
+    if !self.originDigests.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.originDigests, fieldNumber: 6)
+    }
+    if !self.comparedTags.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.comparedTags, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5381,6 +5415,10 @@ nonisolated extension Warren_V1_TagQuery: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.reference != rhs.reference {return false}
     if lhs.runningDigests != rhs.runningDigests {return false}
     if lhs.comparedDigest != rhs.comparedDigest {return false}
+    if lhs.skipsTags != rhs.skipsTags {return false}
+    if lhs.includesLoaded != rhs.includesLoaded {return false}
+    if lhs.originDigests != rhs.originDigests {return false}
+    if lhs.comparedTags != rhs.comparedTags {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5388,7 +5426,7 @@ nonisolated extension Warren_V1_TagQuery: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_TagAnswer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TagAnswer"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}digest\0\u{3}outdated_digests\0\u{3}newer_tag\0\u{3}newer_major_tag\0\u{3}tag_problem\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}digest\0\u{3}outdated_digests\0\u{3}newer_tag\0\u{3}newer_major_tag\0\u{3}tag_problem\0\u{3}is_origin\0\u{3}tags_compared\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5401,6 +5439,8 @@ nonisolated extension Warren_V1_TagAnswer: SwiftProtobuf.Message, SwiftProtobuf.
       case 3: try { try decoder.decodeSingularStringField(value: &self.newerTag) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.newerMajorTag) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.tagProblem) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isOrigin) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.tagsCompared) }()
       default: break
       }
     }
@@ -5422,6 +5462,12 @@ nonisolated extension Warren_V1_TagAnswer: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.tagProblem.isEmpty {
       try visitor.visitSingularStringField(value: self.tagProblem, fieldNumber: 5)
     }
+    if self.isOrigin != false {
+      try visitor.visitSingularBoolField(value: self.isOrigin, fieldNumber: 6)
+    }
+    if self.tagsCompared != false {
+      try visitor.visitSingularBoolField(value: self.tagsCompared, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5431,6 +5477,8 @@ nonisolated extension Warren_V1_TagAnswer: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.newerTag != rhs.newerTag {return false}
     if lhs.newerMajorTag != rhs.newerMajorTag {return false}
     if lhs.tagProblem != rhs.tagProblem {return false}
+    if lhs.isOrigin != rhs.isOrigin {return false}
+    if lhs.tagsCompared != rhs.tagsCompared {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

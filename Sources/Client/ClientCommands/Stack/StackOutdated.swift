@@ -28,7 +28,7 @@ struct StackOutdated: AsyncParsableCommand {
 
     private var status: String {
       switch check.state {
-      case .current: "up to date"
+      case .current: check.hasComparedTags ? "up to date" : "tag unchanged"
       case .outdated: check.triedDigests.contains(check.tagDigest) ? "new image, tried before" : "new image"
       case .newerTag: "newer tag"
       case .unknown: "unknown"
@@ -56,8 +56,15 @@ struct StackOutdated: AsyncParsableCommand {
       let problem = check.problem.isEmpty ? check.tagProblem : check.problem
       if !problem.isEmpty { Terminal.warnings(["\(check.image): \(problem)"]) }
     }
-    if outdated.contains(where: { $0.service == IngressProxy.service }) {
-      Terminal.notes(["change the proxy's image with: warren ingress enable --image IMAGE"])
+    if let proxy = outdated.first(where: { $0.service == IngressProxy.service }) {
+      Terminal.notes(["update the proxy with: \(IngressProxy.updateCommand(after: proxy))"])
+    }
+    let unconfirmed = checks.filter(\.mayFollow).map(\.image).distinct(by: \.self)
+    if !unconfirmed.isEmpty {
+      Terminal.notes([
+        "Warren cannot tell whether these images came from their registries. To get their updates, leave out any "
+          + "that you built yourself, and run: warren image follow \(unconfirmed.joined(separator: " "))"
+      ])
     }
     guard exitCode else { return }
     if !outdated.isEmpty { throw ExitCode.failure }

@@ -17,7 +17,7 @@ package struct ImageInventory {
 
   /// The image that the last build of a service has loaded.
   package func lastBuild(of repository: String, deployed: Warren_V1_Service? = nil) -> String? {
-    var builds = images.filter { $0.reference.hasPrefix(repository + ":") }
+    var builds = images.filter { $0.reference.hasPrefix(repository + ":") && !$0.reference.contains("@") }
     // A worker can list any name and time. Only builds from before there were records depend on its word.
     if builds.contains(where: \.hasRecordedAt) {
       builds = builds.filter(\.hasRecordedAt)

@@ -1,13 +1,19 @@
 import ClusterModel
 import ClusterStore
+import ManagerCore
 
 extension WorkerSession {
   /// Returns the tasks in a form that this node's worker understands. A 0.2.0 worker expects a volume's credentials in
-  /// clear text in the binding, not as a secret.
+  /// clear text in the binding, not as a secret. A worker before 0.6.0 would ask the registry for a loaded image that
+  /// is pinned.
   func readable(_ tasks: [ClusterTask], by node: NodeID, in view: StoreView) -> [ClusterTask] {
-    guard view.node(node)?.description.featureLevel ?? .base < .dataRecords else { return tasks }
+    let level = view.node(node)?.description.featureLevel ?? .base
+    guard level < .operability else { return tasks }
     return tasks.map { task in
       var task = task
+      let record = view.imageRecord(of: task.spec.container.image, pinnedTo: task.imageDigest)
+      if record?.digests.contains(task.imageDigest) == true { task.imageDigest = "" }
+      guard level < .dataRecords else { return task }
       for (index, binding) in task.volumes.enumerated() where binding.isSealed && !task.status.state.isTerminal {
         guard let data = openSecret(binding.credentialsID, view)?.data else { continue }
         task.volumes[index].options = VolumeOptions(encoded: data)

@@ -6,13 +6,68 @@ package enum ImageRecords {
   /// An administrator has loaded this image on the node. Copies of what its name meant before are no longer shared.
   package static func record(_ loaded: ImageRecord, on node: NodeID, in transaction: inout StoreTransaction) throws {
     var record = transaction.view.images[loaded.id] ?? loaded
-    if record.digests != loaded.digests { record.nodes = [] }
+    if record.digests != loaded.digests || record.nodes.isEmpty {
+      record.nodes = []
+      record.origin = transaction.view.supports(.operability) ? .local : .unknown
+      record.originDigest = ""
+    }
     record.digests = loaded.digests
     record.archiveBytes = loaded.archiveBytes
     record.lastUser = ""
     record.unusedSince = nil
     record.nodes.insert(node)
     try transaction.put(record)
+  }
+
+  /// Records that the images of this name are copies of what its registry had, so that updates follow the tag.
+  /// - Parameter digest: if not empty, they follow only once the registry is seen to have this digest.
+  package static func follow(_ image: String, ifRegistryHas digest: String, in transaction: inout StoreTransaction)
+    throws
+  {
+    try transaction.view.require(.operability)
+    let records = transaction.view.imageRecords(named: image)
+    if records.isEmpty {
+      throw WarrenError(.notFound, "no image \(image.quoted) was built or loaded; see: warren image list")
+    }
+    if records.contains(where: { $0.name.hasPrefix("localhost/") }) {
+      throw WarrenError(.invalidArgument, "the image \(image) is a local build, and its name has no registry")
+    }
+    for var record in records where record.origin != .registry && (digest.isEmpty || !record.isReplaced) {
+      record.origin = digest.isEmpty ? .registry : .unknown
+      record.originDigest = digest
+      try transaction.put(record)
+    }
+  }
+
+  /// The registry has shown that it has this image.
+  package static func confirmOrigin(of asked: ImageRecord, in transaction: inout StoreTransaction) throws {
+    guard transaction.view.supports(.operability), var record = transaction.view.images[asked.id],
+      record.digests == asked.digests, record.origin == .unknown
+    else { return }
+    record.origin = .registry
+    try transaction.put(record)
+  }
+
+  /// A tag has moved on the node, which keeps the earlier image under its digest. The records follow their images.
+  /// - Parameters:
+  ///   - known: the records of that name from before the move.
+  ///   - images: all that the node has now.
+  package static func noteMove(
+    of known: [ImageRecord], on node: NodeID, to images: [NodeImage], in transaction: inout StoreTransaction
+  ) throws {
+    guard transaction.view.supports(.operability), let name = known.first?.name else { return }
+    let own = images.filter { $0.reference.prefix { $0 != "@" } == name }
+    let stale = transaction.view.images.filter { $0.name == name && !own.contains(where: $0.matches) }
+    try forgetImages(Set(stale.map(\.id.rawValue)), on: node, in: &transaction)
+    for image in own {
+      guard let source = known.first(where: { $0.digests.contains(image.digest) }) else { continue }
+      var moved = ImageRecord(reference: image.reference, digests: source.digests, archiveBytes: source.archiveBytes)
+      moved.origin = source.origin
+      moved.originDigest = source.originDigest
+      moved.isReplaced = image.reference != name
+      var record = transaction.view.images[moved.id] ?? moved
+      if record.matches(image), record.nodes.insert(node).inserted { try transaction.put(record) }
+    }
   }
 
   /// Does nothing if the name was loaded with other content during the copy.

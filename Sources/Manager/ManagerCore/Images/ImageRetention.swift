@@ -4,8 +4,8 @@ import OCI
 
 /// Decides when a built or loaded image that nothing names is removed.
 ///
-/// No registry has such an image. So only one that later versions have pushed out of the history goes at once. Any
-/// other may be waiting for its first deploy, or for the `compose up` after a `compose down`.
+/// No registry has such an image. So only one that has lost its tag, or that later versions have pushed out of the
+/// history, goes at once. Any other may be waiting for its first deploy, or for the `compose up` after a `compose down`.
 struct ImageRetention {
   static let period = Duration.seconds(7 * 86_400)
   /// On a node that is short of space. It leaves time for the other builds of a deploy.
@@ -31,7 +31,7 @@ struct ImageRetention {
     var expired: [NodeID: [String]] = [:]
     for record in view.images.sorted(on: \.id) where uses.user(of: record.id.rawValue) == nil {
       guard let since = record.unusedSince else { continue }
-      let isDue = now - since >= Self.period || isReplaced(record, in: view)
+      let isDue = now - since >= Self.period || record.isReplaced || isReplaced(record, in: view)
       let yieldsSpace = !record.lastUser.isEmpty || now - since >= Self.periodBeforeFirstUse
       for node in record.nodes.compactMap(view.node) {
         let isShortOfSpace = node.faults?.isDiskLow == true || !node.diskPressure.isEmpty

@@ -17,11 +17,16 @@ package struct ImageUses {
         add(template.container.image(pinnedTo: service.imageDigests[revision] ?? ""), of: service.spec.name)
       }
     }
-    for task in view.tasks { add(task.spec.container.image(pinnedTo: task.imageDigest), of: task.serviceName) }
+    for task in view.tasks {
+      let digest = task.status.isImageLoaded ? task.status.imageDigest : task.imageDigest
+      add(task.spec.container.image(pinnedTo: digest), of: task.serviceName)
+    }
     for deploy in view.stackDeploys {
       let digests = view.stack(deploy.stack)?.prunedImages ?? [:]
       for (service, image) in deploy.images {
-        add(ContainerSpec(image: image).image(pinnedTo: digests[image] ?? ""), of: service)
+        for digest in [digests[image], deploy.digests[service]] {
+          add(ContainerSpec(image: image).image(pinnedTo: digest ?? ""), of: service)
+        }
       }
     }
     for (image, service) in named {

@@ -3,10 +3,24 @@ package import ClusterStore
 import OCI
 
 extension StoreView {
-  /// Nil if its image comes from a registry.
+  /// The record of the image that the service runs. Nil if that was pulled from a registry.
   package func imageRecord(of service: ClusterService) -> ImageRecord? {
-    if images.isEmpty { return nil }
-    return (try? ImageReference(service.spec.task.container.image)).flatMap { images[Identifier($0.description)] }
+    imageRecord(of: service.spec.task.container.image, pinnedTo: service.imageDigest ?? "")
+  }
+
+  /// The record that has the digest. Without one, a local image of that name stands in for the pinned image: it may be
+  /// the build for another architecture, or an archive for a site that reaches no registry.
+  package func imageRecord(of image: String, pinnedTo digest: String = "") -> ImageRecord? {
+    guard !images.isEmpty, let name = try? ImageReference(image).description else { return nil }
+    let named = images[Identifier(name)]
+    if digest.isEmpty || named?.digests.contains(digest) == true { return named }
+    return images[Identifier("\(name)@\(digest)")] ?? (named?.origin == .registry ? nil : named)
+  }
+
+  /// The record of the name, and those of the images that it had before.
+  package func imageRecords(named image: String) -> [ImageRecord] {
+    guard !images.isEmpty, let name = try? ImageReference(image).description else { return [] }
+    return images.filter { $0.name == name }.sorted(on: \.id)
   }
 
   /// The last check of the service's image, unless the service has had another image since.

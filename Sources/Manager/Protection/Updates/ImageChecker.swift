@@ -14,24 +14,33 @@ package struct ImageChecker: Sendable {
 
   package init(_ context: OperationContext) { self.context = context }
 
+  /// - Parameter listsTags: whether to look for newer tags of a service's image too. An update needs only the digest.
   /// - Returns: one result for each service, sorted by name.
-  package func check(_ services: [ClusterService]) async -> [ImageChecks.Result] {
+  package func check(
+    _ services: [ClusterService], listsTags: (ClusterService) -> Bool = { _ in false }
+  ) async -> [ImageChecks.Result] {
     let view = context.store.view
     var results: [ImageChecks.Result] = []
-    var users: [String: [ClusterService]] = [:]
+    var users: [[String]: [ClusterService]] = [:]
     for service in services {
       if let note = ImageChecks.note(on: service, in: view) {
         results.append(.init(service: service, outcome: .untracked(note)))
       } else {
-        users[service.spec.task.container.image, default: []].append(service)
+        let unconfirmed = ImageChecks.unconfirmedRecord(of: service, in: view) == nil ? nil : service.imageDigest
+        users[[service.spec.task.container.image, unconfirmed ?? ""], default: []].append(service)
       }
     }
     await withTaskGroup(of: [ImageChecks.Result].self) { group in
-      for (index, (image, services)) in users.enumerated() {
+      for (index, (key, services)) in users.enumerated() {
         if index >= Self.mostAtOnce { results += await group.next() ?? [] }
+        let withTags = services.contains(where: listsTags)
         group.addTask {
-          let outcome = await outcome(of: image, usedBy: services, in: view)
-          return services.map { .init(service: $0, outcome: outcome) }
+          let outcome = await outcome(of: key[0], usedBy: services, in: view, listsTags: withTags)
+          return services.map { service in
+            var result = ImageChecks.Result(service: service, outcome: outcome, hasListedTags: withTags)
+            if case .answered = outcome { result.confirmed = ImageChecks.unconfirmedRecord(of: service, in: view) }
+            return result
+          }
         }
       }
       for await some in group { results += some }
@@ -40,18 +49,39 @@ package struct ImageChecker: Sendable {
   }
 
   /// - Parameter view: the store that has these services.
-  func outcome(of image: String, usedBy services: [ClusterService], in view: StoreView) async -> ImageChecks.Outcome {
+  func outcome(
+    of image: String, usedBy services: [ClusterService], in view: StoreView, listsTags: Bool = false
+  ) async -> ImageChecks.Outcome {
     var query = TagQuery(reference: image)
     query.runningDigests = services.compactMap(\.imageDigest).distinct(by: \.self)
-    let compared = Set(services.map { view.imageCheck(of: $0)?.tagDigest ?? "" })
+    query.skipsTags = !listsTags
+    query.includesLoaded = view.imageRecord(of: image)?.origin == .registry
+    let checks = services.map(view.imageCheck(of:))
+    let compared = Set(checks.map { $0?.tagDigest ?? "" })
     if compared.count == 1 { query.comparedDigest = compared.first ?? "" }
+    if let check = checks.first ?? nil { query.comparedTags = [check.newerTag, check.newerMajorTag] }
+    let nodes = Self.nodes(asking: services, in: view)
+    guard let service = services.first, let record = ImageChecks.unconfirmedRecord(of: service, in: view) else {
+      return await outcome(of: query, on: nodes)
+    }
+    query.askOrigin(of: record, digest: service.imageDigest ?? "")
+    // A registry refuses a name that it does not know, so a failure is no fault of a local image.
+    guard case .answered(let answer) = await outcome(of: query, on: nodes), answer.isOrigin else { return .unconfirmed }
+    return .answered(answer)
+  }
+
+  private func outcome(of query: TagQuery, on nodes: [NodeID]) async -> ImageChecks.Outcome {
+    var query = query
     var answers: [TagAnswer] = []
-    do {
-      for node in Self.nodes(asking: services, in: view) { answers.append(try await ask(node, query)) }
-    } catch is DeadlineExceeded {
-      return .failed("the registry did not answer within \(DurationText.format(Self.timeout))")
-    } catch {
-      return .failed(WarrenError.message(of: error))
+    for node in nodes {
+      let timeout = Self.timeout + (query.skipsTags ? .zero : TagQuery.listTimeout)
+      do { answers.append(try await ask(node, query, within: timeout)) } catch is DeadlineExceeded {
+        return .failed("the registry did not answer within \(DurationText.format(timeout))")
+      } catch {
+        return .failed(WarrenError.message(of: error))
+      }
+      // The tags are the same for all architectures.
+      query.skipsTags = true
     }
     guard var answer = answers.first else { return .failed("no node that may run it is up; see: warren node list") }
     answer.outdatedDigests = answers.flatMap(\.outdatedDigests)
@@ -69,9 +99,9 @@ package struct ImageChecker: Sendable {
     return own.isEmpty ? Array(allowed.prefix(1)) : own
   }
 
-  private func ask(_ node: NodeID, _ query: TagQuery) async throws -> TagAnswer {
+  private func ask(_ node: NodeID, _ query: TagQuery, within timeout: Duration) async throws -> TagAnswer {
     let login = try context.sealer.login(for: query.reference, in: context.store.view)
-    return try await withDeadline(Self.timeout, clock: context.clock) {
+    return try await withDeadline(timeout, clock: context.clock) {
       while context.isReconnecting(node) { try await context.pause() }
       return try await context.operations(on: node, needing: .resilience).lookUpTag(query, login: login)
     }

@@ -7,6 +7,8 @@ package enum ImageChecks {
   package enum Outcome: Sendable {
     case answered(TagAnswer)
     case untracked(String)
+    /// The image is loaded, and its registry has not shown that it came from there.
+    case unconfirmed
     case failed(String)
   }
 
@@ -14,6 +16,10 @@ package enum ImageChecks {
   package struct Result: Sendable {
     let service: ClusterService
     let outcome: Outcome
+    /// Otherwise the check keeps the newer tags that it knows.
+    var hasListedTags = true
+    /// The record whose image the registry has shown to be its own.
+    var confirmed: ImageRecord?
   }
 
   static let loadedNote = "built or loaded"
@@ -29,11 +35,27 @@ package enum ImageChecks {
   /// Why no registry is asked about the service's image.
   static func note(on service: ClusterService, in view: StoreView) -> String? {
     let container = service.spec.task.container
-    if view.imageRecord(of: service) != nil { return loadedNote }
+    let record = view.imageRecord(of: service)
+    if let named = view.imageRecord(of: container.image), named != record, named.origin != .registry {
+      return loadedNote
+    }
+    if let record, record.origin != .registry, unconfirmedRecord(of: service, in: view) == nil { return loadedNote }
     if container.options.pullPolicy == .never { return "its pull policy is never" }
     if service.imageDigest != nil || container.image.contains("@") { return nil }
-    let runs = view.wantedTasks(of: service).contains { $0.revision == service.revision && $0.status.state == .running }
-    return runs ? loadedNote : "no task has pulled it yet"
+    let running = view.wantedTasks(of: service).first { $0.revision == service.revision && $0.status.state == .running }
+    guard let node = running?.nodeID else { return "no task has pulled it yet" }
+    if record != nil || view.featureLevel(of: node) < .operability { return loadedNote }
+    // Under an earlier release, a pull has taken the name from the loaded image that the task runs.
+    return "its image is gone; run: warren service update \(service.spec.name) --force"
+  }
+
+  /// The record of the service's loaded image, if its registry has to be asked whether the image came from there.
+  static func unconfirmedRecord(of service: ClusterService, in view: StoreView) -> ImageRecord? {
+    guard let record = view.imageRecord(of: service), record.origin == .unknown, view.supports(.operability),
+      record.digests.contains(service.imageDigest ?? ""), !record.name.hasPrefix("localhost/"),
+      service.spec.task.container.options.pullPolicy != .never
+    else { return nil }
+    return record
   }
 
   /// - Returns: the checks as they are stored.
@@ -42,6 +64,7 @@ package enum ImageChecks {
     _ results: [Result], now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> [ImageCheck] {
     try results.map { result in
+      if let record = result.confirmed { try ImageRecords.confirmOrigin(of: record, in: &transaction) }
       let check = check(after: result, now: now, in: transaction.view)
       try store(check, of: result.service, in: &transaction)
       return check
@@ -67,12 +90,16 @@ package enum ImageChecks {
     check.checkedAt = now
     check.problem = ""
     check.note = check.image.contains("@") ? "pinned to a digest" : ""
+    check.mayFollow = false
     switch result.outcome {
-    case .answered(let answer): take(answer, into: &check, now: now)
+    case .answered(let answer):
+      take(answer, into: &check, now: now)
+      if result.hasListedTags { takeTags(of: answer, into: &check) }
     case .failed(let reason): check.problem = reason.clipped(toBytes: 400)
-    case .untracked(let note):
-      take(TagAnswer(), into: &check, now: now)
-      check.note = note
+    case .untracked(let note): untrack(&check, note: note, now: now)
+    case .unconfirmed:
+      untrack(&check, note: loadedNote, now: now)
+      check.mayFollow = true
     }
     check.failingSince = check.problem.isEmpty ? nil : check.failingSince ?? now
     let policy = service.spec.imageUpdates
@@ -98,6 +125,12 @@ package enum ImageChecks {
     return check
   }
 
+  private static func untrack(_ check: inout ImageCheck, note: String, now: Timestamp) {
+    take(TagAnswer(), into: &check, now: now)
+    takeTags(of: TagAnswer(), into: &check)
+    check.note = note
+  }
+
   private static func take(_ answer: TagAnswer, into check: inout ImageCheck, now: Timestamp) {
     if answer.digest != check.tagDigest {
       check.tagDigest = answer.digest.clipped(toBytes: 200)
@@ -109,6 +142,10 @@ package enum ImageChecks {
     {
       check.failure = nil
     }
+  }
+
+  private static func takeTags(of answer: TagAnswer, into check: inout ImageCheck) {
+    check.hasComparedTags = answer.hasComparedTags
     check.tagProblem = answer.tagProblem.clipped(toBytes: 400)
     guard check.tagProblem.isEmpty else { return }
     check.newerTag = answer.newerTag.clipped(toBytes: 128)

@@ -20,8 +20,10 @@ package struct NodeTags: Sendable {
     let moved = changes.filter { !["", $0.oldDigest].contains($0.newDigest) && !$0.image.contains("@") }
     for change in moved.distinct(by: \.image) {
       let image = change.image
+      // A deploy of a loaded image has not come from a registry, and other nodes may have their own build of it.
+      if context.store.view.imageRecord(of: image, pinnedTo: change.newDigest) != nil { continue }
       for node in workers {
-        do { try await call(node) { try await $0.moveTag(to: "\(image)@\(change.newDigest)") } } catch {
+        do { try await call(node) { try await move(image, to: change.newDigest, on: node, $0) } } catch {
           let text = "node \(node) may keep an older \(image); run: warren image pull \(image) --node \(node)"
           findings.append(Finding(.kept, ObjectName(.service, change.service), on: node, text: text))
         }
@@ -42,10 +44,19 @@ package struct NodeTags: Sendable {
         // A node that is down must not hold up the deletion.
         try? await call(node) { operations in
           let tagged = try await operations.listImages().first { $0.reference == name.description }
-          if others.contains(tagged?.digest ?? "") { try await operations.moveTag(to: "\(name)@\(digest)") }
+          if others.contains(tagged?.digest ?? "") { try await move("\(name)", to: digest, on: node, operations) }
         }
       }
     }
+  }
+
+  private func move(_ image: String, to digest: String, on node: NodeID, _ operations: any NodeOperations) async throws
+  {
+    let known = context.store.view.imageRecords(named: image)
+    try await operations.moveTag(to: "\(image)@\(digest)")
+    if known.isEmpty { return }
+    let images = try await operations.listImages()
+    try await context.store.update { try ImageRecords.noteMove(of: known, on: node, to: images, in: &$0) }
   }
 
   private func call(_ node: NodeID, _ body: @escaping @Sendable (any NodeOperations) async throws -> Void) async throws

@@ -10,7 +10,10 @@ package enum UpdateLoop {
     await LeaderLoop("check-images", in: loops).run(wakingOn: [.stack]) {
       guard store.view.services.contains(where: { $0.spec.imageUpdates != nil }) else { return .done }
       let now = store.now()
-      let results = await ImageChecker(context).check(UpdateSchedule.due(at: now, in: store.view))
+      // Only `notify` reports newer tags.
+      let results = await ImageChecker(context).check(UpdateSchedule.due(at: now, in: store.view)) {
+        $0.spec.imageUpdates?.schedule == nil
+      }
       try Task.checkCancellation()
       for (stack, results) in Dictionary(grouping: results, by: { $0.service.spec.stack ?? "" }) {
         try await context.update { try UpdateSchedule.apply(results, ofStack: stack, now: now, in: &$0) }

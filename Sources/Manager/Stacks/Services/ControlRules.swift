@@ -59,11 +59,11 @@ package enum ControlRules {
   /// An archive has replaced an image. The next deploy of a stack that runs it takes the new one, as after a pull.
   package static func noteLoad(of image: NodeImage, in transaction: inout StoreTransaction) throws {
     guard transaction.view.supports(.commands), let reference = try? ImageReference(image.reference) else { return }
-    for var service in transaction.view.services
-    where service.spec.stack != nil && service.imageDigests[service.revision] == nil {
+    let loaded = transaction.view.imageRecord(of: image.reference)?.digests ?? [image.digest]
+    for var service in transaction.view.services where service.spec.stack != nil {
       guard (try? ImageReference(service.spec.task.container.image)) == reference else { continue }
-      service.pulledDigest = image.digest
-      try transaction.put(service)
+      service.pulledDigest = loaded.contains(service.imageDigest ?? "") ? "" : image.digest
+      if service != transaction.view.service(service.id) { try transaction.put(service) }
     }
   }
 

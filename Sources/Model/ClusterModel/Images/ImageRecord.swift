@@ -1,5 +1,13 @@
 /// An image that an administrator has loaded or built. Nodes may copy it from each other.
 package struct ImageRecord: Hashable, Sendable, Identifiable {
+  /// Whether the image's tag follows a registry. Only then may an update or a pull replace the image.
+  package enum Origin: UInt8, Sendable {
+    /// Loaded before 0.6.0, or taken from a Docker that does not say. The registry is asked whether it has the image.
+    case unknown
+    case local
+    case registry
+  }
+
   /// The normalised reference.
   package var id: Identifier<ImageRecord>
   package var meta = Meta()
@@ -14,6 +22,11 @@ package struct ImageRecord: Hashable, Sendable, Identifiable {
   package var lastUser = ""
   /// When the leader found that nothing refers to the image any more.
   package var unusedSince: Timestamp?
+  package var origin = Origin.unknown
+  /// The digest under which Docker knew the image. An archive of `docker save` has another one.
+  package var originDigest = ""
+  /// The tag has another image now, and this one is kept as `NAME:TAG@DIGEST` for the revisions that pin it.
+  package var isReplaced = false
   package var unknown = UnknownFields()
 
   package init(reference: String, digests: Set<String>, archiveBytes: Int64) {
@@ -21,6 +34,9 @@ package struct ImageRecord: Hashable, Sendable, Identifiable {
     self.digests = digests
     self.archiveBytes = archiveBytes
   }
+
+  /// The reference without a digest.
+  package var name: Substring { id.rawValue.prefix { $0 != "@" } }
 
   package func matches(_ image: NodeImage) -> Bool { image.reference == id.rawValue && digests.contains(image.digest) }
 }

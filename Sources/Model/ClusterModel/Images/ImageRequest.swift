@@ -15,6 +15,21 @@ package struct ImageRequest: Hashable, Sendable {
   }
 }
 
+/// A node's request for an image that another node has from an archive.
+package struct MissingImage: Hashable, Sendable {
+  package var reference: String
+  /// Empty while the tag is not pinned.
+  package var digest = ""
+  /// The digest of another image that the node has under this name from an archive. Empty if it has none.
+  package var ownDigest = ""
+
+  package init(reference: String, digest: String = "", ownDigest: String = "") {
+    self.reference = reference
+    self.digest = digest
+    self.ownDigest = ownDigest
+  }
+}
+
 /// A node's answer to an `ImageRequest`.
 package struct ImageFetch: Hashable, Sendable {
   package var request: ImageRequest

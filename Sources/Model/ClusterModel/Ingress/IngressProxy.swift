@@ -2,7 +2,8 @@
 package enum IngressProxy {
   package static let stack = "warren-ingress"
   package static let service = "warren-ingress_proxy"
-  package static let defaultImage = "traefik:v3.7.9"
+  /// A minor version, whose tag moves with each security fix.
+  package static let defaultImage = "traefik:v3.7"
   /// The user and group id that the proxy runs as.
   package static let user: UInt32 = 65532
   /// The directory at which the node mounts the proxy's routes, certificates and Docker API socket.
@@ -22,6 +23,14 @@ package enum IngressProxy {
   package static let loopbackSource = "169.254.46.3"
   /// The argument that makes Traefik read the configuration files that its node writes.
   package static let fileProviderArgument = "--providers.file.directory=\(directory)/config"
+
+  /// The command that takes what the check has found. A copy of the proxy would get no routes, so it is not rehearsed.
+  package static func updateCommand(after check: ImageCheck) -> String {
+    if check.newSince != nil { return "warren stack update \(stack) --no-rehearsal" }
+    let repository = check.image.prefix { $0 != "@" }.split(separator: ":").dropLast().joined(separator: ":")
+    return
+      "warren ingress enable --image \(repository):\(check.newerTag.isEmpty ? check.newerMajorTag : check.newerTag)"
+  }
 }
 
 extension ServiceSpec {

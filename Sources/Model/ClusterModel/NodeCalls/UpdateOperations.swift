@@ -4,6 +4,7 @@ package protocol UpdateOperations: Sendable {
   func lookUpTag(_ query: TagQuery, login: RegistryLogin?) async throws -> TagAnswer
 
   /// Points the node's own tag at the digest, so that a service that is created again does not get the older image.
+  /// The older image stays under its digest.
   /// - Parameter reference: `NAME:TAG@DIGEST`.
   func moveTag(to reference: String) async throws
 
@@ -21,22 +22,44 @@ package protocol UpdateOperations: Sendable {
 }
 
 package struct TagQuery: Hashable, Sendable {
+  /// The node's limit for the list of tags. A repository with 200,000 tags needs over two minutes.
+  package static let listTimeout = Duration.seconds(240)
+
   package var reference: String
   package var runningDigests: [String] = []
   /// A digest that the caller has compared already. A comparison needs a GET, which Docker Hub counts as a pull.
   package var comparedDigest = ""
+  /// Asks only for the digest, because the list of tags may take minutes.
+  package var skipsTags = false
+  /// Asks the registry even if the node has the tag from an archive.
+  package var includesLoaded = false
+  /// If not empty, asks whether the running image, which is known under these digests, came from the registry.
+  package var originDigests: [String] = []
+  /// Tags whose images are known not to be older than the running one.
+  package var comparedTags: [String] = []
 
   package init(reference: String) { self.reference = reference }
+
+  /// Asks whether the registry has the loaded image that has this digest.
+  package mutating func askOrigin(of record: ImageRecord, digest: String) {
+    runningDigests = [digest]
+    comparedDigest = ""
+    includesLoaded = true
+    originDigests = [record.originDigest, digest].filter { !$0.isEmpty }
+  }
 }
 
 package struct TagAnswer: Hashable, Sendable {
-  /// Empty if the node has the image from an archive.
+  /// Empty if the registry was not asked, because the node has the image from an archive.
   package var digest = ""
   /// The running digests that are another image on the node's platform. Empty if `digest` is the compared one.
   package var outdatedDigests: [String] = []
   package var newerTag = ""
   package var newerMajorTag = ""
   package var tagProblem = ""
+  /// The answer to `TagQuery.originDigests`.
+  package var isOrigin = false
+  package var hasComparedTags = false
 
   package init() {}
 }

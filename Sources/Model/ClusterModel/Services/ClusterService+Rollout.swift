@@ -10,7 +10,7 @@ extension ClusterService {
   /// The rollback policy if the latest rollout is a rollback, and the update policy otherwise.
   package var rolloutPolicy: UpdatePolicy { rollout?.kind == .rollback ? spec.rollback : spec.update }
 
-  /// The digest that the current revision is pinned to. Nil before its first pull, and for an image from an archive.
+  /// The digest that the current revision is pinned to. Nil until one of its tasks has reported its image.
   package var imageDigest: String? { imageDigests[revision] }
 
   /// The template of a revision, or nil if that revision is no longer kept.
@@ -48,7 +48,7 @@ extension ClusterService {
     if digest.isEmpty || digest == imageDigests[revision] { return }
     // An existing revision must keep its digest for rollbacks, so the pulled image gets a new revision.
     if old.template(of: revision) != nil { update(to: spec.task, force: true, at: time) }
-    // An image from an archive is never pinned, because no registry has its digest.
+    // Workers before 0.6.0 pin no image from an archive, and look for one only by its name.
     if old.imageDigests[old.revision] != nil { imageDigests[revision] = digest }
   }
 

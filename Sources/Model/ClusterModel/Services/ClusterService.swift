@@ -18,7 +18,7 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   /// The service was created with `startsAfter` and has not started yet. It gets its first tasks once those services
   /// are up.
   package var waitsToStart = false
-  /// For each revision, the digest that its first pull resolved the image's tag to. All later tasks run that digest.
+  /// For each revision, the digest of the image that its first task ran, pulled or loaded. Later tasks run it too.
   package var imageDigests: [UInt64: String] = [:]
   /// The address that the service's name resolves to. It never changes. Nil until the cluster network is on.
   package var virtualIP: IPv4Address?
@@ -29,7 +29,7 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   package var control = ServiceControl()
   /// The control that the tasks get. It catches up with `control` when the start order gives the service its turn.
   package var appliedControl = ServiceControl()
-  /// The digest that the image's tag resolved to at the last pull, if it differs from the running one. The next deploy
+  /// The digest that the last pull or load gave the image's tag, if it differs from the running one. The next deploy
   /// rolls it out.
   package var pulledDigest = ""
   package var scheduleState = ScheduleState()

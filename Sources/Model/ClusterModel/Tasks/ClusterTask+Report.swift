@@ -40,7 +40,10 @@ extension TaskStatus {
     let isDigest =
       imageDigest.utf8.count == 71 && imageDigest.hasPrefix("sha256:")
       && imageDigest.dropFirst(7).allSatisfy(\.isHexDigit)
-    if !isDigest { status.imageDigest = "" }
+    if !isDigest {
+      status.imageDigest = ""
+      status.isImageLoaded = false
+    }
     status.anonymousVolumes = anonymousVolumes.prefix(ContainerSpec.mostAnonymousVolumes).filter {
       $0.utf8.count <= Self.longestText
     }

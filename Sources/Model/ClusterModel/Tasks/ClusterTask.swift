@@ -163,8 +163,10 @@ package struct TaskStatus: Hashable, Sendable {
   package var health: TaskHealth?
   /// The health check that the image declares.
   package var imageCheck: HealthCheck?
-  /// The digest that the image's tag resolved to. Empty for an image that was loaded from an archive.
+  /// The digest of the task's image. A worker before 0.6.0 reports none for an image from an archive.
   package var imageDigest = ""
+  /// The node has the image from an archive, so a registry need not know its digest.
+  package var isImageLoaded = false
   /// The worker has taken the task out of its published ports, as `ClusterTask.isStandby` asks.
   package var isStandby = false
   /// The task's volumes and paths exist on its node.

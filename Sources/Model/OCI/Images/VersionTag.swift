@@ -1,31 +1,69 @@
-/// A tag that begins with a version, such as `16.3` or `v1.27.2-alpine`.
+/// A tag that has a version, such as `16.3`, `v1.27.2-alpine`, `version-6.4.16`, `4.0.1-ls220` or `2025-06-03`.
 package struct VersionTag: Sendable {
-  private let text: String
-  private let numbers: [Int]
-  /// The text after the version. It names a variant, also where it has digits, as `-pg16` does.
-  private let suffix: Substring
+  /// What two tags have in common if their versions can be compared.
+  private struct Shape: Equatable {
+    var prefix: Substring
+    var numberCount: Int
+    var isDate: Bool
+    /// The parts after the version, without build numbers and commit ids. Any other text names a variant, also where it
+    /// has digits, as `pg16` does.
+    var suffix: [Substring] = []
+  }
+
+  package let text: String
+  private var shape: Shape
+  /// The version, followed by the build numbers.
+  private var numbers: [Int]
 
   /// Nil for a tag such as `latest`.
   package init?(_ text: String) {
-    let rest = text.trimmingPrefix("v")
-    let version = rest.prefix { $0.isNumber || $0 == "." }
+    let prefix = text.prefix { !$0.isNumber }
+    let rest = text.dropFirst(prefix.count)
+    let hasDashes = rest.prefix(10).map { $0.isNumber ? "0" : $0 }.elementsEqual("0000-00-00")
+    let version = hasDashes ? rest.prefix(10) : rest.prefix { $0.isNumber || $0 == "." }
+    let fields = version.split(separator: hasDashes ? "-" : ".", omittingEmptySubsequences: false)
+    let numbers = fields.compactMap { Int($0) }
+    guard numbers.count == fields.count, let first = numbers.first else { return nil }
+    let isDate = numbers.count > 1 ? (2000...2099).contains(first) : Self.isDay(version)
+    // One number after a word is more often a pull request or a commit than a version.
+    guard numbers.count > 1 || isDate || ["", "v"].contains(prefix) else { return nil }
     self.text = text
-    numbers = version.split(separator: ".").compactMap { Int($0) }
-    suffix = rest.dropFirst(version.count)
-    guard numbers.count == version.count(where: { $0 == "." }) + 1 else { return nil }
+    self.numbers = numbers
+    shape = Shape(prefix: prefix, numberCount: numbers.count, isDate: isDate)
+    for part in rest.dropFirst(version.count).split(separator: "-", omittingEmptySubsequences: false) { add(part) }
   }
 
-  /// The highest newer tags of the same shape: one of this major version, and one of a later major version.
-  package func successors(among tags: [String]) -> (sameMajor: String?, newMajor: String?) {
-    let newer = tags.compactMap(Self.init).filter { hasShape(of: $0) && numbers.lexicographicallyPrecedes($0.numbers) }
-      .sorted { $0.numbers.lexicographicallyPrecedes($1.numbers) }
-    return (newer.last { $0.numbers[0] == numbers[0] }?.text, newer.last { $0.numbers[0] != numbers[0] }?.text)
+  private static func isDay(_ text: Substring) -> Bool { text.count == 8 && text.hasPrefix("20") && Int(text) != nil }
+
+  private mutating func add(_ part: Substring) {
+    let word = part.prefix { !$0.isNumber }
+    if ["ls", "r"].contains(word) || Self.isDay(part), let build = Int(part.dropFirst(word.count)) {
+      numbers.append(build)
+      shape.suffix.append(word + "#")
+    } else {
+      shape.suffix.append(part.count >= 7 && part.allSatisfy(\.isHexDigit) ? "@" : part)
+    }
   }
+
+  /// Dates have no major versions: a new year is an ordinary release.
+  private var major: Int { shape.isDate ? 0 : numbers[0] }
+
+  package func hasMajor(of other: Self) -> Bool { major == other.major }
+
+  /// The highest newer tag of the same shape in each major version, the highest first.
+  /// - Returns: nil if nothing could be compared, because all other versions have other shapes.
+  package func successors(among tags: [String]) -> [Self]? {
+    let others = tags.filter { $0 != text }.compactMap(Self.init)
+    let comparable = others.filter(hasShape)
+    if comparable.isEmpty, !others.isEmpty { return nil }
+    let newer = Dictionary(grouping: comparable.filter(precedes), by: \.major)
+    return newer.values.compactMap { $0.max { $0.precedes($1) } }.sorted { $1.precedes($0) }
+  }
+
+  private func precedes(_ other: Self) -> Bool { numbers.lexicographicallyPrecedes(other.numbers) }
 
   private func hasShape(of other: Self) -> Bool {
-    // A repository may also have dates or commit ids as tags, which are no later major version of `16`.
-    let isComparable = String(other.numbers[0]).count <= String(numbers[0]).count + 1
-    return isComparable && other.suffix == suffix && other.numbers.count == numbers.count
-      && other.text.hasPrefix("v") == text.hasPrefix("v")
+    // A repository may also have build numbers or commit ids as tags, which are no later major version of `16`.
+    other.shape == shape && String(other.numbers[0]).count <= String(numbers[0]).count + 1
   }
 }

@@ -5,17 +5,20 @@ extension ServicePlanner {
   /// Pins each revision to the digest that the first of its tasks has reported.
   mutating func pinImages() {
     let resolved = tasks.values.filter { !$0.status.imageDigest.isEmpty && service.imageDigests[$0.revision] == nil }
-    for task in resolved.sorted(by: { Self.isNewer($1, $0) })
+    // After an upgrade, a worker reports the digest that a loaded name has now. That may still await its deploy.
+    let pending = service.pulledDigest
+    for task in resolved.sorted(by: { Self.isNewer($1, $0) }).filter({ $0.status.imageDigest != pending })
     where service.imageDigests[task.revision] == nil && service.template(of: task.revision) == task.spec {
       service.imageDigests[task.revision] = task.status.imageDigest
     }
   }
 
   /// Whether the task runs another digest than its revision is pinned to. That can happen because the first tasks of a
-  /// revision resolve the tag independently.
+  /// revision resolve the tag independently. A loaded image is exempt: its digest may differ between nodes, as it does
+  /// between architectures, and a replacement would get the same one.
   func runsAnotherImage(_ task: ClusterTask) -> Bool {
     guard let pinned = service.imageDigests[task.revision], !task.status.state.isTerminal else { return false }
-    return !task.status.imageDigest.isEmpty && task.status.imageDigest != pinned
+    return !task.status.imageDigest.isEmpty && !task.status.isImageLoaded && task.status.imageDigest != pinned
   }
 
   /// The image that a rollback would need. Empty if there is no earlier revision.

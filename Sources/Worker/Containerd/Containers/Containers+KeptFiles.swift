@@ -29,7 +29,15 @@ extension Containers {
 
   func writableLayer(_ recipe: ContainerRecipe) async throws -> [Containerd_Types_Mount] {
     guard let name = recipe.keptFiles else { return try await prepareSnapshot(recipe) }
-    if let kept = try await unlessMissing({ try await mounts(of: name, in: recipe.image.snapshotter) }) { return kept }
+    let kept = try await unlessMissing {
+      try await client.unary("look up snapshot \(name)", client.snapshots.stat) {
+        $0.snapshotter = recipe.image.snapshotter
+        $0.key = name
+      }.info
+    }
+    if kept?.parent == recipe.image.chainID { return try await mounts(of: name, in: recipe.image.snapshotter) }
+    // Before 0.6.0 a task could lose its image. One image's files must not run with another's settings.
+    if kept != nil { try await deleteSnapshot(name) }
     return try await prepareSnapshot(recipe, named: name, label: Self.keptFilesLabel)
   }
 

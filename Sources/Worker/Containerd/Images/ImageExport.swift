@@ -14,15 +14,18 @@ actor ImageExport {
   private let client: ContainerdClient
   private var pieces: ArraySlice<Piece>
 
-  init(_ parts: ImageInstaller.Parts, as name: String, client: ContainerdClient) throws {
-    let manifest = parts.manifestDescriptor
-    var all = [Piece.bytes(try LayoutArchive.index(of: manifest, as: name))]
+  /// - Parameter indexes: those of `parts`. With them the copy has the digest that revisions are pinned to.
+  init(
+    _ entry: ImageNames.Entry, _ parts: ImageInstaller.Parts, indexes: [(Digest, Int64)], client: ContainerdClient
+  ) throws {
+    var all = [Piece.bytes(try LayoutArchive.index(of: entry.target, as: entry.name))]
     var seen: Set<Digest> = []
-    for blob in [manifest, parts.manifest.config] + parts.manifest.layers where seen.insert(blob.digest).inserted {
-      let content = stride(from: 0, to: blob.size, by: Int(Self.pieceBytes)).map {
-        Piece.blob(blob.digest, offset: $0, size: min(Self.pieceBytes, blob.size - $0))
+    let blobs = ([parts.manifestDescriptor, parts.manifest.config] + parts.manifest.layers).map { ($0.digest, $0.size) }
+    for (digest, size) in indexes + blobs where seen.insert(digest).inserted {
+      let content = stride(from: 0, to: size, by: Int(Self.pieceBytes)).map {
+        Piece.blob(digest, offset: $0, size: min(Self.pieceBytes, size - $0))
       }
-      all += Self.file("blobs/" + "\(blob.digest)".replacing(":", with: "/"), size: blob.size, content)
+      all += Self.file("blobs/" + "\(digest)".replacing(":", with: "/"), size: size, content)
     }
     (self.client, pieces) = (client, (all + [.bytes(LayoutArchive.trailer)])[...])
   }

@@ -25,7 +25,9 @@ struct ImageLoader: Sendable {
         if let newManifest { try await content.store(newManifest, as: target, lease: lease) }
         ready.append(("\(image.name)", target, try await checkedParts(of: target, name: image.name)))
       }
+      let names = ImageNames(client: installer.client)
       for image in ready {
+        try await names.keepPrevious(image.name, unless: image.target.digest, lease: lease)
         _ = try await installer.install(
           image.parts, as: image.name, target: image.target, from: .archive, lease: lease, meter: PullMeter { _ in })
       }

@@ -71,10 +71,13 @@ struct ImageNames: Sendable {
 
   /// When a tag moves, its previous image stays as `name@digest`: running revisions and rollbacks are pinned to that.
   func keepPrevious(_ name: String, unless digest: Digest, lease: String) async throws {
-    guard let previous = try await entry(name), previous.target.digest != digest, try await isPulled(previous) else {
-      return
-    }
-    try await set("\(name)@\(previous.target.digest)", to: previous.target, from: .registry, lease: lease)
+    guard !name.contains("@"), let previous = try await entry(name), previous.target.digest != digest else { return }
+    try await copy(previous, to: "\(name)@\(previous.target.digest)", lease: lease)
+  }
+
+  /// Gives an image a further name.
+  func copy(_ entry: Entry, to name: String, lease: String) async throws {
+    try await set(name, to: entry.target, from: try await isPulled(entry) ? .registry : .archive, lease: lease)
   }
 
   /// Waits until what only this name kept is gone.

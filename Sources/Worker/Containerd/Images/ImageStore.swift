@@ -37,21 +37,32 @@ package actor ImageStore {
   /// The image, from this node if it is here, else from its registry. Everyone who asks for the same image shares one
   /// pull; whoever is cancelled leaves it to the others.
   /// - Parameters:
-  ///   - digest: what the tag is pinned to; empty when it is not. An image from an archive is used in any case.
+  ///   - digest: what the tag is pinned to; empty when it is not.
   ///   - refresh: whether to ask the registry what an unpinned tag means now. If it does not say, this node's copy is
   ///     used.
-  ///   - fromPeer: has it loaded here from a node that has it from an archive; false when none has. That comes before
-  ///     the registry, where the same name may be another image.
+  ///   - fromPeer: has the image copied from a node that has it from an archive. That comes before the registry, where
+  ///     the same name may be another image. It returns whether this node's loaded image of that name may be used now.
   package func ensure(
     _ reference: String, digest: String = "", refresh: Bool = false, mayPull: Bool = true, login: RegistryLogin? = nil,
     progress: @escaping @Sendable (PullProgress) -> Void = { _ in },
-    fromPeer: @escaping @Sendable () async throws -> Bool = { false }
+    fromPeer: @escaping @Sendable (MissingImage) async throws -> Bool = { _ in false }
   ) async throws -> PreparedImage {
+    var missing = MissingImage(reference: reference)
     let reference = try Self.parse(reference)
     used.insert("\(reference)")
     let copy = try await local(reference)
-    if let copy, !copy.isPulled || reference.digest != nil || !mayPull { return copy }
-    if copy == nil, digest.isEmpty, let shared = try await load(reference, fromPeer: fromPeer) { return shared }
+    if let copy, copy.digest == digest || reference.digest != nil { return copy }
+    let pinned = reference.digest == nil ? (try? Digest(digest)).map(reference.pinned(to:)) : nil
+    if let pinned {
+      if let image = try await local(pinned) { return image }
+      missing.digest = digest
+      if let copy, !copy.isPulled { missing.ownDigest = copy.digest }
+    } else if let copy, !copy.isPulled || !mayPull {
+      return copy
+    }
+    if copy == nil || pinned != nil, let shared = try await load(missing, as: [pinned, reference], fromPeer) {
+      return shared
+    }
     guard mayPull else {
       throw WarrenError(
         .notFound,
@@ -65,9 +76,7 @@ package actor ImageStore {
         "no node that can be reached has the image \(reference) on record; use 'warren image load', or build it again; "
           + "for a registry on this node, add its port to the name or use 'warren image pull'")
     }
-    if reference.digest == nil, let digest = try? Digest(digest) {
-      let pinned = reference.pinned(to: digest)
-      if let image = try await local(pinned) { return image }
+    if let pinned {
       return try await pull(pinned, as: copy == nil ? reference : pinned, login: login, progress: progress)
     }
     guard let copy else { return try await pull(reference, login: login, progress: progress) }
@@ -79,25 +88,44 @@ package actor ImageStore {
     }
   }
 
-  private func load(_ reference: ImageReference, fromPeer: @escaping @Sendable () async throws -> Bool) async throws
-    -> PreparedImage?
-  {
+  /// - Parameter names: under which the image may arrive, the best first.
+  private func load(
+    _ missing: MissingImage, as names: [ImageReference?],
+    _ fromPeer: @escaping @Sendable (MissingImage) async throws -> Bool
+  ) async throws -> PreparedImage? {
     struct NotShared: Error {}
+    let names = names.compactMap(\.self)
     do {
-      return try await pulls.run("share \(reference)", progress: { _ in }) { _ in
-        guard try await fromPeer(), let image = try await self.local(reference) else { throw NotShared() }
-        return image
+      return try await pulls.run("share \(names[0])", progress: { _ in }) { _ in
+        guard try await fromPeer(missing) else { throw NotShared() }
+        for name in names {
+          if let image = try await self.local(name), !image.isPulled { return image }
+        }
+        throw NotShared()
       }
     } catch is NotShared { return nil }
   }
 
+  /// Nil unless this node has the name from an archive.
+  package func loadedDigest(of reference: String) async throws -> String? {
+    try await loadedEntry(try Self.parse(reference)).map { "\($0.target.digest)" }
+  }
+
+  private func loadedEntry(_ reference: ImageReference) async throws -> ImageNames.Entry? {
+    guard let entry = try await names.entry("\(reference)"), try await !names.isPulled(entry) else { return nil }
+    return entry
+  }
+
   /// - Throws: `notFound` unless this node has it from an archive.
   package func export(_ reference: String) async throws -> AsyncThrowingStream<[UInt8], any Error> {
-    guard let entry = try await names.entry("\(try Self.parse(reference))"), try await !names.isPulled(entry) else {
+    guard let entry = try await loadedEntry(try Self.parse(reference)) else {
       throw WarrenError(.notFound, "no image \(reference) was loaded on this node")
     }
-    let export = try ImageExport(
-      try await installer().parts(of: entry.target, name: entry.name), as: entry.name, client: client)
+    let installer = try await installer()
+    let parts = try await installer.parts(of: entry.target, name: entry.name)
+    var indexes: [(Digest, Int64)] = []
+    for index in parts.indexes { indexes.append((index, try await installer.content.size(of: index) ?? 0)) }
+    let export = try ImageExport(entry, parts, indexes: indexes, client: client)
     return AsyncThrowingStream { try await export.next() }
   }
 
@@ -121,7 +149,7 @@ package actor ImageStore {
   /// See `UpdateOperations.lookUpTag`.
   package func lookUp(_ query: TagQuery, login: RegistryLogin?) async throws -> TagAnswer {
     let reference = try Self.parse(query.reference)
-    if let entry = try await names.entry("\(reference)"), try await !names.isPulled(entry) { return TagAnswer() }
+    if !query.includesLoaded, try await loadedEntry(reference) != nil { return TagAnswer() }
     return try await lookUp(reference, login: login) { try await $0.answer(query) }
   }
 
@@ -156,11 +184,11 @@ package actor ImageStore {
     let reference = try Self.parse(pinned)
     guard let tag = reference.tag, let digest = reference.digest else { return }
     let name = "\(reference.name):\(tag)"
-    if let old = try await names.entry(name), try await !names.isPulled(old) || old.target.digest == digest { return }
+    if try await names.entry(name)?.target.digest == digest { return }
     try await leases.with(collect: false) { @Sendable [names] lease in
       try await names.keepPrevious(name, unless: digest, lease: lease)
       if let new = try await names.entry("\(reference)") {
-        try await names.set(name, to: new.target, from: .registry, lease: lease)
+        try await names.copy(new, to: name, lease: lease)
       } else {
         _ = try await names.remove(name)
       }
@@ -228,7 +256,7 @@ package actor ImageStore {
   ) async throws -> (references: [String], freedBytes: Int64) {
     let before = try await footprint()
     var removed: [String] = []
-    let chosen = Self.normalize(Set(references))
+    let chosen = Set(references.compactMap { try? ImageReference($0).description })
     for entry in try await names.all() where references.isEmpty || chosen.contains(entry.name) {
       let kept = Self.normalize(try await inUse()).union(await pulls.references)
       if kept.contains(entry.name) { continue }

@@ -4,6 +4,24 @@ import OCI
 
 /// Asks a registry what a tag has for this node's platform, without pulling it.
 struct TagLookup: Sendable {
+  /// The fields of an index or a manifest that lead to an image.
+  private struct Document: Decodable {
+    var manifests: [Descriptor]?
+    var config: Descriptor?
+  }
+
+  /// The image that a digest has for this node's platform.
+  private struct Image {
+    var manifest: Digest
+    /// Nil until the manifest has been read.
+    var config: Descriptor?
+  }
+
+  /// A new major version is looked for among this many, since each costs requests that registries count.
+  private static let mostMajors = 4
+  /// Maintained versions are rebuilt at different times, so only a much older image is no successor.
+  private static let toleratedMonths = 3
+
   let reference: ImageReference
   let client: RegistryClient
   let installer: ImageInstaller
@@ -12,25 +30,87 @@ struct TagLookup: Sendable {
     let digest = if let pinned = reference.digest { pinned } else { try await client.digest(of: reference) }
     var answer = TagAnswer()
     answer.digest = digest.description
-    let others = query.runningDigests.filter { $0 != answer.digest }
-    if answer.digest != query.comparedDigest, !others.isEmpty {
-      // An index changes whenever the image of any of its platforms is rebuilt.
-      let current = try await manifest(of: digest)
-      for running in others {
-        // A registry may delete an image that has lost its tag.
-        let old = try await unlessMissing { try await manifest(of: try Digest(running)) }
-        if old != current { answer.outdatedDigests.append(running) }
-      }
+    if answer.digest != query.comparedDigest {
+      answer.outdatedDigests = try await differing(query.runningDigests, from: digest)
     }
-    guard let version = reference.tag.flatMap(VersionTag.init) else { return answer }
+    if !query.originDigests.isEmpty {
+      answer.isOrigin = answer.outdatedDigests.isEmpty ? true : try await hasAny(of: query.originDigests)
+      guard answer.isOrigin else { return answer }
+    }
+    guard !query.skipsTags, let version = reference.tag.flatMap(VersionTag.init) else { return answer }
     do {
-      let newer = version.successors(among: try await client.tags(of: reference))
-      answer.newerTag = newer.sameMajor ?? ""
-      answer.newerMajorTag = newer.newMajor ?? ""
+      return try await withDeadline(TagQuery.listTimeout) { [answer] in
+        try await adding(successorsOf: version, to: answer, query)
+      }
+    } catch is DeadlineExceeded {
+      answer.tagProblem = "the registry did not list its tags within \(DurationText.format(TagQuery.listTimeout))"
     } catch let error as WarrenError {
       answer.tagProblem = error.message
     }
     return answer
+  }
+
+  /// An index changes whenever the image of any of its platforms is rebuilt, and `docker save` writes a manifest of its
+  /// own. Only the configuration, which names the layers' content, identifies an image.
+  private func differing(_ digests: [String], from digest: Digest) async throws -> [String] {
+    let others = digests.filter { $0 != digest.description }
+    if others.isEmpty { return [] }
+    var current = try await image(of: digest)
+    var differing: [String] = []
+    for other in others {
+      // A registry may delete an image that has lost its tag.
+      let old = try await unlessMissing { try await image(of: try Digest(other)) }
+      if old?.manifest == current.manifest { continue }
+      if let old, let config = try await unlessMissing({ try await config(of: old) }) {
+        current.config = try await unlessMissing { [current] in try await self.config(of: current) }
+        if config.digest == current.config?.digest { continue }
+      }
+      differing.append(other)
+    }
+    return differing
+  }
+
+  private func hasAny(of digests: [String]) async throws -> Bool {
+    for digest in digests.compactMap({ try? Digest($0) }) {
+      if try await unlessMissing({ try await client.resolve(reference.pinned(to: digest)) }) != nil { return true }
+    }
+    return false
+  }
+
+  private func adding(successorsOf version: VersionTag, to answer: TagAnswer, _ query: TagQuery) async throws
+    -> TagAnswer
+  {
+    guard let newer = version.successors(among: try await client.tags(of: reference)) else { return answer }
+    let running = try? await monthBuilt(try Digest(query.runningDigests.first ?? answer.digest))
+    // A repository that has changed its numbering keeps old images under higher numbers.
+    func first(of candidates: some Sequence<VersionTag>) async -> String {
+      for tag in candidates.map(\.text) {
+        guard let running, !query.comparedTags.contains(tag),
+          let built = try? await monthBuilt(client.digest(of: ImageReference("\(reference.name):\(tag)"))),
+          built < running - Self.toleratedMonths
+        else { return tag }
+      }
+      return ""
+    }
+    var answer = answer
+    answer.hasComparedTags = true
+    answer.newerTag = await first(of: newer.filter(version.hasMajor))
+    answer.newerMajorTag = await first(of: newer.filter { !version.hasMajor(of: $0) }.prefix(Self.mostMajors))
+    return answer
+  }
+
+  /// In months since the year 0. Nil for an image without a date; reproducible builds give 1970 or 1980.
+  private func monthBuilt(_ digest: Digest) async throws -> Int? {
+    let descriptor = try await config(of: try await image(of: digest))
+    let config: ImageConfig
+    if try await installer.content.size(of: descriptor.digest) != nil {
+      config = try await installer.content.decode(ImageConfig.self, descriptor.digest)
+    } else {
+      let bytes = try await client.configuration(descriptor, of: reference)
+      config = try JSONDecoder().decode(ImageConfig.self, from: Data(bytes))
+    }
+    let fields = config.created?.prefix(7).split(separator: "-").compactMap { Int($0) } ?? []
+    return fields.count == 2 && fields[0] > 2000 ? fields[0] * 12 + fields[1] : nil
   }
 
   /// - Throws: with the cause `PlatformMismatch` if the image does not exist for this node's platform.
@@ -45,15 +125,24 @@ struct TagLookup: Sendable {
     try installer.check(JSONDecoder().decode(ImageConfig.self, from: Data(config)), name: "\(reference)")
   }
 
-  /// The digest of the manifest that this node would run. The registry is asked only if the node lacks the document.
-  private func manifest(of digest: Digest) async throws -> Digest {
-    let index: Index?
+  private func image(of digest: Digest) async throws -> Image {
+    let document = try await document(digest)
+    guard let manifests = document.manifests else { return Image(manifest: digest, config: document.config) }
+    return Image(manifest: try installer.choose(from: Index(manifests: manifests), name: "\(reference)").digest)
+  }
+
+  private func config(of image: Image) async throws -> Descriptor {
+    if let config = image.config { return config }
+    if let config = try await document(image.manifest).config { return config }
+    throw WarrenError(.notFound, "manifest \(image.manifest) of \(reference) names no configuration; push it again")
+  }
+
+  /// The registry is asked only if the node lacks the document.
+  private func document(_ digest: Digest) async throws -> Document {
     if try await installer.content.size(of: digest) != nil {
-      index = try? await installer.content.decode(Index.self, digest)
-    } else {
-      let document = try await client.resolve(reference.pinned(to: digest))
-      index = try? JSONDecoder().decode(Index.self, from: Data(document.bytes))
+      return try await installer.content.decode(Document.self, digest)
     }
-    return try index.map { try installer.choose(from: $0, name: "\(reference)").digest } ?? digest
+    let bytes = try await client.resolve(reference.pinned(to: digest)).bytes
+    return (try? JSONDecoder().decode(Document.self, from: Data(bytes))) ?? Document()
   }
 }

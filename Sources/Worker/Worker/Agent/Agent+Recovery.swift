@@ -7,13 +7,14 @@ extension Agent {
   func recover(_ births: AsyncStream<TaskSupervisor>.Continuation) async throws {
     let journaled = try await journal.load()
     let found = try await patiently { try await self.runtime.containers() }
-    let records = Self.complete(journaled, by: found)
+    var records = Self.complete(journaled, by: found)
     for record in records where !journaled.contains(record) {
       logger.notice(
         "task.found",
         metadata: ["task": "\(record.task.id)", "name": "\(record.task.displayName)", "attempt": "\(record.attempt)"])
       try await journal.save(record)
     }
+    for index in records.indices { await pinLoadedImage(of: &records[index]) }
     let states = Dictionary(found.map { ($0.id, $0.state) }, uniquingKeysWith: { first, _ in first })
     let alive = records.filter { !$0.status.state.isTerminal && states[$0.containerID] != nil }
     let running = alive.compactMap { record -> AdoptedContainer? in
@@ -29,6 +30,18 @@ extension Agent {
       watch(record, found: states[record.containerID], births)
     }
     logger.info("worker.recovered", metadata: ["tasks": "\(records.count)", "containers": "\(found.count)"])
+  }
+
+  /// Gives a task that an earlier release has started the digest of its loaded image, which that release did not note.
+  private func pinLoadedImage(of record: inout TaskRecord) async {
+    let status = record.status
+    guard status.imageDigest.isEmpty, !status.state.isTerminal, record.startedIn != nil || record.attempt > 0,
+      let digest = try? await runtime.loadedDigest(of: record.task.spec.container.image)
+    else { return }
+    record.status.imageDigest = digest
+    record.status.isImageLoaded = true
+    // On a full disk the node must still start. The task's next change saves the digest.
+    try? await journal.save(record)
   }
 
   /// Whether published ports should lead to the task's container. A task that was never ready may have no health in the

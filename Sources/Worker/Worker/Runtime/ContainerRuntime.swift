@@ -19,6 +19,8 @@ package protocol ContainerRuntime: Sendable {
   ) async throws -> ContainerImage
   /// Fetches an image that no container needs yet.
   func fetch(_ request: ImageRequest, login: RegistryLogin?) async throws
+  /// The digest of the image that the node has under this name from an archive, if it has one.
+  func loadedDigest(of image: String) async throws -> String?
   /// Creates the container without starting its process.
   /// - Parameter inputs: valid until this returns.
   func create(_ container: TaskContainer, with inputs: ContainerInputs) async throws -> CreatedContainer
@@ -66,8 +68,8 @@ package struct CreatedContainer: Sendable, Hashable {
   package var address: String
   /// The image's `HEALTHCHECK`.
   package var imageCheck: HealthCheck?
-  /// Empty for an image from an archive.
   package var imageDigest: String
+  package var isImageLoaded = false
   package var hasVolumes = false
   /// The paths in the container at which anonymous volumes are mounted.
   package var anonymousVolumes: [String] = []
@@ -84,6 +86,7 @@ extension TaskStatus {
   /// Copies the facts about the container that hold for all attempts of the task.
   mutating func take(_ created: CreatedContainer) {
     (imageCheck, imageDigest) = (created.imageCheck, created.imageDigest)
+    isImageLoaded = created.isImageLoaded
     (hasMountedVolumes, anonymousVolumes, exposedPorts) = (
       created.hasVolumes, created.anonymousVolumes, created.exposedPorts
     )

@@ -17,8 +17,8 @@ package struct ContainerdRuntime: ContainerRuntime {
     package var dataDirectory: String
     /// The node's description, for expanding placeholders in the environment.
     package var machine = NodeDescription(hostname: "")
-    /// Loads an image from another node. Returns false when no node has it.
-    package var shareImage: @Sendable (String) async throws -> Bool = { _ in false }
+    /// Loads an image from another node. See `ImageStore.ensure`.
+    package var shareImage: @Sendable (MissingImage) async throws -> Bool = { _ in false }
     /// The log driver for tasks that do not name one.
     package var logDriver = ContainerOptions.LogDriver.local
     package var warnings = TaskWarnings()
@@ -80,13 +80,15 @@ package struct ContainerdRuntime: ContainerRuntime {
   package func fetch(_ request: ImageRequest, login: RegistryLogin?) async throws {
     _ = try await images.ensure(
       request.reference, digest: request.digest, refresh: request.pullPolicy == .always,
-      mayPull: request.pullPolicy != .never, login: login,
-      fromPeer: { try await configuration.shareImage(request.reference) })
+      mayPull: request.pullPolicy != .never, login: login, fromPeer: configuration.shareImage)
   }
+
+  package func loadedDigest(of image: String) async throws -> String? { try await images.loadedDigest(of: image) }
 
   package func create(_ container: TaskContainer, with inputs: ContainerInputs) async throws -> CreatedContainer {
     let image = try inputs.image.prepared("image").prepared
-    var created = CreatedContainer(address: "", imageCheck: image.healthCheck, imageDigest: image.pinnableDigest)
+    var created = CreatedContainer(address: "", imageCheck: image.healthCheck, imageDigest: image.digest)
+    created.isImageLoaded = !image.isPulled
     created.hasVolumes = !inputs.volumes.isEmpty || !container.task.paths.isEmpty
     created.anonymousVolumes = inputs.volumes.filter(\.isAnonymous).map(\.target)
     created.exposedPorts = Array(
@@ -120,7 +122,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     let policy = task.spec.container.options.pullPolicy
     let lastRetry = NIOLockedValueBox("")
     return try await images.ensure(
-      name, digest: task.imageDigest.isEmpty ? task.status.imageDigest : task.imageDigest,
+      name, digest: task.status.imageDigest.isEmpty ? task.imageDigest : task.status.imageDigest,
       refresh: container.attempt == 0 && policy == .always,
       mayPull: policy != .never, login: login
     ) { update in
@@ -131,7 +133,7 @@ package struct ContainerdRuntime: ContainerRuntime {
       }
       progress("pulling \(name)\(reason)")
     } fromPeer: {
-      try await configuration.shareImage(name)
+      try await configuration.shareImage($0)
     }
   }
 
@@ -226,8 +228,4 @@ package struct ContainerdRuntime: ContainerRuntime {
     static let slot = "warren.slot"
     static let attempt = "warren.attempt"
   }
-}
-
-extension PreparedImage {
-  fileprivate var pinnableDigest: String { isPulled ? digest : "" }
 }

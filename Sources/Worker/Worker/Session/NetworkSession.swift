@@ -181,11 +181,11 @@ package actor NetworkSession: ManagerSession {
   }
 
   /// Asks the session's manager to load an image from another node onto this one. Returns false without a session.
-  package func loadFromPeer(_ reference: String, on node: NodeID) async throws -> Bool {
+  package func loadFromPeer(_ image: MissingImage, on node: NodeID) async throws -> Bool {
     guard let link, !link.isOver else { return false }
     let client = GRPCClient(transport: try dial(link.address, .call).transport)
     return try await client.whileConnected {
-      try await Warren_V1_WarrenAPI.Client(wrapping: client).loadFromPeer(reference, on: node)
+      try await Warren_V1_WarrenAPI.Client(wrapping: client).loadFromPeer(image, on: node)
     }
   }
 

@@ -41,6 +41,9 @@ extension RandomModel {
     value.meta = meta()
     value.nodes = Set(texts().map { NodeID($0) })
     value.lastUser = text()
+    value.origin = pick([.unknown, .local, .registry])
+    value.originDigest = text()
+    value.isReplaced = bool()
     value.unusedSince = optional { $0.time() }
     value.unknown = unknown()
     return value

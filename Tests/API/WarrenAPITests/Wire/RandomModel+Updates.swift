@@ -16,6 +16,8 @@ extension RandomModel {
     value.newerTag = text()
     value.newerMajorTag = text()
     value.note = text()
+    value.hasComparedTags = bool()
+    value.mayFollow = bool()
     value.tagProblem = text()
     value.announced = texts()
     value.triedDigests = texts()

@@ -7,8 +7,11 @@ import Testing
   private let first = "sha256:" + String(repeating: "1", count: 64)
   private let second = "sha256:" + String(repeating: "2", count: 64)
 
-  private func resolve(_ task: ClusterTask, to digest: String, in fixture: inout RolloutFixture) throws {
+  private func resolve(_ task: ClusterTask, to digest: String, isLoaded: Bool = false, in fixture: inout RolloutFixture)
+    throws
+  {
     var status = task.status
+    status.isImageLoaded = isLoaded
     status.imageDigest = digest
     try fixture.cluster.report(task, status, from: try #require(task.nodeID))
     try fixture.settle()
@@ -53,6 +56,14 @@ import Testing
     #expect(
       fixture.wanted.map(\.imageDigest) == [first, first]
         && fixture.service.imageDigests == [1: first, 2: first, 3: second])
+  }
+
+  @Test func aLoadedImageIsPinnedAndMayDifferBetweenNodes() throws {
+    var fixture = try RolloutFixture(replicas: 2)
+    let ids = fixture.wanted.map(\.id)
+    try resolve(fixture.wanted[0], to: first, isLoaded: true, in: &fixture)
+    try resolve(fixture.wanted[1], to: second, isLoaded: true, in: &fixture)
+    #expect(fixture.service.imageDigests == [1: first] && fixture.wanted.map(\.id) == ids)
   }
 
   @Test func anInvalidDigestPinsNothing() throws {

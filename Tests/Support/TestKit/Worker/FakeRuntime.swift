@@ -29,6 +29,8 @@ package struct FakeRuntime: ContainerRuntime {
     try await engine.fetchImage(request.reference, life)
   }
 
+  package func loadedDigest(of image: String) -> String? { nil }
+
   package func create(_ container: TaskContainer, with inputs: ContainerInputs) async throws -> CreatedContainer {
     try await engine.record(inputs, of: container.id)
     try await engine.create(container.id, life)

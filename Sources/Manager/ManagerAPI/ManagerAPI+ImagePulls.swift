@@ -1,0 +1,85 @@
+import ClusterModel
+import ClusterStore
+package import GRPCCore
+import ManagerCore
+import OCI
+import Stacks
+import WarrenAPI
+package import WarrenProto
+
+/// Pulls an image on a node, for the user or for the next deploy of services.
+extension ManagerAPI {
+  package func pullImage(
+    request: Warren_V1_PullImageRequest, response: RPCWriter<Warren_V1_PullImageProgress>, context: ServerContext
+  ) async throws {
+    let image = request.reference
+    try ServiceSpec.checkImage(image)
+    let node = try await imageNode(request.nodeID)
+    let login = try sealer.login(for: image, in: store.view)
+    try await context.whileConnected {
+      if !request.forServices.isEmpty {
+        try await requireRegistryOrigin(of: image, for: request.forServices, asking: node.operations, login: login)
+      }
+      let known = store.view.imageRecords(named: image)
+      for try await progress in try await node.operations.pullImage(image, login: login) {
+        if let pulled = progress.image {
+          try await noteMove(of: known, on: node.id, node.operations)
+          if store.view.images[Identifier(pulled.reference)] != nil {
+            try await store.update { try ImageRecords.forgetImages([pulled.reference], on: node.id, in: &$0) }
+          }
+          try await notePull(of: image, digest: pulled.digest, for: request.forServices, on: node.operations)
+        }
+        try await response.write(progress.wire(on: node.id))
+      }
+    }
+  }
+
+  /// Those of the named services that have this image.
+  private func users(of image: String, among names: [String]) -> [ClusterService] {
+    let reference = try? ImageReference(image)
+    return names.compactMap(store.view.service(named:)).filter {
+      (try? ImageReference($0.spec.task.container.image)) == reference
+    }
+  }
+
+  /// Anybody may own the name of a local image in a registry, so a project's pull replaces only what came from there.
+  private func requireRegistryOrigin(
+    of image: String, for services: [String], asking node: any NodeOperations, login: RegistryLogin?
+  ) async throws {
+    let view = store.view
+    guard view.supports(.operability) else { return }
+    let records = [view.imageRecord(of: image)] + users(of: image, among: services).map(view.imageRecord(of:))
+    for record in records.compactMap(\.self).distinct(by: \.id) where record.origin != .registry {
+      var query = TagQuery(reference: image)
+      query.skipsTags = true
+      query.askOrigin(of: record, digest: record.digests.min() ?? "")
+      guard record.origin == .unknown, try await node.lookUpTag(query, login: login).isOrigin else {
+        throw WarrenError(
+          .failedPrecondition,
+          "\(image) was built or loaded here, and the registry's image of that name may be a stranger's; "
+            + "it was not pulled; if it did come from that registry, run: warren image follow \(image)")
+      }
+      try await store.update { try ImageRecords.confirmOrigin(of: record, in: &$0) }
+    }
+  }
+
+  private func notePull(of image: String, digest: String, for services: [String], on node: any NodeOperations)
+    async throws
+  {
+    let users = users(of: image, among: services)
+    if users.isEmpty { return }
+    // An archive gives an image another digest than its registry does, which is no reason to replace a container.
+    var query = TagQuery(reference: ContainerSpec(image: image).image(pinnedTo: digest))
+    query.skipsTags = true
+    query.includesLoaded = true
+    query.runningDigests = users.filter { store.view.imageRecord(of: $0) != nil }.compactMap(\.imageDigest)
+    let answer = query.runningDigests.isEmpty ? nil : try? await node.lookUpTag(query, login: nil)
+    let same = answer.map { Set(query.runningDigests).subtracting($0.outdatedDigests) } ?? []
+    try await store.update { transaction in
+      for service in users {
+        let pulled = service.imageDigest.flatMap { same.contains($0) ? $0 : nil } ?? digest
+        try ControlRules.notePull(of: image, digest: pulled, for: service.spec.name, in: &transaction)
+      }
+    }
+  }
+}
