@@ -20,16 +20,20 @@ enum IngressConditions {
     }
   }
 
-  /// Each release of Traefik 3.7 before the default lacks security fixes, such as that of CVE-2026-48020 in 3.7.3.
+  /// A proxy from before 0.6.0 has no `update: notify`, so nobody hears of Traefik's security fixes.
   static func outdatedProxy(_ inputs: ConditionInputs) -> [Condition] {
-    guard inputs.view.cluster?.ingress != nil, let proxy = inputs.view.ingressProxy,
-      let match = proxy.spec.task.container.image.wholeMatch(of: #/(.*/)?traefik:v?(3\.7\.[0-8])(?:@.*)?/#)
+    guard inputs.view.cluster?.ingress != nil, inputs.view.supports(.operability),
+      let proxy = inputs.view.ingressProxy, proxy.spec.imageUpdates == nil
     else { return [] }
-    // Unlike `ingress enable`, this command does not open the ports of an older proxy on IPv6.
-    let command = "warren service update \(IngressProxy.service) --image \(match.1 ?? "")\(IngressProxy.defaultImage)"
+    let image = proxy.spec.task.container.image
+    let minor = image.wholeMatch(of: #/(.*:v?\d+\.\d+)\.\d+/#).map { String($0.1) } ?? image
     var condition = Condition(
       "proxy-outdated", .warning, .service(IngressProxy.service), since: proxy.meta.updatedAt,
-      summary: "the ingress runs Traefik \(match.2), which has published security faults", nextStep: command)
+      summary: "the ingress runs \(image), and nothing reports its security fixes",
+      nextStep: "warren ingress enable --image \(minor)")
+    if IngressStack.withIPv6(proxy.spec.task) != proxy.spec.task {
+      condition.detail = "that command also opens the proxy's ports on IPv6"
+    }
     condition.services = [IngressProxy.service]
     return [condition]
   }

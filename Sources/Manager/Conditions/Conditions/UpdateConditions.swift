@@ -68,8 +68,10 @@ enum UpdateConditions {
     return Condition(
       newsKind, .warning, .stack(item.stack), incident: "\(check.image)-\(since.inWholeSeconds)", since: since,
       summary: "\(check.image) of stack \(item.stack) has \(parts.joined(separator: " and "))",
-      nextStep: check.newSince == nil
-        ? "change the tag in the file, and deploy with --rehearse" : "warren stack update \(item.stack)")
+      nextStep: check.service == IngressProxy.service
+        ? IngressProxy.updateCommand(after: check)
+        : check.newSince == nil
+          ? "change the tag in the file, and deploy with --rehearse" : "warren stack update \(item.stack)")
   }
 }
 

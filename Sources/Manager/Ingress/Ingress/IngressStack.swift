@@ -58,6 +58,7 @@ package struct IngressStack {
     task.liveness = task.readiness
     spec = ServiceSpec(name: IngressProxy.service, mode: .global, task: task)
     spec.labels = Self.labels
+    if deployed == nil || deployed?.imageUpdates == ImageUpdatePolicy() { spec.imageUpdates = ImageUpdatePolicy() }
   }
 
   static func trustedProxies(in arguments: [String]) -> [String] {
@@ -128,6 +129,7 @@ package struct IngressStack {
           sysctls: [\(Self.sysctl)]
           stop_grace_period: 15s
           x-warren:
+            update: \(spec.imageUpdates == nil ? "false" : "notify")
             readiness: http://:80\(IngressProxy.healthPath)
             readiness_start_period: 60s
             liveness: http://:80\(IngressProxy.healthPath)

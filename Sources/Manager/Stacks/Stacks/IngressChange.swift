@@ -47,6 +47,11 @@ package struct IngressChange: Sendable {
     let old = view.ingressProxy
     var spec = old?.spec ?? IngressStack().spec
     spec.task.container.image = settings.image
+    if !view.supports(.resilience) {
+      spec.imageUpdates = nil
+    } else if request.hasImage {
+      spec.imageUpdates = spec.imageUpdates ?? ImageUpdatePolicy()
+    }
     spec.task.placement.constraints = settings.constraints
     // Release 0.4.0 stored a loopback address without the argument that makes it work.
     let lacksLoopback = IngressStack.includesLoopback(settings.trustedProxies) && !spec.task.trustsLoopback

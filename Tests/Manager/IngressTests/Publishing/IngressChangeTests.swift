@@ -103,13 +103,20 @@ import WarrenProto
   }
 
   @Test(arguments: [
-    ("traefik:v3.7.1", ""), ("mirror.test:5000/library/traefik:3.7.8", "mirror.test:5000/library/"),
-    (IngressProxy.defaultImage, nil), ("traefik:v3.7.10", nil), ("traefik:v3.7", nil), ("my-traefik:v3.7.1", nil),
-  ]) func anOutdatedProxyIsACondition(image: String, registry: String?) throws {
+    ("traefik:v3.7.9", "traefik:v3.7"), ("mirror.test:5000/traefik:3.8.1", "mirror.test:5000/traefik:3.8"),
+    ("traefik:v3.7", "traefik:v3.7"),
+  ]) func anUnwatchedProxyIsAConditionUntilItsCommandIsRun(image: String, minor: String) throws {
     var fixture = try StackFixture()
+    func nextStep(in view: StoreView) -> String? {
+      Conditions.find(ConditionInputs(view: view, now: .epoch)).first { $0.kind == "proxy-outdated" }?.nextStep
+    }
     try fixture.enableIngress { $0.image = image }
-    let found = Conditions.find(ConditionInputs(view: fixture.view, now: fixture.cluster.now))
-    let command = registry.map { "warren service update warren-ingress_proxy --image \($0)traefik:v3.7.9" }
-    #expect(found.first { $0.kind == "proxy-outdated" }?.nextStep == command)
+    #expect(nextStep(in: fixture.view) == nil)
+    var proxy = try #require(fixture.view.ingressProxy)
+    proxy.spec.imageUpdates = nil
+    try fixture.cluster.update { try $0.put(proxy) }
+    #expect(nextStep(in: fixture.view) == "warren ingress enable --image \(minor)")
+    try fixture.enableIngress { $0.image = minor }
+    #expect(nextStep(in: fixture.view) == nil)
   }
 }
