@@ -36,14 +36,13 @@ package struct Timetable {
 
   package func next(after time: Timestamp) -> Timestamp? {
     let start = Int(time.seconds)
-    var calendar = Calendar(identifier: .gregorian)
-    calendar.timeZone = .gmt
     // The search starts a day early, because daylight saving time may have moved one of yesterday's times into today.
     let first = (start + offset(at: start)) / Self.day - 1
     for midnight in (first...first + Self.mostDays).lazy.map({ $0 * Self.day }) {
-      let date = calendar.dateComponents([.month, .day, .weekday], from: Date(timeIntervalSince1970: Double(midnight)))
-      guard let month = date.month, let day = date.day, let weekday = date.weekday,
-        expression.matches(month: month, day: day, weekday: weekday - 1),
+      // Not `Calendar`, which is too slow for a rare date that is looked up for each of hundreds of backups.
+      var date = tm()
+      guard gmtime_r([midnight], &date) != nil,
+        expression.matches(month: Int(date.tm_mon) + 1, day: Int(date.tm_mday), weekday: Int(date.tm_wday)),
         let found = moments(ofDay: midnight).filter({ $0 > start }).min()
       else { continue }
       return Timestamp(seconds: Int64(found))
