@@ -73,10 +73,10 @@ app 1.0 wrecker 'echo wrecked >/data/marker; exit 1'
 check "a deploy that fails is rolled back" refuses 1 'was rolled back;' api stack update shop --no-rehearsal
 read -ra restore <<<"${last_output##*run: warren }"
 check "to the image, but not the data" prints_words shop_db 'echo $VERSION; cat /data/marker' 'two wrecked'
-check "a later backup" api backup run shop_rows
-check "and a prune" api backup prune
-check "the command that it names" api "${restore[@]}" --yes
+check "the command that it names asks first" refuses 2 'replace volume shop_rows' api "${restore[@]}" </dev/null
+check "and then" api "${restore[@]}" --yes
 check "brings the data back" has shop_db /data rows
+check "and keeps what it has replaced" is_in wrecked h2:trash
 
 file 2.0 hi
 check "a file is rehearsed with its own configs" says 'In the rehearsal, shop_db has passed' shop up -d --rehearse
@@ -92,6 +92,6 @@ release "$MACHINE/web.tar" notes:latest moved
 check "an image without that VOLUME fails" refuses 1 'has no VOLUME /old' api stack update notes
 release "$MACHINE/volume.tar" notes:latest two
 check "one with it is verified on the data" says 'passed its verify command' api stack update notes
-check "and leaves no copy" is_in notes h2:volume
+check "and leaves only the copy for a rollback" is_in notes 'h2:trash h2:volume'
 registry_down
 check "a registry that is down is unknown" refuses 5 unknown api stack outdated --exit-code

@@ -100,6 +100,60 @@ import WarrenProto
     #expect(outcome == "ok")
   }
 
+  private mutating func watchUpdate(of servers: [String: Set<UInt16>]) {
+    watch = DeployVerdict.Watch()
+    watch?.patience = .seconds(180)
+    for (name, ports) in servers { watch?.servers[ServiceID(name)] = ports }
+  }
+
+  @Test mutating func inAnUpdateATaskWithoutACheckHasToListenOnItsPorts() throws {
+    try add("web")
+    try run("web")
+    watchUpdate(of: ["web": [80, 443]])
+    let web = try #require(task("web")).id
+    watch?.listening[web] = [80]
+    try cluster.advance(.seconds(179))
+    #expect(outcome == "waits")
+    try cluster.advance(.seconds(1))
+    #expect(verdict().failures.map(\.message) == ["does not listen on port 443, as it did before"])
+    watch?.listening[web] = [80, 443, 9000]
+    #expect(outcome == "ok")
+  }
+
+  @Test mutating func inAnUpdateAServerMustNotEnd() throws {
+    try add("web")
+    try run("web")
+    try report("web") { $0.state = .complete }
+    #expect(outcome == "ok")
+    watchUpdate(of: ["web": []])
+    #expect(outcome == "fails")
+  }
+
+  @Test mutating func aRolloutWaitsForAMigrationAsLongAsTheUpdateDoes() throws {
+    try add("web", checked: true) { $0.update.failureAction = .rollback }
+    try run("web", .healthy)
+    try redeploy()
+    var service = try #require(cluster.services.first)
+    service.rollout?.patience = .seconds(180)
+    try cluster.update { try $0.put(service) }
+    try report("web") { $0.state = .shutdown }
+    try run("web", .unhealthy, output: "refused")
+    watchUpdate(of: ["web": []])
+    try cluster.advance(.seconds(179))
+    #expect(outcome == "waits" && cluster.services.first?.rollout?.kind == .update)
+    try cluster.advance(.seconds(1))
+    #expect(cluster.services.first?.rollout?.kind == .rollback)
+  }
+
+  @Test mutating func aServerWhoseLastCheckFailedIsRecovering() throws {
+    try add("web", checked: true)
+    try run("web", .healthy, output: "refused")
+    watchUpdate(of: ["web": []])
+    #expect(outcome == "ok" && verdict().recovering.count == 1)
+    try run("web", .healthy)
+    #expect(verdict().recovering.isEmpty)
+  }
+
   private mutating func control(_ action: ServiceControl.Action) throws {
     let now = cluster.now
     for service in cluster.services {
