@@ -169,6 +169,8 @@ package struct UpdatePreparation: Sendable {
     var nodes: [String: Set<NodeID>] = [:]
     for change in try update.changes where !["", change.oldDigest].contains(change.newDigest) {
       let service = try view.findService(change.service)
+      // No registry has the digest of a loaded image, which nodes copy from each other.
+      if view.imageRecord(of: service) != nil { continue }
       let ofCopy = plan?.services.filter { $0.original.id == service.id }.map(\.node) ?? []
       let reference = service.spec.task.container.image(pinnedTo: change.newDigest)
       nodes[reference, default: []].formUnion(view.wantedTasks(of: service).compactMap(\.nodeID) + ofCopy)
