@@ -68,8 +68,8 @@ extension Restic {
     if exit.status != 0 { throw exit.messages.error(status: exit.status, of: self) }
   }
 
-  /// The data blobs that snapshots need and the index lacks, with the lengths that `saveMarks` has stored. The length is
-  /// 1 if another program has dropped the blob, or if its record is damaged.
+  /// The data blobs that snapshots need and the index lacks, with the lengths that `saveMarks` has stored. The length
+  /// is 1 if another program has dropped the blob, or if its record is damaged.
   func lostBlobs(knownFrom marks: DamageMarks) async throws -> [String: UInt32] {
     var lengths: [String: UInt32] = [:]
     for record in marks.records {

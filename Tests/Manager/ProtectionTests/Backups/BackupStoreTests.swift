@@ -115,6 +115,16 @@ import Testing
     #expect(BackupConditions.find(ConditionInputs(view: view, now: hour(34))).map(\.kind) == ["backup-overdue"])
   }
 
+  @Test mutating func aFreezeAboveHalfOfItsLimitIsACondition() {
+    run("db", ["rows"])
+    for (seconds, kinds) in [(2, []), (3, ["backup-freeze-long"])] {
+      record("rows") { $0.frozenFor = .seconds(seconds) }
+      let conditions = BackupConditions.find(ConditionInputs(view: view, now: hour(9)))
+      #expect(conditions.map(\.kind) == kinds)
+      #expect(conditions.allSatisfy { $0.nextStep.contains("XFS") && $0.nextStep.contains("dump") })
+    }
+  }
+
   @Test mutating func eachFurtherVolumeThatFailsIsSent() {
     let names = (1...30).map { "v\($0)" }
     run("db", names)

@@ -37,6 +37,16 @@ import Testing
     #expect(site.conditions().isEmpty)
   }
 
+  @Test func aFreezeAboveHalfOfItsLimitIsACondition() throws {
+    var report = report(age: 5)
+    report.frozenFor = .milliseconds(2500)
+    #expect(site.conditions(report).isEmpty)
+    report.frozenFor = .milliseconds(2600)
+    let condition = try #require(site.conditions(report).first)
+    #expect(condition.kind == "standby-freeze-long" && condition.summary.hasSuffix("2600ms, and fails at 5s"))
+    #expect(condition.nextStep.contains("XFS") && condition.nextStep.hasSuffix("rows --max-freeze 10s"))
+  }
+
   @Test func withoutAnotherNodeTheStandbyIsMissing() throws {
     for node in site.view.nodes where node.id != "n1" { site.view.remove(node) }
     try site.align()
