@@ -26,15 +26,11 @@ package enum Daemon {
 
   package static func run(_ command: Command, _ invocation: DaemonInvocation, logger: Logger) async throws {
     let directory = DataDirectory(invocation.dataDir)
-    try await SupersededWriters.stop(in: directory, logger: logger)
-    do { try await serve(command, invocation, logger: logger) } catch {
-      try await SupersededWriters.stop(in: directory, logger: logger)
-      throw error
+    if invocation.detaches {
+      return try await SupersededWriters.stop(in: directory, logger: logger) {
+        try await detach(command, invocation, logger: logger)
+      }
     }
-  }
-
-  private static func serve(_ command: Command, _ invocation: DaemonInvocation, logger: Logger) async throws {
-    if invocation.detaches { return try await detach(command, invocation, logger: logger) }
     Memory.prepare()
     OpenFiles.raiseLimit()
     SystemdNotifier.prepare()
@@ -44,7 +40,14 @@ package enum Daemon {
     NIOSingletons.groupLoopCountSuggestion = 2
     let registry = PrometheusRegistry()
     MetricsSystem.bootstrap(registry)
+    try await SupersededWriters.stop(in: directory, logger: logger) {
+      try await serve(command, invocation, registry, logger: logger)
+    }
+  }
 
+  private static func serve(
+    _ command: Command, _ invocation: DaemonInvocation, _ registry: PrometheusRegistry, logger: Logger
+  ) async throws {
     let role = try await openRole(for: command, invocation, logger: logger)
     let configuration = role.configuration
     let doubts = Doubts()

@@ -11,6 +11,15 @@ import Worker
 enum SupersededWriters {
   private static let patience = Duration.seconds(30)
 
+  /// Stops them before a daemon starts, and after it has failed, as it does when it learns that it was replaced.
+  static func stop(in directory: DataDirectory, logger: Logger, around daemon: () async throws -> Void) async throws {
+    try await stop(in: directory, logger: logger)
+    do { try await daemon() } catch {
+      try await stop(in: directory, logger: logger)
+      throw error
+    }
+  }
+
   /// Does nothing unless the directory has a `SupersededMark`. No agent may be running on it.
   static func stop(in directory: DataDirectory, logger: Logger) async throws {
     guard SupersededMark(directory.path).exists, let credentials = try directory.credentials() else { return }
