@@ -18,7 +18,7 @@ write_app "if [ \$\$NODE = h1 ]; then $fills_inodes; else $fills_blocks; fi" \
 check "a container on each" project app up -d --wait
 check "and another service" service web --replicas 3
 sleep 12
-for task in $(running app_leak '.[].id'); do api service exec app_leak --task "$task" -- sh -c 'echo >/tmp/go' </dev/null; done
+for task in $(running app_leak '.[].id'); do api service exec --task "$task" app_leak -- sh -c 'echo >/tmp/go' </dev/null; done
 for host in h1 h2 h3; do check "the disk of $host fills" eventually 120 is_full $host; done
 
 all_named() { status_holds "[$disk_condition | .summary | select(test(\"largest: the files of container app_leak\"))] | length == 3"; }
@@ -29,7 +29,7 @@ for API in h1 h2 h3; do
   check "and serves logs" says 'leak has started' project app logs
   check "and df" says app_leak api df
 done
-for task in $(running web '.[].id'); do check "exec works" api service exec web --task "$task" -- ls /; done
+for task in $(running web '.[].id'); do check "exec works" api service exec --task "$task" web -- ls /; done
 leader=$(leader_id h1)
 check "the leader's daemon stops" ends TERM "$leader"
 check "and starts" starts "$leader" start

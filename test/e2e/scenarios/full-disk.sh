@@ -23,7 +23,9 @@ END
 check "a site" project site up -d --wait
 check "with data" project site exec -T web busybox dd if=/dev/zero of=/data/blob bs=1M count=3
 check "and a container that will leak" project app up -d
-has_reserve() { on h1 test "$(on h1 stat -c %b /var/lib/warren/containerd/root/*.bolt/meta.db)" -gt 4000; }
+has_reserve() {
+  on h1 test "$(on h1 stat -c %b /var/lib/warren/containerd/root/io.containerd.metadata.v1.bolt/meta.db)" -gt 4000
+}
 check "the node has its reserves" eventually 30 has_reserve
 before=$(runs h1)
 
