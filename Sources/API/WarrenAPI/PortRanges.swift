@@ -15,6 +15,9 @@ package enum PortRanges {
     return ranges.map { text(from: $0[0], to: $0[$0.count - 1]) }.joined(separator: ", ")
   }
 
+  /// Each port by itself, in the same form.
+  static func list(of ports: [PublishedPort]) -> String { ports.map { text(from: $0, to: $0) }.joined(separator: ", ") }
+
   private static func text(from first: PublishedPort, to last: PublishedPort) -> String {
     func span(_ number: (PublishedPort) -> UInt16) -> String {
       number(first) == number(last) ? "\(number(first))" : "\(number(first))-\(number(last))"

@@ -1,44 +1,124 @@
 package import ClusterModel
 import Foundation
+import SwiftProtobuf
 
-/// Describes service specs by the fields of their API message.
+/// Describes service specs key by key, in the words of a Compose file. Values that look like credentials are masked.
 package enum SpecFields {
-  /// One line for each field of the API's message that differs: `task.container.image: nginx:1 → nginx:2`.
-  package static func differences(_ old: ServiceSpec, _ new: ServiceSpec) throws -> [String] {
-    let (before, after) = (try fields(old), try fields(new))
-    return Set(before.keys).union(after.keys).sorted().compactMap { key in
-      let (left, right) = (before[key], after[key])
-      return left == right ? nil : SafeText.singleLine("\(key): \(left ?? "-") → \(right ?? "-")")
+  package struct Difference: CustomStringConvertible {
+    package let key: String
+    let old: String?
+    let new: String?
+
+    /// `image: nginx:1 → nginx:2`, `+ environment.DEBUG: 1` or `- user: root`.
+    package var description: String {
+      let shown = [old, new].compactMap { $0.map { Credentials.masking($0, named: key) } }
+      let values = shown.count == 2 && shown[0] == shown[1] ? "changed" : shown.joined(separator: " → ")
+      return SafeText.singleLine("\(old == nil ? "+ " : new == nil ? "- " : "")\(key): \(values)")
     }
   }
 
-  /// One line for each field that does not have its default: `task.container.image: nginx:1`.
+  /// The API's fields whose names in a Compose file are more than the same words with underscores. The first match
+  /// counts, and stands for all fields below it.
+  private static let composeKeys: KeyValuePairs = [
+    "args": "command", "working_directory": "working_dir", "stop_grace": "stop_grace_period", "groups": "group_add",
+    "shm_bytes": "shm_size", "dns_options": "dns_opt", "security_options": "security_opt", "network": "network_mode",
+    "network_of": "network_mode.service", "exposed_ports": "expose", "memory_swap_bytes": "memswap_limit",
+    "oom_score_adjust": "oom_score_adj", "log_driver": "logging.driver", "log_max_bytes": "logging.options.max-size",
+    "log_max_files": "logging.options.max-file", "log_tag": "logging.options.tag", "readiness": "healthcheck",
+    "image_check_timings": "healthcheck", "placement": "deploy.placement", "update": "deploy.update_config",
+    "rollback": "deploy.rollback_config", "replicated": "deploy", "starts_after": "depends_on",
+    "starts_after_start": "depends_on.service_started",
+    "starts_after_completion": "depends_on.service_completed_successfully", "backups": "x-warren.backup",
+    "standbys": "x-warren.standby", "image_updates": "x-warren.update", "schedule": "x-warren.schedule",
+    "https": "x-warren.https", "http": "x-warren.http", "mounts": "volumes",
+  ]
+
+  package static func differences(_ old: ServiceSpec, _ new: ServiceSpec) throws -> [Difference] {
+    let before = try fields(old)
+    let after = try fields(new)
+    let all = Set(before.keys).union(after.keys).sorted().map { Difference(key: $0, old: before[$0], new: after[$0]) }
+    // A file or a mount that comes or goes takes one line, without its mode and owner.
+    let whole = Set(all.filter { $0.old == nil || $0.new == nil }.map(\.key))
+    return all.filter { $0.old != $0.new && !whole.contains(owner(of: $0.key) ?? "") }
+  }
+
+  /// One line for each key that does not have its default: `image: nginx:1`.
   package static func declared(_ spec: ServiceSpec) throws -> [String] {
-    let usual = try fields(ServiceSpec(name: "", task: TaskSpec(container: ContainerSpec(image: ""))))
-    return try fields(spec).filter { usual[$0.key] != $0.value && $0.key != "name" }.sorted(on: \.key).map {
-      SafeText.singleLine("\($0.key): \($0.value)")
+    let usual = ServiceSpec(name: spec.name, task: TaskSpec(container: ContainerSpec(image: "")))
+    return try differences(usual, spec).compactMap { difference in
+      difference.new.map { SafeText.singleLine("\(difference.key): \(Credentials.masking($0, named: difference.key))") }
     }
+  }
+
+  /// `volumes[/data]` for `volumes[/data].read_only`.
+  private static func owner(of key: String) -> String? {
+    key.lastIndex(of: "]").flatMap { key.hasSuffix("]") ? nil : String(key[...$0]) }
   }
 
   private static func fields(_ spec: ServiceSpec) throws -> [String: String] {
-    var found: [String: String] = [:]
-    func walk(_ value: Any, _ path: String) {
-      switch value {
-      case let object as [String: Any]:
-        for (key, value) in object { walk(value, path.isEmpty ? key : "\(path).\(key)") }
-      // As a whole: an element more would move all that follow.
-      case let list as [Any] where !list.contains(where: { $0 is [String: Any] }):
-        found[path] = list.map { "\($0)" }.joined(separator: " ")
-      case let list as [Any]: for (index, value) in list.enumerated() { walk(value, "\(path)[\(index)]") }
-      default: found[path] = "\(value)"
-      }
+    var rest = spec
+    var found = takeKeyedFields(from: &rest)
+    var options = JSONEncodingOptions()
+    options.preserveProtoFieldNames = true
+    var tree = try JSONSerialization.jsonObject(with: rest.wire.jsonUTF8Data(options: options)) as? [String: Any] ?? [:]
+    // A Compose file has all of these at one level.
+    for level in ["task", "container", "options"] {
+      tree.merge(tree.removeValue(forKey: level) as? [String: Any] ?? [:]) { $1 }
     }
-    var spec = spec
-    if let summary = PortRanges.summary(of: spec.task.ports) {
-      found["task.ports"] = summary
-      spec.task.ports = []
-    }
-    walk(try JSONSerialization.jsonObject(with: spec.wire.jsonUTF8Data()), "")
+    for (name, value) in tree { add(value, as: composeKeys.first { $0.key == name }?.value ?? name, to: &found) }
     return found
   }
+
+  private static func add(_ value: Any, as key: String, to found: inout [String: String]) {
+    switch value {
+    case let object as [String: Any]:
+      for (name, value) in object { add(value, as: "\(key).\(name)", to: &found) }
+    case let list as [[String: Any]]:
+      for (index, var item) in list.enumerated() {
+        // By its target or name, because one item more would otherwise move all that follow.
+        let names = ["target", "name", "source"].compactMap { item.removeValue(forKey: $0) as? String }
+        let itemKey = "\(key)[\(names.first ?? "\(index)")]"
+        if !names.isEmpty { found[itemKey] = names.last }
+        item["secret_id"] = nil
+        if let mode = item["mode"] as? Int { item["mode"] = "0" + String(mode, radix: 8) }
+        add(item, as: itemKey, to: &found)
+      }
+    case let list as [Any]: found[key] = list.map { "\($0)" }.joined(separator: " ")
+    case let text as String where text.contains(/^[A-Z]+(_[A-Z]+){2,}$/) && !key.hasSuffix("command"):
+      // The case of an enumeration begins with the two words of its type.
+      found[key] = text.split(separator: "_").dropFirst(2).joined(separator: "-").lowercased()
+    default: found[key] = "\(value)"
+    }
+  }
+
+  /// Removes from the spec what the API has in another shape than a Compose file.
+  private static func takeKeyedFields(from spec: inout ServiceSpec) -> [String: String] {
+    var found: [String: String] = [:]
+    for variable in exchange(&spec.task.container.env, with: []) {
+      let parts = variable.fields(separator: "=", maxSplits: 1)
+      found["environment.\(parts[0])"] = parts.count > 1 ? String(parts[1]) : ""
+    }
+    for (name, value) in exchange(&spec.task.container.labels, with: [:]) { found["labels.\(name)"] = value }
+    for (name, value) in exchange(&spec.labels, with: [:]) where found["labels.\(name)"] != value {
+      found["deploy.labels.\(name)"] = value
+    }
+    let ports = exchange(&spec.task.ports, with: [])
+    if !ports.isEmpty { found["ports"] = PortRanges.summary(of: ports) ?? PortRanges.list(of: ports) }
+    let resources = [
+      "limits": exchange(&spec.task.limits, with: Resources()),
+      "reservations": exchange(&spec.task.reservations, with: Resources()),
+    ]
+    for (name, amount) in resources {
+      if amount.nanoCPUs > 0 { found["deploy.resources.\(name).cpus"] = "\(Double(amount.nanoCPUs) / 1e9)" }
+      if amount.memoryBytes > 0 { found["deploy.resources.\(name).memory"] = size(amount.memoryBytes) }
+    }
+    // A Compose file's one health check is stored as two.
+    var liveness = spec.task.liveness
+    liveness?.waitsForFirstSuccess = spec.task.readiness?.waitsForFirstSuccess ?? false
+    if liveness == spec.task.readiness { spec.task.liveness = nil }
+    return found
+  }
+
+  /// Exact, so that no change is hidden.
+  private static func size(_ bytes: Int64) -> String { bytes.isMultiple(of: 1 << 20) ? "\(bytes >> 20)M" : "\(bytes)" }
 }

@@ -47,7 +47,7 @@ import WarrenProto
         $0.task = spec(image: "web:1").task.wire
       }
     ]
-    let second = #"{"changes":["task.container.image: web:1 → web:2"],"madeAt":"1970-01-01T00:00:02Z","number":2}"#
+    let second = #"{"changes":["image: web:1 → web:2"],"madeAt":"1970-01-01T00:00:02Z","number":2}"#
     let first = #"{"changes":[],"madeAt":"1970-01-01T00:00:01Z","number":1}"#
     #expect(try ServiceEvent(service, tasks: []).json() == #"{"revisions":[\#(second),\#(first)],"tasks":[]}"#)
   }

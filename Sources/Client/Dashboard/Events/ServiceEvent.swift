@@ -23,7 +23,7 @@ struct ServiceEvent: Encodable {
       var spec = try ServiceSpec(wire: service.spec)
       spec.task = try TaskSpec(wire: revision.task)
       defer { previous = spec }
-      let changes = try previous.map { try SpecFields.differences($0, spec) } ?? []
+      let changes = try previous.map { try SpecFields.differences($0, spec).map(\.description) } ?? []
       return Revision(number: revision.number, madeAt: EncodableMessage(revision.madeAt), changes: changes)
     }
     revisions = oldestFirst.reversed()

@@ -18,7 +18,7 @@ package struct RolloutPlan {
 
   package func text(tasks: [ClusterTask]) throws -> String {
     let tasks = tasks.filter { $0.run == nil }
-    var lines = try SpecFields.differences(old.spec, new.spec)
+    var lines = try SpecFields.differences(old.spec, new.spec).map(\.description)
     if lines.isEmpty { lines = ["Nothing of \(old.spec.name) changes."] }
     let allows = new.spec.task.container.allowNewPrivileges
     if allows != old.spec.task.container.allowNewPrivileges {

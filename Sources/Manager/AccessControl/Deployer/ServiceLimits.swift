@@ -38,7 +38,7 @@ enum ServiceLimits {
     var rest = new
     for rule in rules { rule.copy(reference, &rest) }
     if rest == reference { return keys }
-    let fields = (try? SpecFields.differences(reference, rest))?.map { String($0.prefix { $0 != ":" }) } ?? []
+    let fields = (try? SpecFields.differences(reference, rest))?.map(\.key) ?? []
     return keys + (fields.isEmpty ? ["its settings"] : fields)
   }
 

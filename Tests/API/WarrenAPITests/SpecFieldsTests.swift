@@ -1,0 +1,52 @@
+import ClusterModel
+import Testing
+
+@testable import WarrenAPI
+
+@Suite struct SpecFieldsTests {
+  private func differences(_ edit: (inout ServiceSpec) -> Void) throws -> [String] {
+    var old = ServiceSpec(name: "web", task: TaskSpec(container: ContainerSpec(image: "web:1")))
+    old.task.container.env = ["COLOUR=blue", "DB_PASSWORD=hunter2", "TZ=UTC"]
+    old.task.container.mounts = [Mount(kind: .volume, source: "rows", target: "/data")]
+    var new = old
+    edit(&new)
+    return try SpecFields.differences(old, new).map(\.description)
+  }
+
+  @Test func onlyTheVariablesThatDifferAreShown() throws {
+    let found = try differences { $0.task.container.env = ["DEBUG=1", "COLOUR=green", "DB_PASSWORD=hunter3"] }
+    #expect(
+      found == [
+        "environment.COLOUR: blue → green", "environment.DB_PASSWORD: changed", "+ environment.DEBUG: 1",
+        "- environment.TZ: UTC",
+      ])
+  }
+
+  @Test func aNewMountTakesOneLineAndMovesNoOther() throws {
+    let found = try differences {
+      $0.task.container.mounts.insert(Mount(kind: .bind, source: "/srv", target: "/files", readOnly: true), at: 0)
+    }
+    #expect(found == ["+ volumes[/files]: /srv"])
+  }
+
+  @Test func keysAreThoseOfAComposeFile() throws {
+    let found = try differences {
+      $0.task.container.image = "web:2"
+      $0.task.container.args = ["serve"]
+      $0.task.limits.memoryBytes = 256 << 20
+    }
+    #expect(found == ["+ command: serve", "+ deploy.resources.limits.memory: 256M", "image: web:1 → web:2"])
+  }
+
+  @Test(arguments: [
+    ("environment.API_KEY", "abc", "***"), ("environment.DB_PASSWORD_FILE", "/run/secrets/db", "/run/secrets/db"),
+    ("environment.URL", "postgres://app:p@ss@db/shop", "postgres://app:***@db/shop"),
+    ("environment.CONNECTION", "User=a;Password=b;Port=1", "User=a;Password=***;Port=1"),
+    ("environment.SEED", "9f86d081884c7d659a2feaa0c55ad015", "***"),
+    ("command", "redis-server --requirepass abc --port 1", "redis-server --requirepass *** --port 1"),
+    ("command", "run --token=abc", "run --token=***"), ("image", "vault/password:1", "vault/password:1"),
+  ])
+  func credentialsAreMasked(key: String, value: String, shown: String) {
+    #expect(Credentials.masking(value, named: key) == shown)
+  }
+}
