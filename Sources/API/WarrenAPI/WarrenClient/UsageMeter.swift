@@ -1,4 +1,4 @@
-import ClusterModel
+package import ClusterModel
 package import GRPCCore
 package import WarrenProto
 
@@ -80,5 +80,19 @@ package struct UsageMeter {
 extension WarrenClient {
   package func usage(_ options: CallOptions) async throws -> Warren_V1_ListUsageResponse {
     try await call(needing: .stacks) { try await $0.listUsage(Warren_V1_ListUsageRequest(), options: options) }
+  }
+
+  /// - Parameter services: empty for all, and the nodes.
+  package func usageHistory(
+    since: Timestamp, points: Int, of services: [String], _ options: CallOptions
+  ) async throws -> Warren_V1_ListUsageResponse {
+    // An older manager would answer with the present.
+    try await require(.operability, options)
+    let request = Warren_V1_ListUsageRequest.with {
+      $0.since = since.wire
+      $0.points = UInt32(clamping: points)
+      $0.services = services
+    }
+    return try await call { try await $0.listUsage(request, options: options) }
   }
 }

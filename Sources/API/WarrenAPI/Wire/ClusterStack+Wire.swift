@@ -46,6 +46,7 @@ extension StackDeploy {
     restores = wire.restores == 0 ? nil : wire.restores
     isAdopted = wire.adopted
     caller = wire.caller
+    commit = wire.commit
     changes = try wire.changes.map(ObjectName.init(wire:))
     images = wire.images
     digests = wire.digests
@@ -67,6 +68,7 @@ extension StackDeploy {
       $0.restores = restores ?? 0
       $0.adopted = isAdopted
       $0.caller = caller
+      $0.commit = commit
       $0.changes = changes.map(\.wire)
       $0.images = images
       $0.digests = digests

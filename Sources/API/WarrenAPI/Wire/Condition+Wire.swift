@@ -50,6 +50,7 @@ extension CrashStreak {
     count = Int(wire.count)
     lastAt = Timestamp(wire: wire.lastAt)
     lastRun = Duration(wire: wire.lastRun)
+    earlier = wire.earlier.map(Timestamp.init(wire:))
   }
 
   var wire: Warren_V1_CrashStreak {
@@ -58,6 +59,7 @@ extension CrashStreak {
       $0.since = since.wire
       $0.lastAt = lastAt.wire
       $0.lastRun = lastRun.wire
+      $0.earlier = earlier.map(\.wire)
     }
   }
 }
@@ -68,6 +70,7 @@ extension NodeFaults {
     isDiskLow = wire.diskLow
     isDiskFull = wire.diskFull
     lacksInodes = wire.lacksInodes
+    daysUntilFull = Int(wire.daysUntilFull)
     largestItems = wire.largestItems.map(DiskItem.init(wire:))
     isMeshDown = wire.meshDown
     isFirewallClosed = wire.firewallClosed
@@ -81,6 +84,7 @@ extension NodeFaults {
       $0.diskLow = isDiskLow
       $0.diskFull = isDiskFull
       $0.lacksInodes = lacksInodes
+      $0.daysUntilFull = UInt32(clamping: daysUntilFull)
       $0.largestItems = largestItems.map(\.wire)
       $0.meshDown = isMeshDown
       $0.firewallClosed = isFirewallClosed

@@ -11,6 +11,7 @@ extension NodeDescription {
     ownPorts = wire.ownPorts.compactMap { try? OwnPort(wire: $0) }
     if wire.hasFloatingAddress { floatingAddress = AddressStatus(wire: wire.floatingAddress) }
     dataDirectory = wire.dataDirectory
+    bootID = wire.bootID
     if wire.hasDevices { devices = NodeDevices(wire: wire.devices) }
     unknown = UnknownFields(of: wire)
   }
@@ -29,6 +30,7 @@ extension NodeDescription {
       $0.ownPorts = ownPorts.map(\.wire)
       if let floatingAddress { $0.floatingAddress = floatingAddress.wire }
       $0.dataDirectory = dataDirectory
+      $0.bootID = bootID
       if let devices { $0.devices = devices.wire }
       $0.restore(unknown)
     }

@@ -24,6 +24,7 @@ extension TaskStatus {
     isPostStartDone = wire.postStartDone
     postStartFailure = wire.postStartFailure
     warnings = wire.warnings
+    if wire.hasMemoryKills { memoryKills = MemoryKills(wire: wire.memoryKills) }
     isStopped = wire.stopped
     controlGeneration = wire.controlGeneration
     unknown = UnknownFields(of: wire)
@@ -52,6 +53,7 @@ extension TaskStatus {
       $0.postStartDone = isPostStartDone
       $0.postStartFailure = postStartFailure
       $0.warnings = warnings
+      if let memoryKills { $0.memoryKills = memoryKills.wire }
       $0.stopped = isStopped
       $0.controlGeneration = controlGeneration
       $0.restore(unknown)
@@ -68,6 +70,20 @@ extension TaskStatusUpdate {
     .with {
       $0.taskID = taskID.rawValue
       $0.status = status.wire
+    }
+  }
+}
+
+extension MemoryKills {
+  init(wire: Warren_V1_MemoryKills) {
+    self.init(attempt: Int(wire.attempt), count: Int(wire.count), lastAt: Timestamp(wire: wire.lastAt))
+  }
+
+  var wire: Warren_V1_MemoryKills {
+    .with {
+      $0.attempt = UInt32(clamping: attempt)
+      $0.count = UInt32(clamping: count)
+      $0.lastAt = lastAt.wire
     }
   }
 }

@@ -451,11 +451,43 @@ package nonisolated struct Warren_V1_GetStatusResponse: Sendable {
 
   package var rebootingNodes: [String] = []
 
+  /// of the last day, the latest first; they do not make the cluster unhealthy
+  package var incidents: [Warren_V1_Incident] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _healthy: Bool? = nil
+}
+
+/// The events of one action and service, counted.
+package nonisolated struct Warren_V1_Incident: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var service: String = String()
+
+  /// "crashed" or "memory-kill"
+  package var action: String = String()
+
+  package var count: UInt32 = 0
+
+  package var lastAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_lastAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_lastAt = newValue}
+  }
+  /// Returns true if `lastAt` has been explicitly set.
+  package var hasLastAt: Bool {self._lastAt != nil}
+  /// Clears the value of `lastAt`. Subsequent reads from it will return its default value.
+  package mutating func clearLastAt() {self._lastAt = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _lastAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// Something that is not protected. It is not a fault, and sends no alert.
@@ -1152,7 +1184,7 @@ nonisolated extension Warren_V1_GetStatusRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0\u{1}gaps\0\u{3}drained_nodes\0\u{3}rebooting_nodes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0\u{1}gaps\0\u{3}drained_nodes\0\u{3}rebooting_nodes\0\u{1}incidents\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1169,6 +1201,7 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.gaps) }()
       case 8: try { try decoder.decodeRepeatedStringField(value: &self.drainedNodes) }()
       case 9: try { try decoder.decodeRepeatedStringField(value: &self.rebootingNodes) }()
+      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.incidents) }()
       default: break
       }
     }
@@ -1206,6 +1239,9 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
     if !self.rebootingNodes.isEmpty {
       try visitor.visitRepeatedStringField(value: self.rebootingNodes, fieldNumber: 9)
     }
+    if !self.incidents.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.incidents, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1219,6 +1255,56 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
     if lhs.gaps != rhs.gaps {return false}
     if lhs.drainedNodes != rhs.drainedNodes {return false}
     if lhs.rebootingNodes != rhs.rebootingNodes {return false}
+    if lhs.incidents != rhs.incidents {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_Incident: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Incident"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}action\0\u{1}count\0\u{3}last_at\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.service) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.action) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._lastAt) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.service.isEmpty {
+      try visitor.visitSingularStringField(value: self.service, fieldNumber: 1)
+    }
+    if !self.action.isEmpty {
+      try visitor.visitSingularStringField(value: self.action, fieldNumber: 2)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 3)
+    }
+    try { if let v = self._lastAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_Incident, rhs: Warren_V1_Incident) -> Bool {
+    if lhs.service != rhs.service {return false}
+    if lhs.action != rhs.action {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs._lastAt != rhs._lastAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -575,6 +575,12 @@ package nonisolated struct Warren_V1_NodeDescription: @unchecked Sendable {
   /// Clears the value of `devices`. Subsequent reads from it will return its default value.
   package mutating func clearDevices() {_uniqueStorage()._devices = nil}
 
+  /// changes when its machine restarts; empty below feature level 13
+  package var bootID: String {
+    get {_storage._bootID}
+    set {_uniqueStorage()._bootID = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -757,6 +763,9 @@ package nonisolated struct Warren_V1_NodeFaults: Sendable {
   /// on the disks that are low; at most three
   package var largestItems: [Warren_V1_DiskItem] = []
 
+  /// at a disk's steady rate; 0 unless that is soon
+  package var daysUntilFull: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -913,6 +922,9 @@ package nonisolated struct Warren_V1_CrashStreak: Sendable {
   package var hasLastRun: Bool {self._lastRun != nil}
   /// Clears the value of `lastRun`. Subsequent reads from it will return its default value.
   package mutating func clearLastRun() {self._lastRun = nil}
+
+  /// the last crashes of up to two earlier streaks within a day
+  package var earlier: [SwiftProtobuf.Google_Protobuf_Timestamp] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1445,7 +1457,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeDescription"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hostname\0\u{1}os\0\u{1}architecture\0\u{1}resources\0\u{3}runtime_version\0\u{3}warren_version\0\u{1}kernel\0\u{3}feature_level\0\u{1}underlay\0\u{3}own_ports\0\u{3}data_directory\0\u{1}devices\0\u{4}T\u{2}floating_address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hostname\0\u{1}os\0\u{1}architecture\0\u{1}resources\0\u{3}runtime_version\0\u{3}warren_version\0\u{1}kernel\0\u{3}feature_level\0\u{1}underlay\0\u{3}own_ports\0\u{3}data_directory\0\u{1}devices\0\u{3}boot_id\0\u{4}S\u{2}floating_address\0")
 
   fileprivate class _StorageClass {
     var _hostname: String = String()
@@ -1461,6 +1473,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
     var _dataDirectory: String = String()
     var _floatingAddress: Warren_V1_AddressStatus? = nil
     var _devices: Warren_V1_NodeDevices? = nil
+    var _bootID: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1484,6 +1497,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
       _dataDirectory = source._dataDirectory
       _floatingAddress = source._floatingAddress
       _devices = source._devices
+      _bootID = source._bootID
     }
   }
 
@@ -1514,6 +1528,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
         case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._ownPorts) }()
         case 11: try { try decoder.decodeSingularStringField(value: &_storage._dataDirectory) }()
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._devices) }()
+        case 13: try { try decoder.decodeSingularStringField(value: &_storage._bootID) }()
         case 160: try { try decoder.decodeSingularMessageField(value: &_storage._floatingAddress) }()
         default: break
         }
@@ -1563,6 +1578,9 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
       try { if let v = _storage._devices {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
       } }()
+      if !_storage._bootID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._bootID, fieldNumber: 13)
+      }
       try { if let v = _storage._floatingAddress {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
       } }()
@@ -1588,6 +1606,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
         if _storage._dataDirectory != rhs_storage._dataDirectory {return false}
         if _storage._floatingAddress != rhs_storage._floatingAddress {return false}
         if _storage._devices != rhs_storage._devices {return false}
+        if _storage._bootID != rhs_storage._bootID {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1871,7 +1890,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeFaults"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0\u{3}disk_full\0\u{3}lacks_inodes\0\u{3}largest_items\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0\u{3}disk_full\0\u{3}lacks_inodes\0\u{3}largest_items\0\u{3}days_until_full\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1888,6 +1907,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
       case 7: try { try decoder.decodeSingularBoolField(value: &self.diskFull) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.lacksInodes) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.largestItems) }()
+      case 10: try { try decoder.decodeSingularUInt32Field(value: &self.daysUntilFull) }()
       default: break
       }
     }
@@ -1925,6 +1945,9 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if !self.largestItems.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.largestItems, fieldNumber: 9)
     }
+    if self.daysUntilFull != 0 {
+      try visitor.visitSingularUInt32Field(value: self.daysUntilFull, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1938,6 +1961,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.diskFull != rhs.diskFull {return false}
     if lhs.lacksInodes != rhs.lacksInodes {return false}
     if lhs.largestItems != rhs.largestItems {return false}
+    if lhs.daysUntilFull != rhs.daysUntilFull {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2179,7 +2203,7 @@ nonisolated extension Warren_V1_MeasureDisksResponse: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_CrashStreak: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CrashStreak"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}count\0\u{1}since\0\u{3}last_at\0\u{3}last_run\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}count\0\u{1}since\0\u{3}last_at\0\u{3}last_run\0\u{1}earlier\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2191,6 +2215,7 @@ nonisolated extension Warren_V1_CrashStreak: SwiftProtobuf.Message, SwiftProtobu
       case 2: try { try decoder.decodeSingularMessageField(value: &self._since) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._lastAt) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._lastRun) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.earlier) }()
       default: break
       }
     }
@@ -2213,6 +2238,9 @@ nonisolated extension Warren_V1_CrashStreak: SwiftProtobuf.Message, SwiftProtobu
     try { if let v = self._lastRun {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if !self.earlier.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.earlier, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2221,6 +2249,7 @@ nonisolated extension Warren_V1_CrashStreak: SwiftProtobuf.Message, SwiftProtobu
     if lhs._since != rhs._since {return false}
     if lhs._lastAt != rhs._lastAt {return false}
     if lhs._lastRun != rhs._lastRun {return false}
+    if lhs.earlier != rhs.earlier {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

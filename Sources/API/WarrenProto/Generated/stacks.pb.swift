@@ -312,6 +312,18 @@ package nonisolated struct Warren_V1_StackDeploy: @unchecked Sendable {
   /// Clears the value of `checkpoint`. Subsequent reads from it will return its default value.
   package mutating func clearCheckpoint() {_uniqueStorage()._checkpoint = nil}
 
+  /// in git, of its files; "-dirty" follows if they had changes
+  package var commit: String {
+    get {_storage._commit}
+    set {_uniqueStorage()._commit = newValue}
+  }
+
+  /// by service; in answers of the API only, never stored
+  package var changedKeys: Dictionary<String,String> {
+    get {_storage._changedKeys}
+    set {_uniqueStorage()._changedKeys = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -484,6 +496,9 @@ package nonisolated struct Warren_V1_DeployIntent: Sendable {
   package var hasFiles: Bool {self._files != nil}
   /// Clears the value of `files`. Subsequent reads from it will return its default value.
   package mutating func clearFiles() {self._files = nil}
+
+  /// see StackDeploy
+  package var commit: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1344,7 +1359,7 @@ nonisolated extension Warren_V1_GetStackFilesResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackDeploy"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}number\0\u{1}meta\0\u{1}previous\0\u{1}restores\0\u{1}adopted\0\u{1}changes\0\u{1}images\0\u{1}services\0\u{1}networks\0\u{1}secrets\0\u{1}volumes\0\u{1}failed\0\u{1}caller\0\u{1}digests\0\u{3}previous_digests\0\u{1}checkpoint\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}number\0\u{1}meta\0\u{1}previous\0\u{1}restores\0\u{1}adopted\0\u{1}changes\0\u{1}images\0\u{1}services\0\u{1}networks\0\u{1}secrets\0\u{1}volumes\0\u{1}failed\0\u{1}caller\0\u{1}digests\0\u{3}previous_digests\0\u{1}checkpoint\0\u{1}commit\0\u{3}changed_keys\0")
 
   fileprivate class _StorageClass {
     var _stack: String = String()
@@ -1364,6 +1379,8 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
     var _digests: Dictionary<String,String> = [:]
     var _previousDigests: Dictionary<String,String> = [:]
     var _checkpoint: Warren_V1_DataCheckpoint? = nil
+    var _commit: String = String()
+    var _changedKeys: Dictionary<String,String> = [:]
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1391,6 +1408,8 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
       _digests = source._digests
       _previousDigests = source._previousDigests
       _checkpoint = source._checkpoint
+      _commit = source._commit
+      _changedKeys = source._changedKeys
     }
   }
 
@@ -1426,6 +1445,8 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._digests) }()
         case 16: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._previousDigests) }()
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._checkpoint) }()
+        case 18: try { try decoder.decodeSingularStringField(value: &_storage._commit) }()
+        case 19: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._changedKeys) }()
         default: break
         }
       }
@@ -1489,6 +1510,12 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._checkpoint {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
       } }()
+      if !_storage._commit.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._commit, fieldNumber: 18)
+      }
+      if !_storage._changedKeys.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._changedKeys, fieldNumber: 19)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1515,6 +1542,8 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
         if _storage._digests != rhs_storage._digests {return false}
         if _storage._previousDigests != rhs_storage._previousDigests {return false}
         if _storage._checkpoint != rhs_storage._checkpoint {return false}
+        if _storage._commit != rhs_storage._commit {return false}
+        if _storage._changedKeys != rhs_storage._changedKeys {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1731,7 +1760,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeployIntent"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0\u{1}commit\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1745,6 +1774,7 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
       case 4: try { try decoder.decodeSingularBoolField(value: &self.startExited) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.builds) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._files) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.commit) }()
       default: break
       }
     }
@@ -1773,6 +1803,9 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._files {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     } }()
+    if !self.commit.isEmpty {
+      try visitor.visitSingularStringField(value: self.commit, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1783,6 +1816,7 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
     if lhs.startExited != rhs.startExited {return false}
     if lhs.builds != rhs.builds {return false}
     if lhs._files != rhs._files {return false}
+    if lhs.commit != rhs.commit {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

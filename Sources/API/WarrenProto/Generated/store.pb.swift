@@ -530,6 +530,15 @@ package nonisolated struct Warren_V1_Event: Sendable {
   /// as in AuditRecord; empty if the cluster did it by itself
   package var caller: String = String()
 
+  /// of a service or a task, or that an operation works on
+  package var stack: String = String()
+
+  /// that a deploy has changed
+  package var services: [String] = []
+
+  /// the command that shows more
+  package var nextStep: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1400,7 +1409,7 @@ nonisolated extension Warren_V1_StreamEventsRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Event"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}at\0\u{1}kind\0\u{1}action\0\u{1}id\0\u{1}name\0\u{3}node_id\0\u{1}message\0\u{1}index\0\u{1}caller\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}at\0\u{1}kind\0\u{1}action\0\u{1}id\0\u{1}name\0\u{3}node_id\0\u{1}message\0\u{1}index\0\u{1}caller\0\u{1}stack\0\u{1}services\0\u{3}next_step\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1417,6 +1426,9 @@ nonisolated extension Warren_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 7: try { try decoder.decodeSingularStringField(value: &self.message) }()
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.index) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.caller) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      case 11: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
+      case 12: try { try decoder.decodeSingularStringField(value: &self.nextStep) }()
       default: break
       }
     }
@@ -1454,6 +1466,15 @@ nonisolated extension Warren_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.caller.isEmpty {
       try visitor.visitSingularStringField(value: self.caller, fieldNumber: 9)
     }
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 10)
+    }
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.services, fieldNumber: 11)
+    }
+    if !self.nextStep.isEmpty {
+      try visitor.visitSingularStringField(value: self.nextStep, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1467,6 +1488,9 @@ nonisolated extension Warren_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.message != rhs.message {return false}
     if lhs.index != rhs.index {return false}
     if lhs.caller != rhs.caller {return false}
+    if lhs.stack != rhs.stack {return false}
+    if lhs.services != rhs.services {return false}
+    if lhs.nextStep != rhs.nextStep {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -760,11 +760,48 @@ package nonisolated struct Warren_V1_TaskStatus: @unchecked Sendable {
     set {_uniqueStorage()._loadedDigest = newValue}
   }
 
+  package var memoryKills: Warren_V1_MemoryKills {
+    get {_storage._memoryKills ?? Warren_V1_MemoryKills()}
+    set {_uniqueStorage()._memoryKills = newValue}
+  }
+  /// Returns true if `memoryKills` has been explicitly set.
+  package var hasMemoryKills: Bool {_storage._memoryKills != nil}
+  /// Clears the value of `memoryKills`. Subsequent reads from it will return its default value.
+  package mutating func clearMemoryKills() {_uniqueStorage()._memoryKills = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The processes that the kernel has killed for memory while their container lived on.
+package nonisolated struct Warren_V1_MemoryKills: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var attempt: UInt32 = 0
+
+  /// in that attempt's container
+  package var count: UInt32 = 0
+
+  /// when the node noticed it
+  package var lastAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_lastAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_lastAt = newValue}
+  }
+  /// Returns true if `lastAt` has been explicitly set.
+  package var hasLastAt: Bool {self._lastAt != nil}
+  /// Clears the value of `lastAt`. Subsequent reads from it will return its default value.
+  package mutating func clearLastAt() {self._lastAt = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _lastAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_TaskHealth: Sendable {
@@ -1073,9 +1110,27 @@ package nonisolated struct Warren_V1_ListUsageRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// These need feature level 13.
+  package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_since = newValue}
+  }
+  /// Returns true if `since` has been explicitly set.
+  package var hasSince: Bool {self._since != nil}
+  /// Clears the value of `since`. Subsequent reads from it will return its default value.
+  package mutating func clearSince() {self._since = nil}
+
+  /// the most periods in a series; at most 300
+  package var points: UInt32 = 0
+
+  /// empty = all, and the nodes
+  package var services: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_ListUsageResponse: Sendable {
@@ -1088,9 +1143,166 @@ package nonisolated struct Warren_V1_ListUsageResponse: Sendable {
   /// why a node has no rows
   package var notes: [String] = []
 
+  package var history: [Warren_V1_UsageSeries] = []
+
+  /// of the history; steps count from 1970
+  package var step: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_step ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_step = newValue}
+  }
+  /// Returns true if `step` has been explicitly set.
+  package var hasStep: Bool {self._step != nil}
+  /// Clears the value of `step`. Subsequent reads from it will return its default value.
+  package mutating func clearStep() {self._step = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _step: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+/// The recorded usage of a service on all nodes, or of a whole machine.
+package nonisolated struct Warren_V1_UsageSeries: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// of the service or the node
+  package var name: String = String()
+
+  package var isNode: Bool = false
+
+  package var total: Warren_V1_UsagePeriod {
+    get {_total ?? Warren_V1_UsagePeriod()}
+    set {_total = newValue}
+  }
+  /// Returns true if `total` has been explicitly set.
+  package var hasTotal: Bool {self._total != nil}
+  /// Clears the value of `total`. Subsequent reads from it will return its default value.
+  package mutating func clearTotal() {self._total = nil}
+
+  /// oldest first; a time in which it did not run has none
+  package var periods: [Warren_V1_UsagePeriod] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _total: Warren_V1_UsagePeriod? = nil
+}
+
+package nonisolated struct Warren_V1_UsagePeriod: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var from: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._from ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._from = newValue}
+  }
+  /// Returns true if `from` has been explicitly set.
+  package var hasFrom: Bool {_storage._from != nil}
+  /// Clears the value of `from`. Subsequent reads from it will return its default value.
+  package mutating func clearFrom() {_uniqueStorage()._from = nil}
+
+  package var to: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._to ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._to = newValue}
+  }
+  /// Returns true if `to` has been explicitly set.
+  package var hasTo: Bool {_storage._to != nil}
+  /// Clears the value of `to`. Subsequent reads from it will return its default value.
+  package mutating func clearTo() {_uniqueStorage()._to = nil}
+
+  /// for how long it was measured
+  package var seconds: Double {
+    get {_storage._seconds}
+    set {_uniqueStorage()._seconds = newValue}
+  }
+
+  /// the mean; 100 is one core
+  package var cpuPercent: Double {
+    get {_storage._cpuPercent}
+    set {_uniqueStorage()._cpuPercent = newValue}
+  }
+
+  /// the highest mean of 30 s
+  package var cpuPeakPercent: Double {
+    get {_storage._cpuPeakPercent}
+    set {_uniqueStorage()._cpuPeakPercent = newValue}
+  }
+
+  package var cpuPeakAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._cpuPeakAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._cpuPeakAt = newValue}
+  }
+  /// Returns true if `cpuPeakAt` has been explicitly set.
+  package var hasCpuPeakAt: Bool {_storage._cpuPeakAt != nil}
+  /// Clears the value of `cpuPeakAt`. Subsequent reads from it will return its default value.
+  package mutating func clearCpuPeakAt() {_uniqueStorage()._cpuPeakAt = nil}
+
+  /// of the time, in which its CPU limit held it back
+  package var throttledPercent: Double {
+    get {_storage._throttledPercent}
+    set {_uniqueStorage()._throttledPercent = newValue}
+  }
+
+  /// the mean, without the cache that the kernel can drop
+  package var memoryBytes: Int64 {
+    get {_storage._memoryBytes}
+    set {_uniqueStorage()._memoryBytes = newValue}
+  }
+
+  package var memoryPeakBytes: Int64 {
+    get {_storage._memoryPeakBytes}
+    set {_uniqueStorage()._memoryPeakBytes = newValue}
+  }
+
+  package var memoryPeakAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._memoryPeakAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._memoryPeakAt = newValue}
+  }
+  /// Returns true if `memoryPeakAt` has been explicitly set.
+  package var hasMemoryPeakAt: Bool {_storage._memoryPeakAt != nil}
+  /// Clears the value of `memoryPeakAt`. Subsequent reads from it will return its default value.
+  package mutating func clearMemoryPeakAt() {_uniqueStorage()._memoryPeakAt = nil}
+
+  package var networkReceivedBytes: Int64 {
+    get {_storage._networkReceivedBytes}
+    set {_uniqueStorage()._networkReceivedBytes = newValue}
+  }
+
+  package var networkSentBytes: Int64 {
+    get {_storage._networkSentBytes}
+    set {_uniqueStorage()._networkSentBytes = newValue}
+  }
+
+  package var diskReadBytes: Int64 {
+    get {_storage._diskReadBytes}
+    set {_uniqueStorage()._diskReadBytes = newValue}
+  }
+
+  package var diskWrittenBytes: Int64 {
+    get {_storage._diskWrittenBytes}
+    set {_uniqueStorage()._diskWrittenBytes = newValue}
+  }
+
+  /// of a node: the least on any of its disks
+  package var diskFreeBytes: Int64 {
+    get {_storage._diskFreeBytes ?? 0}
+    set {_uniqueStorage()._diskFreeBytes = newValue}
+  }
+  /// Returns true if `diskFreeBytes` has been explicitly set.
+  package var hasDiskFreeBytes: Bool {_storage._diskFreeBytes != nil}
+  /// Clears the value of `diskFreeBytes`. Subsequent reads from it will return its default value.
+  package mutating func clearDiskFreeBytes() {_uniqueStorage()._diskFreeBytes = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// What a task uses, or without a task_id a whole machine. Totals count from the start of the container or machine.
@@ -1973,7 +2185,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}state\0\u{1}message\0\u{1}since\0\u{3}container_id\0\u{1}pid\0\u{1}address\0\u{3}last_exit\0\u{3}next_attempt_at\0\u{1}health\0\u{3}image_check\0\u{1}standby\0\u{3}image_digest\0\u{3}mounted_volumes\0\u{3}anonymous_volumes\0\u{3}exposed_ports\0\u{3}next_image\0\u{3}post_start_done\0\u{3}post_start_failure\0\u{1}warnings\0\u{1}stopped\0\u{3}control_generation\0\u{3}loaded_digest\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}state\0\u{1}message\0\u{1}since\0\u{3}container_id\0\u{1}pid\0\u{1}address\0\u{3}last_exit\0\u{3}next_attempt_at\0\u{1}health\0\u{3}image_check\0\u{1}standby\0\u{3}image_digest\0\u{3}mounted_volumes\0\u{3}anonymous_volumes\0\u{3}exposed_ports\0\u{3}next_image\0\u{3}post_start_done\0\u{3}post_start_failure\0\u{1}warnings\0\u{1}stopped\0\u{3}control_generation\0\u{3}loaded_digest\0\u{3}memory_kills\0")
 
   fileprivate class _StorageClass {
     var _attempt: UInt32 = 0
@@ -1999,6 +2211,7 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
     var _stopped: Bool = false
     var _controlGeneration: UInt64 = 0
     var _loadedDigest: String = String()
+    var _memoryKills: Warren_V1_MemoryKills? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2032,6 +2245,7 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
       _stopped = source._stopped
       _controlGeneration = source._controlGeneration
       _loadedDigest = source._loadedDigest
+      _memoryKills = source._memoryKills
     }
   }
 
@@ -2073,6 +2287,7 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
         case 21: try { try decoder.decodeSingularBoolField(value: &_storage._stopped) }()
         case 22: try { try decoder.decodeSingularUInt64Field(value: &_storage._controlGeneration) }()
         case 23: try { try decoder.decodeSingularStringField(value: &_storage._loadedDigest) }()
+        case 24: try { try decoder.decodeSingularMessageField(value: &_storage._memoryKills) }()
         default: break
         }
       }
@@ -2154,6 +2369,9 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
       if !_storage._loadedDigest.isEmpty {
         try visitor.visitSingularStringField(value: _storage._loadedDigest, fieldNumber: 23)
       }
+      try { if let v = _storage._memoryKills {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2186,10 +2404,55 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._stopped != rhs_storage._stopped {return false}
         if _storage._controlGeneration != rhs_storage._controlGeneration {return false}
         if _storage._loadedDigest != rhs_storage._loadedDigest {return false}
+        if _storage._memoryKills != rhs_storage._memoryKills {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_MemoryKills: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".MemoryKills"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}count\0\u{3}last_at\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.attempt) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._lastAt) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.attempt != 0 {
+      try visitor.visitSingularUInt32Field(value: self.attempt, fieldNumber: 1)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 2)
+    }
+    try { if let v = self._lastAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_MemoryKills, rhs: Warren_V1_MemoryKills) -> Bool {
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs._lastAt != rhs._lastAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2674,18 +2937,43 @@ nonisolated extension Warren_V1_WatchTasksResponse.Kind: SwiftProtobuf._ProtoNam
 
 nonisolated extension Warren_V1_ListUsageRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListUsageRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}since\0\u{1}points\0\u{1}services\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.points) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
+      default: break
+      }
+    }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._since {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.points != 0 {
+      try visitor.visitSingularUInt32Field(value: self.points, fieldNumber: 2)
+    }
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.services, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_ListUsageRequest, rhs: Warren_V1_ListUsageRequest) -> Bool {
+    if lhs._since != rhs._since {return false}
+    if lhs.points != rhs.points {return false}
+    if lhs.services != rhs.services {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2693,7 +2981,7 @@ nonisolated extension Warren_V1_ListUsageRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_ListUsageResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListUsageResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}usage\0\u{1}notes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}usage\0\u{1}notes\0\u{1}history\0\u{1}step\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2703,24 +2991,255 @@ nonisolated extension Warren_V1_ListUsageResponse: SwiftProtobuf.Message, SwiftP
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.usage) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.notes) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.history) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._step) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.usage.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.usage, fieldNumber: 1)
     }
     if !self.notes.isEmpty {
       try visitor.visitRepeatedStringField(value: self.notes, fieldNumber: 2)
     }
+    if !self.history.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.history, fieldNumber: 3)
+    }
+    try { if let v = self._step {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_ListUsageResponse, rhs: Warren_V1_ListUsageResponse) -> Bool {
     if lhs.usage != rhs.usage {return false}
     if lhs.notes != rhs.notes {return false}
+    if lhs.history != rhs.history {return false}
+    if lhs._step != rhs._step {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_UsageSeries: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UsageSeries"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}is_node\0\u{1}total\0\u{1}periods\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.isNode) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._total) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.periods) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.isNode != false {
+      try visitor.visitSingularBoolField(value: self.isNode, fieldNumber: 2)
+    }
+    try { if let v = self._total {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.periods.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.periods, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_UsageSeries, rhs: Warren_V1_UsageSeries) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.isNode != rhs.isNode {return false}
+    if lhs._total != rhs._total {return false}
+    if lhs.periods != rhs.periods {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_UsagePeriod: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UsagePeriod"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}from\0\u{1}to\0\u{1}seconds\0\u{3}cpu_percent\0\u{3}cpu_peak_percent\0\u{3}cpu_peak_at\0\u{3}throttled_percent\0\u{3}memory_bytes\0\u{3}memory_peak_bytes\0\u{3}memory_peak_at\0\u{3}network_received_bytes\0\u{3}network_sent_bytes\0\u{3}disk_read_bytes\0\u{3}disk_written_bytes\0\u{3}disk_free_bytes\0")
+
+  fileprivate class _StorageClass {
+    var _from: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _to: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _seconds: Double = 0
+    var _cpuPercent: Double = 0
+    var _cpuPeakPercent: Double = 0
+    var _cpuPeakAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _throttledPercent: Double = 0
+    var _memoryBytes: Int64 = 0
+    var _memoryPeakBytes: Int64 = 0
+    var _memoryPeakAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _networkReceivedBytes: Int64 = 0
+    var _networkSentBytes: Int64 = 0
+    var _diskReadBytes: Int64 = 0
+    var _diskWrittenBytes: Int64 = 0
+    var _diskFreeBytes: Int64? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _from = source._from
+      _to = source._to
+      _seconds = source._seconds
+      _cpuPercent = source._cpuPercent
+      _cpuPeakPercent = source._cpuPeakPercent
+      _cpuPeakAt = source._cpuPeakAt
+      _throttledPercent = source._throttledPercent
+      _memoryBytes = source._memoryBytes
+      _memoryPeakBytes = source._memoryPeakBytes
+      _memoryPeakAt = source._memoryPeakAt
+      _networkReceivedBytes = source._networkReceivedBytes
+      _networkSentBytes = source._networkSentBytes
+      _diskReadBytes = source._diskReadBytes
+      _diskWrittenBytes = source._diskWrittenBytes
+      _diskFreeBytes = source._diskFreeBytes
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._from) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._to) }()
+        case 3: try { try decoder.decodeSingularDoubleField(value: &_storage._seconds) }()
+        case 4: try { try decoder.decodeSingularDoubleField(value: &_storage._cpuPercent) }()
+        case 5: try { try decoder.decodeSingularDoubleField(value: &_storage._cpuPeakPercent) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._cpuPeakAt) }()
+        case 7: try { try decoder.decodeSingularDoubleField(value: &_storage._throttledPercent) }()
+        case 8: try { try decoder.decodeSingularInt64Field(value: &_storage._memoryBytes) }()
+        case 9: try { try decoder.decodeSingularInt64Field(value: &_storage._memoryPeakBytes) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._memoryPeakAt) }()
+        case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._networkReceivedBytes) }()
+        case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._networkSentBytes) }()
+        case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._diskReadBytes) }()
+        case 14: try { try decoder.decodeSingularInt64Field(value: &_storage._diskWrittenBytes) }()
+        case 15: try { try decoder.decodeSingularInt64Field(value: &_storage._diskFreeBytes) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._from {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._to {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._seconds.bitPattern != 0 {
+        try visitor.visitSingularDoubleField(value: _storage._seconds, fieldNumber: 3)
+      }
+      if _storage._cpuPercent.bitPattern != 0 {
+        try visitor.visitSingularDoubleField(value: _storage._cpuPercent, fieldNumber: 4)
+      }
+      if _storage._cpuPeakPercent.bitPattern != 0 {
+        try visitor.visitSingularDoubleField(value: _storage._cpuPeakPercent, fieldNumber: 5)
+      }
+      try { if let v = _storage._cpuPeakAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if _storage._throttledPercent.bitPattern != 0 {
+        try visitor.visitSingularDoubleField(value: _storage._throttledPercent, fieldNumber: 7)
+      }
+      if _storage._memoryBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._memoryBytes, fieldNumber: 8)
+      }
+      if _storage._memoryPeakBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._memoryPeakBytes, fieldNumber: 9)
+      }
+      try { if let v = _storage._memoryPeakAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      if _storage._networkReceivedBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._networkReceivedBytes, fieldNumber: 11)
+      }
+      if _storage._networkSentBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._networkSentBytes, fieldNumber: 12)
+      }
+      if _storage._diskReadBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._diskReadBytes, fieldNumber: 13)
+      }
+      if _storage._diskWrittenBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._diskWrittenBytes, fieldNumber: 14)
+      }
+      try { if let v = _storage._diskFreeBytes {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 15)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_UsagePeriod, rhs: Warren_V1_UsagePeriod) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._from != rhs_storage._from {return false}
+        if _storage._to != rhs_storage._to {return false}
+        if _storage._seconds != rhs_storage._seconds {return false}
+        if _storage._cpuPercent != rhs_storage._cpuPercent {return false}
+        if _storage._cpuPeakPercent != rhs_storage._cpuPeakPercent {return false}
+        if _storage._cpuPeakAt != rhs_storage._cpuPeakAt {return false}
+        if _storage._throttledPercent != rhs_storage._throttledPercent {return false}
+        if _storage._memoryBytes != rhs_storage._memoryBytes {return false}
+        if _storage._memoryPeakBytes != rhs_storage._memoryPeakBytes {return false}
+        if _storage._memoryPeakAt != rhs_storage._memoryPeakAt {return false}
+        if _storage._networkReceivedBytes != rhs_storage._networkReceivedBytes {return false}
+        if _storage._networkSentBytes != rhs_storage._networkSentBytes {return false}
+        if _storage._diskReadBytes != rhs_storage._diskReadBytes {return false}
+        if _storage._diskWrittenBytes != rhs_storage._diskWrittenBytes {return false}
+        if _storage._diskFreeBytes != rhs_storage._diskFreeBytes {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1452,6 +1452,14 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .measureDisks(newValue)}
   }
 
+  package var listUsageHistory: Warren_V1_UsageQuery {
+    get {
+      if case .listUsageHistory(let v)? = _storage._request {return v}
+      return Warren_V1_UsageQuery()
+    }
+    set {_uniqueStorage()._request = .listUsageHistory(newValue)}
+  }
+
   /// of this task
   package var listListeners: String {
     get {
@@ -1543,6 +1551,7 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     case checkPlatform(String)
     /// These need feature level 13.
     case measureDisks(Warren_V1_MeasureDisksRequest)
+    case listUsageHistory(Warren_V1_UsageQuery)
     /// of this task
     case listListeners(String)
     /// from the containers of this drill's stack
@@ -1689,6 +1698,40 @@ package nonisolated struct Warren_V1_SnapshotFetch: Sendable {
 
   fileprivate var _access: Warren_V1_BackupAccess? = nil
   fileprivate var _volume: Warren_V1_Volume? = nil
+}
+
+package nonisolated struct Warren_V1_UsageQuery: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_since = newValue}
+  }
+  /// Returns true if `since` has been explicitly set.
+  package var hasSince: Bool {self._since != nil}
+  /// Clears the value of `since`. Subsequent reads from it will return its default value.
+  package mutating func clearSince() {self._since = nil}
+
+  package var step: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_step ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_step = newValue}
+  }
+  /// Returns true if `step` has been explicitly set.
+  package var hasStep: Bool {self._step != nil}
+  /// Clears the value of `step`. Subsequent reads from it will return its default value.
+  package mutating func clearStep() {self._step = nil}
+
+  /// empty = all, and the node
+  package var services: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _step: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 package nonisolated struct Warren_V1_TagQuery: Sendable {
@@ -2449,6 +2492,14 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .diskReport(newValue)}
   }
 
+  package var usageSeries: Warren_V1_UsageSeries {
+    get {
+      if case .usageSeries(let v)? = output {return v}
+      return Warren_V1_UsageSeries()
+    }
+    set {output = .usageSeries(newValue)}
+  }
+
   package var listeningPort: UInt32 {
     get {
       if case .listeningPort(let v)? = output {return v}
@@ -2515,6 +2566,7 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case tag(Warren_V1_TagAnswer)
     case hasPlatform_p(Bool)
     case diskReport(Warren_V1_DiskReport)
+    case usageSeries(Warren_V1_UsageSeries)
     case listeningPort(UInt32)
     /// One of the two is last; without it the operation was cut off.
     case end(Bool)
@@ -4361,7 +4413,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0\u{4}\u{a}measure_disks\0\u{4}\u{5}list_listeners\0\u{3}guard_reserve\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0\u{4}\u{a}measure_disks\0\u{4}\u{5}list_listeners\0\u{3}guard_reserve\0\u{3}list_usage_history\0")
 
   fileprivate class _StorageClass {
     var _number: UInt64 = 0
@@ -4937,6 +4989,19 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
             _storage._request = .guardReserve(v)
           }
         }()
+        case 177: try {
+          var v: Warren_V1_UsageQuery?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .listUsageHistory(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .listUsageHistory(v)
+          }
+        }()
         default: break
         }
       }
@@ -5134,6 +5199,10 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
       case .guardReserve?: try {
         guard case .guardReserve(let v)? = _storage._request else { preconditionFailure() }
         try visitor.visitSingularStringField(value: v, fieldNumber: 176)
+      }()
+      case .listUsageHistory?: try {
+        guard case .listUsageHistory(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 177)
       }()
       default: break
       }
@@ -5359,6 +5428,50 @@ nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProto
     if lhs.isScratch != rhs.isScratch {return false}
     if lhs.isPartial != rhs.isPartial {return false}
     if lhs.isInTrash != rhs.isInTrash {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_UsageQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UsageQuery"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}since\0\u{1}step\0\u{1}services\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._step) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._since {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._step {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.services, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_UsageQuery, rhs: Warren_V1_UsageQuery) -> Bool {
+    if lhs._since != rhs._since {return false}
+    if lhs._step != rhs._step {return false}
+    if lhs.services != rhs.services {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6195,7 +6308,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{3}has_platform\0\u{4}\u{4}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}\u{1e}held_tasks\0\u{4}\u{a}address_probe\0\u{4}\u{a}disk_report\0\u{4}\u{5}listening_port\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{3}has_platform\0\u{4}\u{4}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}\u{1e}held_tasks\0\u{4}\u{a}address_probe\0\u{4}\u{a}disk_report\0\u{4}\u{5}listening_port\0\u{4}\u{2}usage_series\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6600,6 +6713,19 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .listeningPort(v)
         }
       }()
+      case 177: try {
+        var v: Warren_V1_UsageSeries?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .usageSeries(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .usageSeries(v)
+        }
+      }()
       default: break
       }
     }
@@ -6746,6 +6872,10 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .listeningPort?: try {
       guard case .listeningPort(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularUInt32Field(value: v, fieldNumber: 175)
+    }()
+    case .usageSeries?: try {
+      guard case .usageSeries(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 177)
     }()
     case nil: break
     }

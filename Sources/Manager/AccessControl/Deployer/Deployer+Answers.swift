@@ -24,6 +24,7 @@ extension Deployer {
       return !change.hasTask || isOwn(change.task.serviceName) ? answer : nil
     case var list as Warren_V1_ListUsageResponse:
       list.usage.removeAll { !$0.taskID.isEmpty && !isOwn($0.service) }
+      list.history.removeAll { !$0.isNode && !isOwn($0.name) }
       return list as? Answer
     case var list as Warren_V1_ListVolumesResponse:
       list.volumes.removeAll {
@@ -111,6 +112,7 @@ extension Deployer {
         return condition
       }
       $0.healthy = $0.conditions.isEmpty
+      $0.incidents = status.incidents.filter { isOwn($0.service) }
       $0.nodes = status.nodes
       $0.services = UInt32(clamping: view.services.count { isOwn($0.spec.name) })
       $0.gaps = status.gaps.filter { stacks.contains($0.subject) || isOwn($0.subject) }

@@ -73,7 +73,7 @@ enum FieldAccess {
     CopyFromTaskRequest: task path follow_link
     CopyFromTaskResponse: chunk
     CopyToTaskRequest: start chunk end
-    CrashStreak: count since last_at last_run
+    CrashStreak: count since last_at last_run earlier
     CreateSecretRequest: name labels data request_id kind no_offline username
     CreateVolumeRequest: name labels driver request_id -options -node_id origin -owner
     CreateVolumeResponse: volume
@@ -82,14 +82,14 @@ enum FieldAccess {
     DataCheckpoint: taken_at copies uncovered
     DataLocation: node_id data_id volume trashed
     DeliveryFailure: count since last_at retry_at reason
-    DeployIntent: services scope pull_missing start_exited builds files
+    DeployIntent: services scope pull_missing start_exited builds files commit
     DeployProblem: name message last_lines complete
     DeployProgress: name succeeded done total verb steps setbacks
     DeployScope: names recreated no_start keep_templates skip_dependencies extra_volumes
     DeployWatch: rollouts jobs way_back lenient only_replicas
     Drill: destination restore_time start_time
     EndRunRequest: task remove
-    Event: at kind action id name node_id message index caller
+    Event: at kind action id name node_id message index caller stack services next_step
     ExecRequest: start stdin resize stdin_closed
     ExecResponse: stdout stderr exit_code
     ExecStart: task service command env working_directory user tty size detach
@@ -120,7 +120,8 @@ enum FieldAccess {
     GetServiceResponse: service tally
     GetStackRequest: name
     GetStackResponse: stack deploys
-    GetStatusResponse: healthy conditions omitted silences nodes services gaps drained_nodes rebooting_nodes
+    GetStatusResponse: healthy conditions omitted silences nodes services gaps drained_nodes rebooting_nodes incidents
+    Incident: service action count last_at
     GetTaskRequest: id
     GetTaskResponse: task
     GetVolumeByNameRequest: name
@@ -169,7 +170,8 @@ enum FieldAccess {
     ListServicesResponse: services tallies next_page_token
     ListTasksRequest: service node_id page current_only
     ListTasksResponse: tasks next_page_token
-    ListUsageResponse: usage notes
+    ListUsageRequest: since points services
+    ListUsageResponse: usage notes history step
     ListVolumesRequest: page ask_nodes sizes paths deleted
     ListVolumesResponse: volumes next_page_token notes
     LivePath: node_id source target copy_targets inode
@@ -185,10 +187,10 @@ enum FieldAccess {
       clock_problem blocks relay_lane network_problem restart_deadline restarts_for_role -image_support
       reboot_deadline
     NodeDescription: hostname os architecture resources runtime_version warren_version kernel feature_level underlay
-      own_ports data_directory floating_address devices
+      own_ports data_directory floating_address devices boot_id
     NodeDevices: paths cdi problems
     NodeFaults: disk_low certificate_expires_at unreachable_peers mesh_down firewall_closed docker_copies
-      disk_full lacks_inodes largest_items
+      disk_full lacks_inodes largest_items days_until_full
     DiskItem: kind name id disk bytes files partial unused
     DiskReport: node_id disks items notes
     MeasureDisksRequest: node time_limit containers_only
@@ -238,7 +240,7 @@ enum FieldAccess {
     Stack: name meta members borrowed deploys deleting pruned_images failed_deploys disowned -sealed_files files_deploy
       image_checks
     StackDeploy: stack number meta previous restores adopted changes images -services -networks -secrets volumes failed
-      caller digests previous_digests checkpoint
+      caller digests previous_digests checkpoint commit changed_keys
     StackRollback: to from caller stopped
     StackUpdate: source stage services no_rehearsal caller changes backup_destination backup_time previous_deploy fault
       ~last_lines serving start_time
@@ -266,7 +268,8 @@ enum FieldAccess {
       ignore_image_health networks network_aliases pin dns_round_robin network_of image_check_timings
     TaskStatus: attempt state message since container_id pid address last_exit next_attempt_at health image_check
       standby image_digest mounted_volumes anonymous_volumes exposed_ports next_image post_start_done post_start_failure
-      warnings stopped control_generation loaded_digest
+      warnings stopped control_generation loaded_digest memory_kills
+    MemoryKills: attempt count last_at
     TerminalSize: columns rows
     Ulimit: name soft hard
     Undelete: node_id trashed new_name replace replaces_empty
@@ -278,6 +281,10 @@ enum FieldAccess {
     UpdateServiceResponse: service previous_replicas findings
     Usage: node_id task_id container_id service stack slot at cpu_seconds memory_bytes memory_limit_bytes
       network_received_bytes network_sent_bytes disk_read_bytes disk_written_bytes processes name cpu_percent tasks
+    UsagePeriod: from to seconds cpu_percent cpu_peak_percent cpu_peak_at throttled_percent memory_bytes
+      memory_peak_bytes memory_peak_at network_received_bytes network_sent_bytes disk_read_bytes disk_written_bytes
+      disk_free_bytes
+    UsageSeries: name is_node total periods
     Volume: id meta name ~labels driver ~options node_id data_id has_data owner transfer hold bindings last_users
       used_at backup inherited_backup path origin disposal -sealed_options standby declared_standby superseded
       epoch_start services size_bytes unknown missing deleted_at empty last_backup_at standby_status -keys -notes

@@ -114,6 +114,14 @@ struct RemoteNode: NodeOperations {
     }
   }
 
+  func usageHistory(_ query: UsageQuery) async throws -> [UsageSeries] {
+    var all: [UsageSeries] = []
+    try await perform(.listUsageHistory(query.wire)) { output in
+      if case .usageSeries(let series) = output { all.append(UsageSeries(wire: series)) }
+    }
+    return all
+  }
+
   func measureDisks(_ query: DiskQuery) async throws -> DiskReport {
     try await answer(to: .measureDisks(query.wire)) {
       if case .diskReport(let report) = $0 { DiskReport(wire: report) } else { nil }

@@ -26,5 +26,12 @@ package struct ResourceUsage: Sendable, Equatable {
   package var diskWrittenBytes: Int64 = 0
   package var processes = 0
 
+  // Only the node's own history uses these, so they are not sent.
+  /// The part of `memoryBytes` that the kernel can drop.
+  package var cacheBytes: Int64 = 0
+  package var throttledSeconds = 0.0
+  /// The number of processes that the kernel has killed for memory.
+  package var memoryKills = 0
+
   package init() {}
 }

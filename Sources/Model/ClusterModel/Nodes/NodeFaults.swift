@@ -13,6 +13,8 @@ package struct NodeFaults: Hashable, Sendable {
   package var lacksInodes = false
   /// The largest items on the disks that are low, the largest first.
   package var largestItems: [DiskItem] = []
+  /// The days in which a disk will be full at its steady rate. 0 unless that is soon.
+  package var daysUntilFull = 0
   /// When the node's certificate expires. Set only if the expiry is near.
   package var certificateExpiresAt: Timestamp?
   package var unreachablePeers: [NodeID] = []

@@ -3,6 +3,8 @@ package struct Drill: Hashable, Sendable {
   /// The label on the objects of the test copy. Its value is the name of the copy's stack.
   package static let label = "io.warren.drill"
 
+  package static let stackPrefix = "drill-"
+
   /// The name of the destination.
   package var destination: String
   package var restoreTime: Duration?
@@ -11,7 +13,7 @@ package struct Drill: Hashable, Sendable {
   package init(destination: String) { self.destination = destination }
 
   /// The stack name of the test copy that this operation creates.
-  package static func stack(of operation: OperationID) -> String { "drill-\(operation.rawValue.prefix(6))" }
+  package static func stack(of operation: OperationID) -> String { stackPrefix + operation.rawValue.prefix(6) }
 
   /// The test copy's stack that an object with these labels belongs to. Nil if the object is not part of a drill.
   package static func stack(labelled labels: [String: String]) -> String? {

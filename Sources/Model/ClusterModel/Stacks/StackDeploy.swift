@@ -13,6 +13,8 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
   package var isAdopted = false
   /// The caller that deployed, in the format of `AuditRecord.caller`. Empty if unknown.
   package var caller = ""
+  /// The git commit of its files, followed by `-dirty` if they had changes. Empty if unknown.
+  package var commit = ""
   /// The objects that differ from the previous deploy.
   package var changes: [ObjectName] = []
   /// The image of each service, by service name.

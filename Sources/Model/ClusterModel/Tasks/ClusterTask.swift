@@ -159,6 +159,7 @@ package struct TaskStatus: Hashable, Sendable {
   /// How the last attempt ended.
   package var lastExit: ExitStatus?
   package var nextAttemptAt: Timestamp?
+  package var memoryKills: MemoryKills?
   /// The result of the health checks. Set only while the task is running, and only if it has checks.
   package var health: TaskHealth?
   /// The health check that the image declares.

@@ -9,6 +9,8 @@ package struct CrashStreak: Hashable, Sendable {
   package var lastAt: Timestamp
   /// How long the container ran between the last two crashes.
   package var lastRun = Duration.zero
+  /// The last crashes of up to two earlier streaks within a day, the oldest first.
+  package var earlier: [Timestamp] = []
 
   package init(since: Timestamp) {
     self.since = since
@@ -28,6 +30,8 @@ extension ClusterTask {
     if let crashes, ran < CrashStreak.window {
       streak = crashes
       streak.lastRun = ran
+    } else if let crashes {
+      streak.earlier = (crashes.earlier + [crashes.lastAt]).filter { now - $0 < .seconds(86_400) }.suffix(2)
     }
     streak.count += 1
     streak.lastAt = now

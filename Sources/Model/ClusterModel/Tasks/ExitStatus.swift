@@ -21,6 +21,8 @@ package struct ExitStatus: Hashable, Sendable {
   package var at: Timestamp
   /// The last lines of the container's log, if the attempt failed.
   package var lastLines: [String] = []
+  /// The number of the container's processes that the kernel has killed for memory. It stays on the node.
+  package var memoryKills = 0
   package var unknown = UnknownFields()
 
   package init(code: Int32, cause: Cause = .exited, reason: String, at: Timestamp) {
@@ -32,6 +34,8 @@ package struct ExitStatus: Hashable, Sendable {
 
   /// Whether the container or its configuration caused the exit, and not its machine, a lost lease or a stop request.
   package var isOwnFault: Bool { ![.lostWithMachine, .stoppedOnRequest, .lostLease].contains(cause) }
+
+  package var isCrash: Bool { isOwnFault && !isClean }
 
   /// Whether the process exited by itself with code 0.
   package var isClean: Bool { cause == .exited && code == 0 }

@@ -44,7 +44,7 @@ extension ClusterNode {
 
 extension NodeDescription {
   fileprivate var approximateBytes: Int {
-    let texts = [hostname, os, architecture, runtimeVersion, warrenVersion, kernel, dataDirectory]
+    let texts = [hostname, os, architecture, runtimeVersion, warrenVersion, kernel, dataDirectory, bootID]
     return texts.reduce(unknown.bytes.count + resources.unknown.bytes.count) { $0 + $1.utf8.count }
   }
 }

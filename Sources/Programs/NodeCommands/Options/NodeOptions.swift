@@ -69,6 +69,8 @@ struct NodeOptions: ParsableArguments {
   var logLevel: Logger.Level?
   @Option(help: "How to log: text (key=value) or json.") var logFormat = LogFormat.text
   @Option(help: "Where the output of services that name no log driver goes (default: local).") var logDriver: LogDriver?
+  @Flag(inversion: .prefixedNo, help: "Record the usage of services for 'warren stats --since' (default: yes).")
+  var usageHistory: Bool?
 
   var invocation: DaemonInvocation {
     var settings = DaemonSettings.empty
@@ -80,6 +82,7 @@ struct NodeOptions: ParsableArguments {
       dns.isEmpty ? nil : dns, metricsAddr, drain
     )
     settings.meshPort = meshPort
+    settings.keepsUsageHistory = usageHistory
     settings.logDriver = logDriver.map { $0 == .journald ? .journald : .local }
     var invocation = DaemonInvocation(dataDir: dataDir, console: Terminal.console)
     (invocation.nodeID, invocation.nodeSettings, invocation.detaches) = (nodeID, settings, detach)

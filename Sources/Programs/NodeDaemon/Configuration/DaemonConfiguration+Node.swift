@@ -1,6 +1,7 @@
 import ClusterModel
 import Glibc
 import ProgramSupport
+import Worker
 
 extension DaemonConfiguration {
   /// This node as it registers; what people changed about the stored one is kept.
@@ -17,6 +18,7 @@ extension DaemonConfiguration {
       resources: Resources(nanoCPUs: nanoCPUs ?? Self.machineCPUs, memoryBytes: memoryBytes ?? Self.machineMemory),
       runtimeVersion: runtimeVersion,
       warrenVersion: WarrenVersion.current, kernel: Self.text(&system.release))
+    description.bootID = BootID.current().rawValue
     description.underlay = stored?.description.underlay
     if runsContainers { description.ownPorts = stored?.description.ownPorts ?? [] }
     if runsContainers { description.devices = stored?.description.devices }

@@ -43,6 +43,7 @@ struct DaemonConfiguration: Sendable {
   /// Before the daemon ends, what the node runs is moved to others.
   let drainsOnStop: Bool
   let logDriver: ContainerOptions.LogDriver
+  let keepsUsageHistory: Bool
 
   var directory: DataDirectory { DataDirectory(dataDirectory) }
   var security: SecurityDirectory { directory.security }
@@ -75,6 +76,7 @@ struct DaemonConfiguration: Sendable {
     }
     drainsOnStop = settings.drainsOnStop ?? false
     logDriver = settings.logDriver ?? .local
+    keepsUsageHistory = settings.keepsUsageHistory ?? true
     socket = settings.socket ?? DaemonSocket.defaultPath
     guard socket.hasPrefix("/") else {
       throw WarrenError(.invalidArgument, "--socket \(socket) must be an absolute path")

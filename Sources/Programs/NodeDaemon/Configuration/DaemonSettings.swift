@@ -23,6 +23,7 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
   package var nodeDownSeconds: Double?
   package var drainsOnStop: Bool?
   package var logDriver: ContainerOptions.LogDriver?
+  package var keepsUsageHistory: Bool?
   /// Of a worker: the managers it was told of, `host:port`.
   var managers: [String]?
   /// The node was promoted or demoted: the command that it was made with runs what it is now.
@@ -46,6 +47,7 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
       metricsAddress: metricsAddress ?? earlier.metricsAddress,
       raftProfile: raftProfile ?? earlier.raftProfile, nodeDownSeconds: nodeDownSeconds ?? earlier.nodeDownSeconds,
       drainsOnStop: drainsOnStop ?? earlier.drainsOnStop, logDriver: logDriver ?? earlier.logDriver,
+      keepsUsageHistory: keepsUsageHistory ?? earlier.keepsUsageHistory,
       managers: managers ?? earlier.managers, changedRole: changedRole ?? earlier.changedRole,
       joined: joined ?? earlier.joined)
   }

@@ -60,6 +60,7 @@ struct FaultWatch: Service {
         try await ContinuousClock().tick(every: Self.interval)
         var faults = NodeFaults()
         await disks.check(&faults, services: await serviceNames())
+        faults.daysUntilFull = worker?.recorder?.daysUntilFull ?? 0
         faults.certificateExpiresAt = role.credentials.value.flatMap {
           CertificateConditions.nearExpiry(of: $0.certificate, now: .now)
         }

@@ -23,6 +23,7 @@ struct WorkerNode: Service {
   let session: NetworkSession
   let client: ContainerdClient
   let firewall: NodeFirewall
+  private let recorder: UsageRecorder
   private let containerd: ContainerdDaemon
   private let containers: Containers
   private let routing: ClusterRouting
@@ -138,10 +139,14 @@ struct WorkerNode: Service {
     agent = Agent(
       configuration: Agent.Configuration(node: node), runtime: runtime, reconcilers: reconcilers, session: session,
       journal: journal, warnings: warnings, now: { .now }, logger: logger)
+    recorder = UsageRecorder(directory: configuration.keepsUsageHistory ? "\(data)/usage" : nil, warnings: warnings) {
+      .now
+    }
     operations = WorkerOperations(
       agent: agent, runtime: runtime, volumes: volumes, copies: copies, backups: backups, replicas: replication,
       grantor: grantor, cluster: routing,
-      prober: PortProber(node: nodeID, mesh: mesh, seeds: managers), address: address, now: { .now })
+      prober: PortProber(node: nodeID, mesh: mesh, seeds: managers), address: address, recorder: recorder, now: { .now }
+    )
     await catalog.measure { [operations] in await operations.usage(ofTask: $0) }
   }
 
@@ -168,6 +173,7 @@ struct WorkerNode: Service {
     try await firstToEnd(
       { await client.run() },
       { try await agent.run() },
+      { try await recorder.run(operations) },
       { for await _ in address.changes { await agent.reportEngine() } },
       { for await _ in routing.backendChanges { await ingress.use(await routing.backends) } },
       { await address.watch { await routing.reach(hasSession: await agent.isConnected) } },

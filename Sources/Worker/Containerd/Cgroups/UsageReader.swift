@@ -48,6 +48,9 @@ package struct UsageReader: Sendable {
     usage.cpuSeconds = Double(Self.sum(after: "usage_usec", in: cpu)) / 1e6
     usage.memoryBytes = number("\(group)/memory.current") ?? 0
     usage.memoryLimitBytes = number("\(group)/memory.max") ?? 0
+    usage.throttledSeconds = Double(Self.sum(after: "throttled_usec", in: cpu)) / 1e6
+    usage.cacheBytes = counters(["active_file", "inactive_file", "slab_reclaimable"], in: "\(group)/memory.stat")
+    usage.memoryKills = Int(counters(["oom_kill"], in: "\(group)/memory.events"))
     let disks = lines("\(group)/io.stat")
     (usage.diskReadBytes, usage.diskWrittenBytes) = (
       Self.sum(after: "rbytes", in: disks), Self.sum(after: "wbytes", in: disks)
@@ -62,6 +65,9 @@ package struct UsageReader: Sendable {
     var usage = ResourceUsage()
     usage.cpuSeconds = Double(nanoseconds) / 1e9
     usage.memoryBytes = number(path("memory.usage_in_bytes")) ?? 0
+    usage.throttledSeconds = Double(counters(["throttled_time"], in: path("cpu.stat"))) / 1e9
+    usage.cacheBytes = counters(["total_active_file", "total_inactive_file"], in: path("memory.stat"))
+    usage.memoryKills = Int(counters(["oom_kill"], in: path("memory.oom_control")))
     // No limit reads as the largest whole number of pages.
     usage.memoryLimitBytes = number(path("memory.limit_in_bytes")).flatMap { $0 < 1 << 62 ? $0 : nil } ?? 0
     let disks = lines(path("blkio.throttle.io_service_bytes_recursive"))
@@ -75,6 +81,15 @@ package struct UsageReader: Sendable {
   private func lines(_ path: String) -> [[String]] {
     read(path).utf8.split(separator: UInt8(ascii: "\n")).map { line in
       line.split(whereSeparator: " :=".utf8.contains).map { String(decoding: $0, as: UTF8.self) }
+    }
+  }
+
+  /// The sum of these rows of a file with a name and a number in each. It makes no strings of the many other rows.
+  private func counters(_ names: [String], in path: String) -> Int64 {
+    Array(read(path).utf8).split(separator: UInt8(ascii: "\n")).reduce(0) { sum, row in
+      let name = row.prefix { $0 != UInt8(ascii: " ") }
+      guard names.contains(where: { $0.utf8.elementsEqual(name) }) else { return sum }
+      return sum &+ (Int64(String(decoding: row.dropFirst(name.count + 1), as: UTF8.self)) ?? 0)
     }
   }
 

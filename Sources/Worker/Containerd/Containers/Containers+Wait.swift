@@ -53,9 +53,11 @@ extension Containers {
   }
 
   private func exitStatus(of id: String, code: Int32, at: Timestamp) async -> ExitStatus {
-    let killed = await OOMKills.count(cgroup: "/\(client.namespace)/\(id)") > 0
-    let reason = Self.reason(code: code, outOfMemory: killed)
-    return ExitStatus(code: code, cause: killed ? .outOfMemory : .exited, reason: reason, at: at)
+    let kills = await OOMKills.count(cgroup: "/\(client.namespace)/\(id)")
+    let reason = Self.reason(code: code, outOfMemory: kills > 0)
+    var exit = ExitStatus(code: code, cause: kills > 0 ? .outOfMemory : .exited, reason: reason, at: at)
+    exit.memoryKills = kills
+    return exit
   }
 
   /// - Returns: nil when it still runs after `limit`.

@@ -17,13 +17,15 @@ package struct WorkerOperations: NodeOperations {
   private let cluster: ClusterRouting?
   private let prober: PortProber?
   private let address: AddressReconciler?
+  package let recorder: UsageRecorder?
   private let now: @Sendable () -> Timestamp
 
   package init(
     agent: Agent, runtime: ContainerdRuntime, volumes: VolumeReconciler, copies: DataCopier,
     backups: BackupReconciler? = nil, replicas: ReplicationReconciler? = nil, grantor: StandbyGrantor? = nil,
     cluster: ClusterRouting?,
-    prober: PortProber? = nil, address: AddressReconciler? = nil, now: @escaping @Sendable () -> Timestamp
+    prober: PortProber? = nil, address: AddressReconciler? = nil, recorder: UsageRecorder? = nil,
+    now: @escaping @Sendable () -> Timestamp
   ) {
     self.now = now
     self.agent = agent
@@ -39,6 +41,7 @@ package struct WorkerOperations: NodeOperations {
     self.cluster = cluster
     self.prober = prober
     self.address = address
+    self.recorder = recorder
   }
 
   package func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error> {
@@ -125,6 +128,10 @@ package struct WorkerOperations: NodeOperations {
     var machine = UsageReader(namespace: runtime.client.namespace).machine()
     machine.at = now()
     return await [machine] + agent.runningTasks.compactMap(usage(of:))
+  }
+
+  package func usageHistory(_ query: UsageQuery) async throws -> [UsageSeries] {
+    try await recorder?.history(query) ?? []
   }
 
   /// Returns the task's resource usage, or nil if it is not running.

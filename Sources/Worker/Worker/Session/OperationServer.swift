@@ -172,6 +172,10 @@ struct OperationServer: Sendable {
     case .listUsage:
       let usage = try await operations.usage()
       try await writer.write(.with { $0.usage.usage = usage.map { $0.wire(on: node) } })
+    case .listUsageHistory(let query):
+      for series in try await operations.usageHistory(UsageQuery(wire: query)) {
+        try await writer.write(.with { $0.usageSeries = series.wire(on: node) })
+      }
     case .measureDisks(let query):
       let report = try await operations.measureDisks(DiskQuery(wire: query))
       try await writer.write(.with { $0.diskReport = report.wire(on: node) })

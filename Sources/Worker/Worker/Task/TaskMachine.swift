@@ -40,6 +40,8 @@ package struct TaskMachine: Sendable {
     case fetched(ImageFetch)
     case postStartEnded(attempt: Int, failure: String?)
     case warning(String)
+    /// The kernel has killed so many processes of this running container for memory.
+    case memoryKills(Int, container: String)
   }
 
   package enum Action: Sendable, Equatable {
@@ -174,6 +176,7 @@ package struct TaskMachine: Sendable {
       return stop(cause, reason: reason, since: since, now: now)
     case (.postStartEnded(record.attempt, let failure), .running): return postStartEnded(failure: failure)
     case (.warning(let text), _): return warn(text)
+    case (.memoryKills(let count, let id), .running) where id == container.id: return noteMemoryKills(count, now: now)
     case (.failed(let message), .creating), (.failed(let message), .starting): return couldNotStart(message, now: now)
     case (.rejected(let message), .creating):
       return remove(then: isWanted ? .end(.rejected, message: message) : .shutdown)
@@ -305,6 +308,7 @@ package struct TaskMachine: Sendable {
   }
 
   private mutating func ended(_ exit: ExitStatus, ranFor: Duration, now: Timestamp) -> [Action] {
+    let exit = withoutEarlierMemoryKills(exit)
     record.status.lastExit = exit
     guard isWanted else { return remove(then: .shutdown) }
     return decide(.exited(code: exit.code), ranFor: max(ranFor, .zero), message: exit.reason, now: now)

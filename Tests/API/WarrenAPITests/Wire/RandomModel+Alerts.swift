@@ -20,6 +20,7 @@ extension RandomModel {
     value.count = count()
     value.lastAt = time()
     value.lastRun = duration()
+    value.earlier = list { $0.time() }
     return value
   }
 
@@ -27,6 +28,7 @@ extension RandomModel {
     var value = NodeFaults()
     value.isDiskLow = bool()
     value.isDiskFull = bool()
+    value.daysUntilFull = count()
     value.lacksInodes = bool()
     value.largestItems = texts().map { diskItem(named: $0) }
     value.isMeshDown = bool()

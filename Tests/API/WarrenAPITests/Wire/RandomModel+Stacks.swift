@@ -42,6 +42,7 @@ extension RandomModel {
     value.restores = pick([nil, 2, .max])
     value.isAdopted = bool()
     value.caller = text()
+    value.commit = text()
     value.changes = list { $0.objectName() }
     value.images = labels()
     value.digests = labels()

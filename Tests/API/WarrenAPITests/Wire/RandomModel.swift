@@ -90,6 +90,7 @@ extension RandomModel {
     description.floatingAddress = optional { $0.addressStatus() }
     description.dataDirectory = text()
     description.devices = optional { $0.devices() }
+    description.bootID = text()
     description.ownPorts = list { model in
       var own = OwnPort(model.pick(OwnPort.Use.allCases), port: model.port(), secondPort: model.port())
       own.isYielded = model.bool()
@@ -327,6 +328,7 @@ extension RandomModel {
     value.isPostStartDone = bool()
     value.postStartFailure = text()
     value.warnings = texts()
+    value.memoryKills = optional { MemoryKills(attempt: $0.count(), count: $0.count(), lastAt: $0.time()) }
     value.isStopped = bool()
     value.controlGeneration = uint64()
     value.unknown = unknown()

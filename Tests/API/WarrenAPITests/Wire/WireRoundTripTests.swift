@@ -57,6 +57,7 @@ struct WireRoundTripTests {
     "Usage.name", "Usage.cpu_percent", "Usage.tasks", "Image.recorded_at",
     "Volume.last_backup_at", "Service.image_check", "Volume.standby_status",
     "Operation.progress", "Operation.done_bytes", "Operation.total_bytes", "StackDeploy.failed",
+    "StackDeploy.changed_keys",
     "Volume.deleted_at", "Volume.empty",
     // These hold only what a node keeps of a volume. The round trip still compares that.
     "DataLocation.trashed", "Undelete.trashed", "Volume.notes",

@@ -262,5 +262,6 @@ private final class EndlessNode: NodeOperations, WithoutVolumes, WithoutContaine
   func probeAddress(_ ip: IPv4Address) -> AddressProbe { AddressProbe() }
   func listPeers() -> [MeshPeerStatus] { [] }
   func usage() -> [ResourceUsage] { [] }
+  func usageHistory(_ query: UsageQuery) -> [UsageSeries] { [] }
   func measureDisks(_ query: DiskQuery) -> DiskReport { DiskReport() }
 }

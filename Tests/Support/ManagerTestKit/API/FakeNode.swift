@@ -104,6 +104,8 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
 
   func measureDisks(_ query: DiskQuery) -> DiskReport { DiskReport() }
 
+  func usageHistory(_ query: UsageQuery) -> [UsageSeries] { [] }
+
   func usage() -> [ResourceUsage] {
     var usage = ResourceUsage()
     usage.owner = ResourceUsage.Owner(

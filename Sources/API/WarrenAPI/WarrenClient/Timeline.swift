@@ -1,0 +1,58 @@
+import ClusterModel
+package import GRPCCore
+package import WarrenProto
+
+/// Selects the events that concern some services: their own, and those of their deploys, data and nodes.
+package struct Timeline: Sendable {
+  /// The events of a node that explain what happened to its tasks.
+  private static let nodeActions: Set = [
+    "booted", "rebooting", "down", "up", "degraded", "recovered", "disk-low", "disk-recovered", "draining",
+  ]
+
+  package let services: Set<String>
+  private let stack: String
+  private let isWholeStack: Bool
+  private let volumes: Set<String>
+  private var nodes: Set<String>
+
+  /// - Parameter tasks: those of the services.
+  package init(services: Set<String>, stack: String, isWholeStack: Bool, tasks: [Warren_V1_Task]) {
+    self.services = services
+    self.stack = stack
+    self.isWholeStack = isWholeStack
+    volumes = Set(tasks.flatMap { $0.volumes + $0.paths }.map(\.volumeID))
+    nodes = Set(tasks.map(\.nodeID))
+  }
+
+  /// - Parameter event: the next one, oldest first. A node counts once a task has been on it.
+  package mutating func includes(_ event: Warren_V1_Event) -> Bool {
+    switch event.kind {
+    case .service, .task:
+      guard services.contains(event.serviceName) || isWholeStack && event.stack == stack else { return false }
+      nodes.insert(event.nodeID)
+      return true
+    case .stack:
+      return event.id == stack && (isWholeStack || event.services.isEmpty || !services.isDisjoint(with: event.services))
+    case .operation: return !stack.isEmpty && event.stack == stack
+    case .volume: return volumes.contains(event.id)
+    case .node: return nodes.contains(event.id) && Self.nodeActions.contains(event.action)
+    // A gap in the record concerns everyone.
+    default: return event.kind == .cluster && event.action != "created"
+    }
+  }
+}
+
+extension Warren_V1_Event {
+  /// Of the event of a service or a task.
+  package var serviceName: String { String(name.prefix { $0 != "." }) }
+}
+
+extension WarrenClient {
+  /// A service or a stack that was deleted still has its past, so an unknown name is no error.
+  package func timeline(ofService service: String?, stack: String?, _ options: CallOptions) async throws -> Timeline {
+    let found = try await allServices(options).filter { $0.spec.name == service || stack != nil && $0.stack == stack }
+    let names = Set(found.map(\.spec.name) + [service].compactMap(\.self))
+    let tasks = try await allTasks(service: "", currentOnly: false, options).filter { names.contains($0.serviceName) }
+    return Timeline(services: names, stack: stack ?? found.first?.stack ?? "", isWholeStack: stack != nil, tasks: tasks)
+  }
+}

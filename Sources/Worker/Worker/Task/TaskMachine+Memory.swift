@@ -1,0 +1,29 @@
+import ClusterModel
+import Containerd
+
+extension TaskMachine {
+  /// For how long a kill may still explain the end of its container.
+  private static let memoryKillEffect = Duration.seconds(60)
+
+  private var knownMemoryKills: MemoryKills? {
+    record.status.memoryKills.flatMap { $0.attempt == record.status.attempt ? $0 : nil }
+  }
+
+  mutating func noteMemoryKills(_ count: Int, now: Timestamp) -> [Action] {
+    guard count > knownMemoryKills?.count ?? 0 else { return [] }
+    record.status.memoryKills = MemoryKills(attempt: record.status.attempt, count: count, lastAt: now)
+    return [.save, .report(record.status)]
+  }
+
+  /// The kernel's counter also has the processes that the container has long survived.
+  func withoutEarlierMemoryKills(_ exit: ExitStatus) -> ExitStatus {
+    var exit = exit
+    let kills = exchange(&exit.memoryKills, with: 0)
+    guard let known = knownMemoryKills, known.count == kills, exit.at - known.lastAt > Self.memoryKillEffect else {
+      return exit
+    }
+    exit.cause = .exited
+    exit.reason = Containers.reason(code: exit.code, outOfMemory: false)
+    return exit
+  }
+}

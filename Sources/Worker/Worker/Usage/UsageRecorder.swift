@@ -1,0 +1,95 @@
+package import ClusterModel
+import NIOConcurrencyHelpers
+
+/// Samples what the node's containers use, and keeps the history. Each sample also finds the processes that were killed
+/// for memory, so it is taken even if the history is turned off.
+package final class UsageRecorder: Sendable {
+  private static let interval = Duration.seconds(30)
+  private static let forecastInterval = Duration.seconds(1800)
+
+  /// Nil if the history is turned off.
+  private let log: UsageLog?
+  private let warnings: TaskWarnings
+  private let now: @Sendable () -> Timestamp
+  private let sums = NIOLockedValueBox(UsageSums())
+  private let forecast = NIOLockedValueBox(0)
+
+  /// - Parameter directory: nil keeps no history.
+  package init(directory: String?, warnings: TaskWarnings, now: @escaping @Sendable () -> Timestamp) {
+    log = directory.map(UsageLog.init)
+    self.warnings = warnings
+    self.now = now
+  }
+
+  /// See `NodeFaults.daysUntilFull`.
+  package var daysUntilFull: Int { forecast.withLockedValue { $0 } }
+
+  /// Until cancelled.
+  package func run(_ node: WorkerOperations) async throws {
+    let clock = ContinuousClock()
+    var sampledAt = clock.now
+    var forecastAt: ContinuousClock.Instant?
+    defer { save() }
+    // Until then the agent knows no containers, and all would count as new in the next sample.
+    while await !node.agent.hasRecovered { try await clock.sleep(for: .seconds(1)) }
+    while true {
+      let sample = await node.usage()
+      let elapsed = clock.now - exchange(&sampledAt, with: clock.now)
+      for row in sample where row.memoryKills > 0 {
+        if let owner = row.owner {
+          warnings.send(.memoryKills(row.memoryKills, container: owner.container), to: owner.task)
+        }
+      }
+      if log != nil { add(sample, after: elapsed, disks: await node.directories()) }
+      if forecastAt.map({ clock.now - $0 > Self.forecastInterval }) ?? true {
+        forecastAt = clock.now
+        await updateForecast()
+      }
+      try await clock.tick(every: Self.interval)
+    }
+  }
+
+  func history(_ query: UsageQuery) async throws -> [UsageSeries] {
+    guard let log else {
+      throw WarrenError(.failedPrecondition, "it keeps no history; start it with --usage-history")
+    }
+    var steps: [String: [Int64: UsagePeriod]] = [:]
+    func take(_ name: String, _ period: UsagePeriod) {
+      guard period.to >= query.since else { return }
+      steps[name, default: [:]].merge([query.step(of: period): period]) { $0.followed(by: $1) }
+    }
+    try await log.read(LogQuery(since: query.since), of: query.services, take)
+    for (name, period) in sums.withLockedValue(\.periods) where query.services.isEmpty || query.services.contains(name)
+    {
+      take(name, period)
+    }
+    // Periods from a time when the clock was ahead could otherwise make the answer grow without a limit.
+    return steps.map { name, steps in
+      UsageSeries(service: name, periods: steps.sorted(on: \.key).prefix(UsageQuery.mostPoints + 1).map(\.value))
+    }
+  }
+
+  private func add(_ sample: [ResourceUsage], after elapsed: Duration, disks: [String]) {
+    let now = now()
+    let free = disks.compactMap(DiskSpace.init(of:)).map { Int64(clamping: $0.freeBytes) }.min()
+    // A drill's services have new names each time.
+    let rows = sample.filter { $0.owner?.stack.hasPrefix(Drill.stackPrefix) != true }
+    // A period never spans two steps of a query, nor a step of the clock.
+    let step = (now + (.zero - elapsed)).seconds / UsageQuery.resolution.components.seconds
+    let begun = sums.withLockedValue { $0.periods[""]?.from }
+    if begun.map({ $0.seconds / UsageQuery.resolution.components.seconds != step }) == true { save() }
+    sums.withLockedValue { $0.add(rows, at: now, after: elapsed, freeBytes: free) }
+  }
+
+  private func save() {
+    let periods = sums.withLockedValue { $0.take() }
+    log?.append(periods, at: periods[""]?.to ?? now())
+  }
+
+  private func updateForecast() async {
+    var periods: [UsagePeriod] = []
+    let lines = Int(DiskForecast.window / UsageQuery.resolution)
+    try? await log?.read(LogQuery(tail: lines), of: [""]) { periods.append($1) }
+    forecast.withLockedValue { $0 = DiskForecast.daysUntilFull(after: periods, now: now(), wasWarning: $0 > 0) }
+  }
+}

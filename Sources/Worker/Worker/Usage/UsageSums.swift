@@ -1,0 +1,48 @@
+import ClusterModel
+
+/// Turns the kernel's counters into periods, by service. Pure.
+struct UsageSums {
+  /// By service; the machine has the empty name. They cover the samples since the last `take`.
+  private(set) var periods: [String: UsagePeriod] = [:]
+  /// By container; the machine has the empty id.
+  private var previous: [String: ResourceUsage]?
+
+  /// - Parameters:
+  ///   - elapsed: since the last sample, by a clock that is never set.
+  ///   - freeBytes: of the machine's fullest disk.
+  mutating func add(_ sample: [ResourceUsage], at now: Timestamp, after elapsed: Duration, freeBytes: Int64?) {
+    let rows = sample.indexed { $0.owner?.container ?? "" }
+    // The first sample has only the counters of an unknown time.
+    guard let before = exchange(&previous, with: rows), elapsed > .zero else { return }
+    var parts: [String: UsagePeriod] = [:]
+    for (id, row) in rows {
+      // A container that is new has counted from zero.
+      var part = Self.period(from: before[id] ?? ResourceUsage(), to: row, at: now, after: elapsed)
+      if row.owner == nil { part.diskFreeBytes = freeBytes }
+      parts.merge([row.owner?.service ?? "": part]) { $0.beside($1) }
+    }
+    periods.merge(parts) { $0.followed(by: $1) }
+  }
+
+  mutating func take() -> [String: UsagePeriod] { exchange(&periods, with: [:]) }
+
+  private static func period(
+    from old: ResourceUsage, to new: ResourceUsage, at now: Timestamp, after elapsed: Duration
+  ) -> UsagePeriod {
+    func rise<Number: Comparable & AdditiveArithmetic>(_ counter: KeyPath<ResourceUsage, Number>) -> Number {
+      max(new[keyPath: counter] - old[keyPath: counter], .zero)
+    }
+    let seconds = elapsed / .seconds(1)
+    var period = UsagePeriod(from: now + (.zero - elapsed), to: now, seconds: seconds)
+    period.cpuPercent = rise(\.cpuSeconds) / seconds * 100
+    period.cpuPeak.value = period.cpuPercent
+    period.throttledPercent = min(rise(\.throttledSeconds) / seconds * 100, 100)
+    period.memoryBytes = Double(max(new.memoryBytes - new.cacheBytes, 0))
+    period.memoryPeak.value = period.memoryBytes
+    period.networkReceivedBytes = rise(\.networkReceivedBytes)
+    period.networkSentBytes = rise(\.networkSentBytes)
+    period.diskReadBytes = rise(\.diskReadBytes)
+    period.diskWrittenBytes = rise(\.diskWrittenBytes)
+    return period
+  }
+}
