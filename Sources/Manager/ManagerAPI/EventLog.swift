@@ -1,6 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 import LogFiles
+import NIOConcurrencyHelpers
 import ServiceLifecycle
 import SwiftProtobuf
 import WarrenAPI
@@ -18,6 +19,9 @@ package struct EventLog: Service {
   private let directory: String
   private let now: @Sendable () -> Timestamp
   private let updates = AsyncStream<ClusterStore.Update>.makeStream()
+  /// The numbers of updates that were taken, and that were written.
+  private let counts = NIOLockedValueBox((taken: 0, written: 0))
+  private let incidents = NIOLockedValueBox(RecentIncidents())
   /// The last entry that was recorded before this process started, and how many of its events.
   private var last: (index: UInt64, at: Timestamp, count: Int)?
 
@@ -37,6 +41,7 @@ package struct EventLog: Service {
     if case .applied(let event) = update, let last, event.index < last.index, event.at - last.at < .seconds(5) {
       return
     }
+    counts.withLockedValue { $0.taken += 1 }
     updates.continuation.yield(update)
   }
 
@@ -47,13 +52,38 @@ package struct EventLog: Service {
     var log = OutputLog(directory: directory, limits: limits)
     defer { log.close() }
     await withGracefulShutdownHandler {
+      try? await recallIncidents()
       for await update in updates.stream {
+        defer { counts.withLockedValue { $0.written += 1 } }
         let events = userEvents(of: update)
+        for event in events { incidents.withLockedValue { $0.add(event) } }
         guard let first = events.first else { continue }
         log.append(events.compactMap { try? $0.jsonUTF8Bytes() }, at: Timestamp(wire: first.at))
       }
     } onGracefulShutdown: {
       finish()
+    }
+  }
+
+  /// Waits until what was taken so far can be read, so that a command sees the events of the one before it.
+  func catchUp() async throws {
+    let taken = counts.withLockedValue(\.taken)
+    // It gives up, since a disk may hang.
+    for _ in 0..<500 where counts.withLockedValue(\.written) < taken { try await Task.sleep(for: .milliseconds(10)) }
+  }
+
+  var recentIncidents: [Warren_V1_Incident] { incidents.withLockedValue { $0.summary(at: now()) } }
+
+  private func recallIncidents() async throws {
+    let marks = [Warren_V1_Event.crashAction, Warren_V1_Event.memoryKillAction].map { "\"action\":\"\($0)\"" }
+    let query = LogQuery(since: now() + (.zero - RecentIncidents.period))
+    for try await line in LogReader(directory: directory).lines(query) {
+      // Decoding every line would delay the start.
+      let head = String(decoding: line.bytes.prefix(120), as: UTF8.self)
+      guard marks.contains(where: head.contains), let event = try? Warren_V1_Event(jsonUTF8Bytes: line.bytes) else {
+        continue
+      }
+      incidents.withLockedValue { $0.add(event) }
     }
   }
 

@@ -29,6 +29,7 @@ extension ManagerAPI {
       $0.silences = AlertRules.silences(at: store.now(), in: view).map(\.wire)
       $0.nodes = UInt32(clamping: view.nodes.count)
       $0.services = UInt32(clamping: view.services.count)
+      $0.incidents = eventLog?.recentIncidents ?? []
       $0.gaps = ProtectionGaps.find(in: view)
       $0.drainedNodes = view.nodes.filter { $0.availability == .drain }.map(\.id.rawValue).sorted()
       $0.rebootingNodes = view.nodes.filter(\.isRebooting).map(\.id.rawValue).sorted()

@@ -10,9 +10,11 @@ extension ManagerAPI {
   ) async throws {
     let kinds = Set(request.kinds)
     let isWanted: @Sendable (Warren_V1_Event) -> Bool = { kinds.isEmpty || kinds.contains($0.kind) }
-    if request.hasSince {
+    if request.hasSince, let eventLog {
       let query = LogQuery(follow: request.follow, since: Timestamp(wire: request.since))
-      return try await context.whileConnected { try await sendRecordedEvents(query, where: isWanted, to: response) }
+      return try await context.whileConnected {
+        try await sendEvents(of: eventLog, query, where: isWanted, to: response)
+      }
     }
     _ = try await currentView()
     try await context.whileConnected {
@@ -24,13 +26,15 @@ extension ManagerAPI {
     }
   }
 
-  private func sendRecordedEvents(
-    _ query: LogQuery, where isWanted: (Warren_V1_Event) -> Bool, to response: RPCWriter<Warren_V1_Event>
+  private func sendEvents(
+    of eventLog: EventLog, _ query: LogQuery, where isWanted: (Warren_V1_Event) -> Bool,
+    to response: RPCWriter<Warren_V1_Event>
   ) async throws {
-    guard let eventLog else { throw WarrenError(.unimplemented, "this manager records no events; leave --since out") }
+    let view = try await currentView()
+    try await eventLog.catchUp()
     // For the time before the record begins, the objects that still exist are the only source.
     let oldest = try await eventLog.oldestTime() ?? store.now()
-    let earlier = try await currentView().rememberedEvents.filter { event in
+    let earlier = view.rememberedEvents.filter { event in
       let time = Timestamp(wire: event.at)
       return time >= query.since ?? .epoch && time < oldest && isWanted(event)
     }

@@ -61,6 +61,7 @@ extension ManagerAPI {
       $0.deploys = view.deploys(of: stack).reversed().map { deploy in
         var answer = Self.answer(deploy)
         answer.failed = DeployHistory.hasFailed(deploy, of: stack, in: view)
+        answer.changedKeys = Self.changedKeys(of: deploy, in: view)
         return answer
       }
     }
@@ -166,6 +167,20 @@ extension ManagerAPI {
       let services = outcome.services.compactMap(transaction.view.service)
       return Committed(services: services, operation: outcome.operation, report: report)
     }
+  }
+
+  /// Only the keys, since viewers may not read all values. Comparing is costly, so it ends after a few services.
+  private static func changedKeys(of deploy: StackDeploy, in view: StoreView) -> [String: String] {
+    let before = view.stackDeploys[StackDeploy.id(of: deploy.stack, number: deploy.number - 1)]?.services ?? []
+    var keys: [String: String] = [:]
+    for change in deploy.changes.filter({ $0.kind == .service }).prefix(10) {
+      guard let old = before.first(where: { $0.name == change.name }),
+        let new = deploy.services.first(where: { $0.name == change.name }),
+        let found = try? SpecFields.differences(old, new), !found.isEmpty
+      else { continue }
+      keys[change.name] = found.map(\.key).abridgedList
+    }
+    return keys
   }
 
   /// Without what only a rollback needs: ten whole deploys would not fit one message.

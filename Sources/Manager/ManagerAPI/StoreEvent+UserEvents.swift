@@ -12,7 +12,7 @@ extension StoreEvent {
     return changes.flatMap { change -> [Warren_V1_Event] in
       switch change {
       case .service(let old, let new): Self.events(of: old, new)
-      case .task(let old, let new): Self.warnings(of: old, new) + Self.events(of: old, new)
+      case .task(let old, let new): Self.incidents(of: old, new) + Self.events(of: old, new)
       case .node(let old, let new): Self.events(of: old, new)
       case .cluster(nil, let new?): [.make(.cluster, "created", id: new.id.rawValue)]
       case .secret(let old, let new): Self.events(of: old, new)
@@ -24,6 +24,8 @@ extension StoreEvent {
       case .image(nil, let new?): [.make(.image, "loaded", id: new.id.rawValue, node: new.nodes.first)]
       case .image(let old?, nil): [.make(.image, "removed", id: old.id.rawValue, message: "no node has a copy")]
       case .operation(let old, let new?) where old?.state != new.state: [.make(new)]
+      case .backupRecord(let old, let new?) where old?.succeededAt != new.succeededAt && new.frozenFor > .zero:
+        [.make(.volume, "frozen", id: new.subject, message: "a backup froze its writers for \(new.freezeText)")]
       default: []
       }
     }.map { event in
@@ -38,7 +40,10 @@ extension StoreEvent {
   private static func events(of old: ClusterService?, _ new: ClusterService?) -> [Warren_V1_Event] {
     guard let service = new ?? old else { return [] }
     func event(_ action: String, _ message: String = "") -> [Warren_V1_Event] {
-      [.make(.service, action, id: service.id.rawValue, name: service.spec.name, message: message)]
+      var event = Warren_V1_Event.make(
+        .service, action, id: service.id.rawValue, name: service.spec.name, message: message)
+      event.stack = service.spec.stack ?? ""
+      return [event]
     }
     guard let new else { return event("removed") }
     guard let old else { return event("created") }
@@ -88,9 +93,22 @@ extension StoreEvent {
     ]
   }
 
-  private static func warnings(of old: ClusterTask?, _ new: ClusterTask?) -> [Warren_V1_Event] {
+  /// They are apart from the changes of state, which a quick restart may hide.
+  private static func incidents(of old: ClusterTask?, _ new: ClusterTask?) -> [Warren_V1_Event] {
     guard let old, let new else { return [] }
-    return new.status.warnings.filter { !old.status.warnings.contains($0) }.map { .make(new, "warning", message: $0) }
+    var events: [Warren_V1_Event] = new.status.warnings.filter { !old.status.warnings.contains($0) }.map {
+      .make(new, "warning", message: $0)
+    }
+    if let kills = new.status.memoryKills, kills != old.status.memoryKills {
+      let known = old.status.memoryKills.flatMap { $0.attempt == kills.attempt ? $0.count : nil } ?? 0
+      let victims = kills.count - known == 1 ? "a process" : "\(kills.count - known) processes"
+      var event = Warren_V1_Event.make(
+        new, Warren_V1_Event.memoryKillAction, message: "the kernel killed \(victims) for memory")
+      event.nextStep = "warren stats \(new.serviceName) --since 24h"
+      events.append(event)
+    }
+    if let exit = new.status.lastExit, exit.at != old.status.lastExit?.at { events.append(.make(new, exit)) }
+    return events
   }
 
   private static func events(of old: ClusterTask?, _ new: ClusterTask?) -> [Warren_V1_Event] {
@@ -100,8 +118,10 @@ extension StoreEvent {
       if old.status.isStandby != new.status.isStandby {
         return [.make(new, new.status.isStandby ? "standing-by" : "serving")]
       }
-      guard let health = new.status.health, let before = old.status.health, health.isReady != before.isReady else {
-        return []
+      guard let health = new.status.health, let before = old.status.health else { return [] }
+      if health.isReady == before.isReady {
+        let hasFailed = health.state == .unhealthy && before.state != .unhealthy
+        return hasFailed ? [.make(new, "unhealthy", message: health.output)] : []
       }
       return [.make(new, health.isReady ? "ready" : "not-ready", message: health.output)]
     }
@@ -118,6 +138,9 @@ extension StoreEvent {
     }
     var events: [Warren_V1_Event] = []
     if new.isRebooting, !old.isRebooting { events.append(.make(new, "rebooting")) }
+    if Set([old.description.bootID, new.description.bootID, ""]).count == 3 {
+      events.append(.make(new, "booted", message: "its machine has restarted"))
+    }
     if old.state != new.state { events.append(.make(new, new.stateAction, message: new.message)) }
     if old.runtimeProblem.isEmpty != new.runtimeProblem.isEmpty {
       events.append(.make(new, new.runtimeProblem.isEmpty ? "recovered" : "degraded", message: new.runtimeProblem))
@@ -189,6 +212,9 @@ extension StoreView {
 }
 
 extension Warren_V1_Event {
+  static let crashAction = "crashed"
+  static let memoryKillAction = "memory-kill"
+
   fileprivate static func make(
     _ kind: Warren_V1_ObjectKind, _ action: String, id: String, name: String = "", message: String = "",
     node: NodeID? = nil, index: UInt64 = 0
@@ -205,7 +231,21 @@ extension Warren_V1_Event {
   }
 
   fileprivate static func make(_ task: ClusterTask, _ action: String, message: String = "", index: UInt64 = 0) -> Self {
-    make(.task, action, id: task.id.rawValue, name: task.displayName, message: message, node: task.nodeID, index: index)
+    var event = make(
+      .task, action, id: task.id.rawValue, name: task.displayName, message: message, node: task.nodeID, index: index)
+    event.stack = task.spec.container.labels[ServiceSpec.stackLabel] ?? ""
+    return event
+  }
+
+  /// The end of a one-off command, of a drill's copy or of a task that is being stopped is no crash.
+  fileprivate static func make(_ task: ClusterTask, _ exit: ExitStatus) -> Self {
+    let isCrash =
+      exit.isCrash && task.isMeantToRun && !task.isOneOff && task.spec.container.labels[Drill.label] == nil
+    var event = make(task, isCrash ? crashAction : "exited", message: exit.reason)
+    guard isCrash, exit.cause != .couldNotStart else { return event }
+    let span = [-600, 2].map { Timestamp(seconds: exit.at.seconds + $0).wire.rfc3339 }
+    event.nextStep = "warren service logs \(task.serviceName) --since \(span[0]) --until \(span[1])"
+    return event
   }
 
   fileprivate static func make(_ secret: ClusterSecret, _ action: String, message: String = "") -> Self {
@@ -219,14 +259,22 @@ extension Warren_V1_Event {
   fileprivate static func make(_ deploy: StackDeploy) -> Self {
     let action = deploy.isAdopted ? "adopted" : deploy.restores == nil ? "deployed" : "rolled-back"
     let message = "deploy \(deploy.number)" + (deploy.restores.map { ", as deploy \($0)" } ?? "")
-    var event = make(.stack, action, id: deploy.stack, message: message)
+    let changes = deploy.changes.isEmpty ? "" : "; it changes \(deploy.changes.map(\.name).abridgedList)"
+    let commit = deploy.commit.isEmpty ? "" : ", commit \(deploy.commit)"
+    var event = make(.stack, action, id: deploy.stack, message: message + commit + changes)
+    // A changed secret or config may concern any service.
+    if deploy.changes.allSatisfy({ $0.kind == .service }) { event.services = deploy.changes.map(\.name) }
     event.caller = deploy.caller
     return event
   }
 
   fileprivate static func make(_ operation: ClusterOperation) -> Self {
     let message = operation.failure?.message ?? ""
-    return make(.operation, "\(operation.state)", id: operation.id.rawValue, name: operation.title, message: message)
+    var event = make(
+      .operation, "\(operation.state)", id: operation.id.rawValue, name: operation.title, message: message)
+    if operation.kind == .updateStack { event.stack = operation.subject }
+    if let restore = operation.restore, restore.scope == .stack { event.stack = restore.name }
+    return event
   }
 
   fileprivate static func make(_ node: ClusterNode, _ action: String, message: String = "", index: UInt64 = 0) -> Self {
@@ -238,6 +286,10 @@ extension Warren_V1_Event {
 
 extension ClusterNode {
   fileprivate var stateAction: String { state == .ready ? "up" : "down" }
+}
+
+extension BackupRecord {
+  fileprivate var freezeText: String { "\(Int((frozenFor / .milliseconds(1)).rounded(.up)))ms" }
 }
 
 extension Rollout {

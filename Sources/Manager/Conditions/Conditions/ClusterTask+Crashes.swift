@@ -11,6 +11,13 @@ extension ClusterTask {
     return status.state != .stopping || now - crashes.lastAt < RestartDecider.longestDelay + proof
   }
 
+  /// It has crashed three times in a day, with good runs in between. That is over once it has run for twice the
+  /// longer of those.
+  func isInSlowCrashLoop(at now: Timestamp) -> Bool {
+    guard let crashes, crashes.earlier.count == 2, !status.state.isTerminal else { return false }
+    return now - crashes.lastAt < max(crashes.earlier[1] - crashes.earlier[0], crashes.since - crashes.earlier[1]) * 2
+  }
+
   /// It did its work, exited with 0, and waits for the restart.
   var isBetweenCleanRuns: Bool { crashes == nil && status.state < .running && status.lastExit?.isClean == true }
 

@@ -10,7 +10,7 @@ enum DiskCondition {
     let faults = node.reportedFaults
     // A manager whose log has no room cannot store its own report.
     let isFull = faults.isDiskFull || (inputs.raft.isDiskFull && node.memberID == inputs.raft.own.rawValue)
-    guard isFull || faults.isDiskLow || !node.diskPressure.isEmpty else { return nil }
+    guard isFull || faults.isDiskLow || !node.diskPressure.isEmpty else { return forecast(for: node) }
     var predicate = isFull ? "has a full disk" : "has a disk that is nearly full"
     if faults.lacksInodes { predicate += " (of inodes)" }
     let largest = faults.largestItems.map { "\($0.title) (\(size(of: $0, inFiles: faults.lacksInodes)))" }
@@ -20,6 +20,14 @@ enum DiskCondition {
     var condition = node.warning("disk-low", predicate, next: next, detail: node.diskPressure)
     if isFull { condition.severity = .critical }
     return condition
+  }
+
+  private static func forecast(for node: ClusterNode) -> Condition? {
+    let days = node.reportedFaults.daysUntilFull
+    guard days > 0 else { return nil }
+    return node.warning(
+      "disk-filling", "will have a full disk within \(days == 1 ? "a day" : "\(days) days") at its steady rate",
+      next: "see what takes the space in 'warren df \(node.id)', and what writes in 'warren stats --since 12h'")
   }
 
   private static func size(of item: DiskItem, inFiles: Bool) -> String {

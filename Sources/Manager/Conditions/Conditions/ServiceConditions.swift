@@ -43,7 +43,8 @@ struct ServiceConditions {
 
   private func health() -> Condition? {
     if service.waitsToStart { return blocked() }
-    return service.spec.schedule != nil ? job() : crashLoop() ?? gap() ?? memoryKill()
+    return service.spec.schedule != nil
+      ? job() : crashLoop() ?? gap() ?? memoryKill() ?? survivedMemoryKill() ?? slowCrashLoop()
   }
 
   /// A dependency that fails has its own condition. One that is stopped has none.
@@ -83,7 +84,24 @@ struct ServiceConditions {
     return condition("out-of-memory", .warning, text, killed, since: since, next: raiseMemory)
   }
 
-  private var raiseMemory: String { "see 'warren stats', and raise the memory limit of \(name)" }
+  private func survivedMemoryKill() -> Condition? {
+    let hit = tasks.filter { task in task.status.memoryKills.map { now - $0.lastAt < CrashStreak.window } == true }
+    guard let since = hit.compactMap(\.status.memoryKills?.lastAt).min() else { return nil }
+    let text = "ran out of memory: the kernel killed a process of \(hit.map(\.displayName).abridgedList)"
+    var found = condition("out-of-memory", .warning, text, hit, since: since, next: raiseMemory)
+    found.detail = ""
+    return found
+  }
+
+  private func slowCrashLoop() -> Condition? {
+    let looping = tasks.filter { $0.isInSlowCrashLoop(at: now) }
+    guard let task = looping.first, let since = task.crashes?.earlier.first else { return nil }
+    let text = "crashes again and again: \(looping.map(\.displayName).abridgedList)\(task.exitNote)"
+    return condition(
+      "crash-loop", .warning, text, looping, since: since, next: "warren events --service \(name) --since 24h")
+  }
+
+  private var raiseMemory: String { "see 'warren stats \(name) --since 24h', and raise the memory limit of \(name)" }
 
   private func gap() -> Condition? {
     // The leader asks this of every service every few seconds, so the usual case does not sort the slots.

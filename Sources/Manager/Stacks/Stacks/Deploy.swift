@@ -170,7 +170,8 @@ package struct Deploy: Sendable {
       }
       outcome.findings += try StackRecords.disown(resources.externals, fromStack: stack, in: &transaction)
       try DeployHistory.recordDeploy(
-        ofStack: stack, services: outcome.services, pruned: pruned, restores: restores, in: &transaction)
+        ofStack: stack, services: outcome.services, pruned: pruned, restores: restores,
+        commit: intent?.wire.commit ?? "", in: &transaction)
     }
     for id in outcome.services {
       let isUpdated = rolloutKind == .update && before.service(id)?.revision != transaction.view.service(id)?.revision

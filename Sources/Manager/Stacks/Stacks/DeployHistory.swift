@@ -7,7 +7,7 @@ package enum DeployHistory {
   /// Adds the stack as it is now to its history, unless that is what the current deploy says.
   /// - Parameter services: the declared ones. Those of the deploy before that still exist are added.
   static func recordDeploy(
-    ofStack name: String, services ids: [ServiceID], pruned: [ClusterService], restores: UInt64?,
+    ofStack name: String, services ids: [ServiceID], pruned: [ClusterService], restores: UInt64?, commit: String = "",
     in transaction: inout StoreTransaction
   ) throws {
     let view = transaction.view
@@ -22,6 +22,7 @@ package enum DeployHistory {
     var deploy = snapshot(of: services, as: (last?.number ?? 0) + 1, of: stack, in: view)
     deploy.restores = restores
     deploy.caller = transaction.caller
+    deploy.commit = commit.clipped(toBytes: 80)
     // This deploy may have given the stored one another directory for a relative path.
     let recorded = last.flatMap { transaction.base.stackDeploys[$0.id] } ?? last
     let hasLastFailed = last.map { hasFailed($0, of: stack, in: transaction.base) } ?? false
