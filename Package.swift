@@ -338,7 +338,7 @@ let package = Package(
     library(
       "Client/Deploying",
       [
-        "ClientKit", "ClusterModel", "CommandKit", "Manifests", "OCI", "WarrenAPI", "WarrenProto",
+        "ChildProcess", "ClientKit", "ClusterModel", "CommandKit", "Manifests", "OCI", "WarrenAPI", "WarrenProto",
         .crypto, .grpc, .nioConcurrency, .protobuf, .subprocess,
       ],
       small),

@@ -7,12 +7,13 @@ package protocol DashboardBackend: Sendable {
   func perform(_ action: DashboardAction, on target: String) async throws
 }
 
-/// What a page subscribes to: always `cluster`, and at most one more for its view.
+/// What a page subscribes to: always `cluster`, at most one more for its view, and one for its charts.
 package enum DashboardFeed: Sendable, Equatable {
   case cluster, peers, volumes, events, protection
   case service(String)
   case logs(service: String)
   case stackLogs(String)
+  case history(days: Int, service: String?, stack: String?)
 
   init?(_ name: Substring, of target: String?) {
     switch (name, target) {
@@ -24,7 +25,13 @@ package enum DashboardFeed: Sendable, Equatable {
     case ("service", let service?): self = .service(service)
     case ("logs", let service?): self = .logs(service: service)
     case ("stack-logs", let stack?): self = .stackLogs(stack)
-    default: return nil
+    default:
+      guard let target, let match = name.wholeMatch(of: /(service|stack)-history-(1|7|30)/), let days = Int(match.2)
+      else {
+        return nil
+      }
+      self = .history(
+        days: days, service: match.1 == "service" ? target : nil, stack: match.1 == "stack" ? target : nil)
     }
   }
 }

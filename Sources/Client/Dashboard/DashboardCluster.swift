@@ -26,6 +26,7 @@ package struct DashboardCluster: DashboardBackend {
     case .protection: await feeds.protection()
     case .events: await StaleReads.allowed { await feeds.events() }
     case .service(let name): await feeds.service(name)
+    case .history(let days, let service, let stack): await feeds.history(days: days, ofService: service, stack: stack)
     case .logs(let service): await feeds.logs { [service] }
     case .stackLogs(let stack): await feeds.logs { try await client.services(ofStack: stack, call).map(\.spec.name) }
     }

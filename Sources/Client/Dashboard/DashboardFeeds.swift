@@ -1,4 +1,5 @@
 import ClusterModel
+import Foundation
 import GRPCCore
 import SwiftProtobuf
 import WarrenAPI
@@ -84,11 +85,30 @@ struct DashboardFeeds: Sendable {
     }
   }
 
+  func history(days: Int, ofService service: String?, stack: String?) async {
+    await part("history", every: .seconds(60)) { client in
+      let since = Self.time(daysAgo: days)
+      let timeline = try await client.timeline(ofService: service, stack: stack, call)
+      let usage = try await client.usageHistory(
+        since: since, points: UsageQuery.mostPoints, of: timeline.services.sorted(), .defaults)
+      let marks = try await client.stream { stub in
+        try await stub.streamEvents(.with { $0.since = since.wire }) { response in
+          try await response.messages.filter(HistoryEvent.isMark).reduce(into: [Warren_V1_Event]()) { $0.append($1) }
+        }
+      }
+      return try HistoryEvent(usage, marks: marks, within: timeline, since: since).json()
+    }
+  }
+
   /// Ends with the stream. The browser then connects again, and starts afresh.
   func events() async {
     do {
+      let request = Warren_V1_StreamEventsRequest.with {
+        $0.follow = true
+        $0.since = Self.time(daysAgo: 1).wire
+      }
       try await cluster.client.stream { stub in
-        try await stub.streamEvents(.with { $0.follow = true }) { response in
+        try await stub.streamEvents(request) { response in
           for try await event in response.messages { await send("event", try event.json()) }
         }
       }
@@ -156,8 +176,11 @@ struct DashboardFeeds: Sendable {
     }
   }
 
-  private func fail(_ part: String, _ error: any Error) async {
+  private static func time(daysAgo days: Int) -> Timestamp {
+    Timestamp(seconds: Int64(Date.now.timeIntervalSince1970) - 86_400 * Int64(days))
+  }
 
+  private func fail(_ part: String, _ error: any Error) async {
     let failure = FailureEvent(part: part, message: WarrenError.message(of: error))
     if let json = try? failure.json() { await send("failure", json) }
   }

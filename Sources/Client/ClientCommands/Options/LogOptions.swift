@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterModel
 import CommandKit
 import Manifests
 import SwiftProtobuf
@@ -12,7 +13,16 @@ struct LogOptions: ParsableArguments {
     transform: Self.count) var tail: UInt32?
   @Option(help: "Only lines since a time or for an age, for example 10m.", transform: TimeText.parseAllowingLocal)
   var since: Google_Protobuf_Timestamp?
+  @Option(
+    help: "Only lines before a time or an age.", transform: { Timestamp(wire: try TimeText.parseAllowingLocal($0)) })
+  var until: Timestamp?
   @Flag(name: .shortAndLong, help: "Show when each line was written.") var timestamps = false
+
+  func validate() throws {
+    if until != nil, follow || tail != nil {
+      throw ValidationError("--until works without --follow and --tail; use --since")
+    }
+  }
 
   func request() -> Warren_V1_ServiceLogsRequest {
     var request = Warren_V1_ServiceLogsRequest()

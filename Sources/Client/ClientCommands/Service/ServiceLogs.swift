@@ -17,7 +17,8 @@ struct ServiceLogs: AsyncParsableCommand {
   func run() async throws {
     var request = logs.request()
     request.service = name
-    try await LogPrinter(format: format.output, timestamps: logs.timestamps, prefix: !noPrefix).print(
-      request, options.settings)
+    try await LogPrinter(format: format.output, timestamps: logs.timestamps, prefix: !noPrefix, until: logs.until)
+      .print(
+        request, options.settings)
   }
 }

@@ -15,7 +15,7 @@ struct StackHistory: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   private struct Row: ListDisplayable {
-    static let header = ["DEPLOY", "STATUS", "AGE", "BY", "CHANGES", "DATA"]
+    static let header = ["DEPLOY", "STATUS", "AGE", "BY", "CHANGES", "COMMIT", "DATA"]
     static let emptyText = "No deploys found"
     private static let mostChanges = 5
 
@@ -24,7 +24,10 @@ struct StackHistory: AsyncParsableCommand {
 
     var identifier: String { "\(deploy.number)" }
     var cells: [String] {
-      [identifier, status, TimeText.age(of: deploy.meta.createdAt), deploy.caller.orDash, changes, data]
+      [
+        identifier, status, TimeText.age(of: deploy.meta.createdAt), deploy.caller.orDash, changes,
+        deploy.commit.orDash, data,
+      ]
     }
 
     private var data: String {
@@ -41,7 +44,9 @@ struct StackHistory: AsyncParsableCommand {
       if deploy.restores != 0 { return "rollback to \(deploy.restores)" }
       let words = deploy.changes.prefix(Self.mostChanges).map { change in
         guard change.kind == .service else { return "\(change.kind) \(change.name)" }
-        return "\(change.name) (\(deploy.images[change.name] ?? "deleted"))"
+        let image = deploy.images[change.name] ?? "deleted"
+        guard let keys = deploy.changedKeys[change.name], keys != "image" else { return "\(change.name) (\(image))" }
+        return "\(change.name) (\(keys))"
       }
       let rest = deploy.changes.count - words.count
       return words.joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")

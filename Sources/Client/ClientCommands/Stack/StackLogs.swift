@@ -25,7 +25,7 @@ struct StackLogs: AsyncParsableCommand {
       if let found = ["\(name)_\(service)", service].first(where: all.contains) { return found }
       throw WarrenError(.notFound, "stack \(name) has no service \(service); see: warren stack services \(name)")
     }
-    let printer = LogPrinter(format: format.output, timestamps: logs.timestamps, prefix: true)
+    let printer = LogPrinter(format: format.output, timestamps: logs.timestamps, prefix: true, until: logs.until)
     // One service whose node cannot be reached does not hide the others.
     var failure: (any Error)?
     await withThrowingTaskGroup(of: Void.self) { group in

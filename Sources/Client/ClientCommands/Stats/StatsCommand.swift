@@ -3,6 +3,7 @@ import ClientKit
 import ClusterModel
 import CommandKit
 import Foundation
+import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
@@ -10,9 +11,11 @@ struct StatsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "stats", abstract: "Show the CPU, memory, network and disk usage of services, tasks or nodes.",
     discussion: example(
-      "warren stats", "warren stats shop --by task", "warren stats --by node --no-stream -o json",
+      "warren stats", "warren stats shop --by task", "warren stats --since 7d",
+      "warren stats --by node --no-stream -o json",
       note:
-        "100% CPU is one core. Memory includes the page cache. Network and disk are totals since the containers started."
+        "100% CPU is one core. Memory includes the page cache, except with --since. Network and disk are totals since "
+        + "the containers started, or since that time."
     ))
 
   @Argument(help: "Only this service or stack.", completion: .serviceNames) var name: String?
@@ -20,6 +23,8 @@ struct StatsCommand: AsyncParsableCommand {
   @Flag(help: "Print one sample and exit. This is the default when the output is not a terminal.") var noStream = false
   @Flag(name: [.customShort("w"), .long], help: "Keep printing samples, also when the output is not a terminal.")
   var watch = false
+  @Option(help: "Means and peaks since a time or for an age, up to 30d.", transform: TimeText.parseAllowingLocal)
+  var since: Google_Protobuf_Timestamp?
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
@@ -43,9 +48,13 @@ struct StatsCommand: AsyncParsableCommand {
 
   func validate() throws {
     if noStream, watch { throw ValidationError("--no-stream and --watch contradict each other; leave one out") }
+    if since != nil, watch || by == .task || by == .node && name != nil {
+      throw ValidationError("--since shows services, or with --by node and no name the nodes; it has no --watch")
+    }
   }
 
   func run() async throws {
+    if let since { return try await options.withClient { try await printHistory(since: Timestamp(wire: since), $0) } }
     let live = LiveOutput(repeats: watch || (!noStream && format.output == .table && Terminal.size(of: .output) != nil))
     try await options.withClient(patience: .seconds(live.repeats ? 15 : 2)) { client in
       let (services, grouping) = try await selection(client)
@@ -68,7 +77,7 @@ struct StatsCommand: AsyncParsableCommand {
     }
   }
 
-  private func selection(_ client: WarrenClient) async throws -> (Set<String>?, UsageMeter.Grouping) {
+  func selection(_ client: WarrenClient) async throws -> (Set<String>?, UsageMeter.Grouping) {
     guard let name else { return (nil, by ?? .service) }
     do {
       let service = try await client.service(name, options.callOptions)

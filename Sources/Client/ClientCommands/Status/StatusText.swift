@@ -9,6 +9,7 @@ enum StatusText {
   /// These keep the conditions within 24 lines.
   private static let mostInFull = 5
   private static let mostInBrief = 10
+  private static let mostIncidents = 5
 
   static func render(_ status: Warren_V1_GetStatusResponse, all: Bool) -> String {
     let size = "\(counted(status.nodes, "node")), \(counted(status.services, "service"))"
@@ -26,6 +27,7 @@ enum StatusText {
     }
     if total > shown.count { lines.append("and \(total - shown.count) more") }
     if !isFull { lines.append("For times and details: warren status --all") }
+    if !status.incidents.isEmpty { lines.append(describe(status.incidents)) }
     if !status.rebootingNodes.isEmpty {
       let nodes = status.rebootingNodes.joined(separator: ", ")
       lines.append("Rebooting: \(nodes); tasks with data wait for up to 10 minutes")
@@ -37,6 +39,16 @@ enum StatusText {
     lines += status.silences.map { "Silenced: \(describe($0))" }
     lines += gaps(status.gaps, inFull: all || total == 0)
     return lines.map { TextTable.singleLine($0) + "\n" }.joined()
+  }
+
+  private static func describe(_ incidents: [Warren_V1_Incident]) -> String {
+    let texts = incidents.prefix(mostIncidents).map { incident in
+      let what = incident.action == "crashed" ? "crashed" : "had a process killed for memory"
+      return "\(incident.service) \(what)" + (incident.count == 1 ? "" : " \(incident.count) times")
+    }
+    let more = incidents.count > texts.count ? ", and \(incidents.count - texts.count) more" : ""
+    return
+      "Last day: \(texts.joined(separator: ", "))\(more); see 'warren events --since 24h' and 'warren stats --since 24h'"
   }
 
   /// - Parameter inFull: false leaves the screen to the conditions.

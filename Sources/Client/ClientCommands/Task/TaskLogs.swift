@@ -16,7 +16,7 @@ struct TaskLogs: AsyncParsableCommand {
   func run() async throws {
     var request = logs.request()
     request.task = id
-    try await LogPrinter(format: format.output, timestamps: logs.timestamps, prefix: false).print(
+    try await LogPrinter(format: format.output, timestamps: logs.timestamps, prefix: false, until: logs.until).print(
       request, options.settings)
   }
 }

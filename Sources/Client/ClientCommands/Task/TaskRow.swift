@@ -15,7 +15,7 @@ struct TaskRow: ListDisplayable {
     return [
       task.id, task.displayName, task.nodeID.orDash, status.stateWords, TimeText.age(of: status.since),
       "\(status.attempt)", status.address.orDash,
-      ([occasion, explanation, networkNote, copyNote] + status.warnings.suffix(2))
+      ([occasion, explanation, lastExit, networkNote, copyNote] + status.warnings.suffix(2))
         .filter { !$0.isEmpty }.joined(separator: "; "),
     ]
   }
@@ -36,6 +36,13 @@ struct TaskRow: ListDisplayable {
     guard task.status.state == .running else { return node.runtimeProblem }
     let isOnBridge = !task.address.isEmpty && !task.status.address.isEmpty && task.address != task.status.address
     return isOnBridge ? "not in the cluster network yet; 'warren service update --force' moves it" : task.volumeNote
+  }
+
+  /// Why a task that runs has been restarted.
+  private var lastExit: String {
+    let status = task.status
+    guard status.state == .running, status.hasLastExit, status.lastExit.cause != .stoppedOnRequest else { return "" }
+    return "last exit \(TimeText.age(of: status.lastExit.at)) ago: \(status.lastExit.reason)"
   }
 
   private var networkNote: String {

@@ -1,3 +1,4 @@
+package import ClusterModel
 package import CommandKit
 import WarrenAPI
 package import WarrenProto
@@ -8,8 +9,11 @@ package struct LogPrinter: Sendable {
   let timestamps: Bool
   /// Start each line with the name of its task.
   let prefix: Bool
+  /// Later lines are left out.
+  let until: Timestamp?
 
-  package init(format: OutputFormat, timestamps: Bool, prefix: Bool) {
+  package init(format: OutputFormat, timestamps: Bool, prefix: Bool, until: Timestamp? = nil) {
+    self.until = until
     self.format = format
     self.timestamps = timestamps
     self.prefix = prefix
@@ -18,6 +22,7 @@ package struct LogPrinter: Sendable {
   package func print(_ request: Warren_V1_ServiceLogsRequest, _ options: ClientSettings) async throws {
     if request.follow { Terminal.endWithReader() }
     try await LogSubscription {
+      if let until, Timestamp(wire: $0.at) > until { return }
       try Terminal.show(bytes: line($0), to: $0.stream == .stderr && format == .table ? .error : .output)
     } onNote: {
       Terminal.note("Note: \($0)")

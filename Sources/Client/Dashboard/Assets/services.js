@@ -4,7 +4,7 @@ import { charts } from './charts.js';
 import { h } from './dom.js';
 import { standby } from './lists.js';
 import { findService, serviceStatus, servicesOf, stackOf, state, taskName, tasksByService, taskStatus, usageOf, word } from './state.js';
-import { age, badge, bytes, empty, facts, filter, heading, joined, link, matches, notice, path, percent, plural, section, table } from './widgets.js';
+import { age, badge, bytes, empty, facts, filter, heading, joined, link, matches, moment, notice, path, percent, plural, section, table } from './widgets.js';
 
 const mostRows = 200;
 
@@ -18,7 +18,6 @@ const mountText = (mount) => `${mount.source ?? 'anonymous'} at ${mount.target}$
 const lines = (texts) => (texts.length ? texts.map((text) => h('div', null, text)) : '–');
 const distinct = (items) => [...new Set(items)];
 const logsLink = (view, name) => h('a.button', { href: path(view, name) }, 'Logs');
-const moment = (time) => new Date(time).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' });
 const nextRun = ({ scheduleState }) => scheduleState?.nextRunAt && moment(scheduleState.nextRunAt);
 
 /** The image, with what the last check found. */
@@ -98,7 +97,7 @@ export function stack(name) {
   if (!services.length) return [heading(name), empty('There is no such stack.', 'warren stack list')];
   return [
     heading(name, h('small', null, `Stack of ${plural(services.length, 'service')}`), h('div.buttons', null, logsLink('stack-logs', name))),
-    h('div', null, services.map(rollout)), charts(services),
+    h('div', null, services.map(rollout)), charts(services, 'stack', name),
     section('Services', serviceTable(services)),
     section('Protection', state.view.backups ? protection(name, services) : empty(state.failures.backups ?? 'Loading…')),
     section('Resources', facts([
@@ -116,7 +115,8 @@ function taskTable(tasks) {
     isCurrent(task) ? taskName(task) : h('small', null, `${taskName(task)} (old)`), badge(taskStatus(task)), task.nodeId ?? '–', task.revision,
     task.address ?? task.status.address ?? '–', task.status.attempt ?? 0, age(task.status.since),
     task.status.message ?? task.status.health?.output ?? task.status.postStartFailure
-      ?? task.status.warnings?.join('; ') ?? task.volumeNote ?? '–',
+      ?? task.status.warnings?.join('; ') ?? task.volumeNote
+      ?? (task.status.lastExit ? `last exit ${age(task.status.lastExit.at)}: ${task.status.lastExit.reason}` : '–'),
   ]));
 }
 
@@ -168,7 +168,7 @@ export function service(name) {
       found.rollout && button('rollback', name))),
     h('div', null, notice(!state.failures.managers && state.failures.service), rollout(found),
       detail && lastLines(detail.tasks)),
-    charts([found]),
+    charts([found], 'service', name),
     spec.schedule ? section('Schedule', scheduleFacts(found))
       : section('Tasks', detail ? taskTable(detail.tasks.filter((task) => !task.run)) : empty('Loading…')),
     detail && (spec.schedule || runs.length > 0) && section('Runs', runTable(runs)),

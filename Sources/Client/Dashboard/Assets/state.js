@@ -48,6 +48,7 @@ const handlers = {
   volumes: (volumes) => setView({ volumes }),
   standbys: (standbys) => setView({ standbys }),
   backups: (backups) => setView({ backups }),
+  history: (history) => setView({ history }),
   service: (detail) => setView({ detail }),
   event: (event) => append('events', event),
   // Without terminal escape sequences.
@@ -69,10 +70,20 @@ function subscribe(path) {
 
 let cluster = null;
 let view = null;
+let recorded = null;
+
+/** Follows the recorded usage of the last days. 0 days ends that. */
+export function followHistory(days, feed) {
+  recorded?.close();
+  delete state.failures.history;
+  recorded = days ? subscribe(feed) : null;
+  setView({ days, historyFeed: feed, history: null });
+}
 
 /** Follows the cluster, and the feed of a view. A hidden tab follows nothing: browsers allow six connections to a host. */
 export function follow(feed) {
   view?.close();
+  recorded?.close();
   if (document.hidden) {
     cluster?.close();
     cluster = null;
@@ -86,6 +97,7 @@ export function follow(feed) {
       changed();
     };
   }
+  if (state.view.days) recorded = subscribe(state.view.historyFeed);
   if (!feed) return;
   view = subscribe(feed);
   view.onopen = () => {

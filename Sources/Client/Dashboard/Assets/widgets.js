@@ -14,6 +14,7 @@ export function bytes(value) {
 export const percent = (value) => (value === undefined ? '–' : `${value.toFixed(1)}%`);
 export const plural = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
 export const clock = (time) => new Date(time).toLocaleTimeString([], { hourCycle: 'h23' });
+export const moment = (time) => new Date(time).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' });
 
 export function span(seconds) {
   const [size, unit] = [[86400, 'd'], [3600, 'h'], [60, 'min']].find(([length]) => seconds >= length) ?? [1, 's'];

@@ -64,7 +64,8 @@ package struct Deployment {
 
   /// Sends the request, and prints the warnings about its files once the leader has accepted it.
   private func submit(_ request: DeployRequest, _ paths: LocalPaths, isDryRun: Bool) async throws -> ApplyPlan {
-    let wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
+    var wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
+    if paths.set.stack != nil { wire.intent.commit = await GitCommit.of(directory: paths.set.sourceFiles.directory) }
     // An older leader would store what it does not know, and never act on it.
     if paths.set.services.contains(where: { $0.spec.requiredFeatureLevel >= .resilience }) {
       try FeatureLevel.resilience.require(ofManagersAmong: nodes)

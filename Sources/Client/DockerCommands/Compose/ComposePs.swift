@@ -37,6 +37,13 @@ struct ComposePs: AsyncParsableCommand {
     return status + [state]
   }
 
+  /// It goes to standard error, because scripts read the table as Compose prints it.
+  private static func crashNote(on container: ProjectContainer) -> String? {
+    guard let exit = container.task.status.lastExit, exit.isCrash else { return nil }
+    return "note: \(container.name) crashed \(TimeText.age(of: exit.at.wire)) ago: \(exit.reason); "
+      + "see: warren events --service \(container.task.serviceName)"
+  }
+
   func run() async throws {
     let project = try Project(common, naming: keys)
     let states = try states()
@@ -53,6 +60,7 @@ struct ComposePs: AsyncParsableCommand {
       if services { return Terminal.line(Set(containers.map(\.service)).sorted().joined(separator: "\n")) }
       let records = containers.map { $0.record(truncates: !noTrunc, isNodeDown: isAway($0)) }
       Terminal.write(try RecordFormat.render(records, template: template))
+      if format == "table", !quiet { containers.compactMap(Self.crashNote).forEach(Terminal.safeNote) }
     }
   }
 }

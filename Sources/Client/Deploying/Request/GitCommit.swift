@@ -1,0 +1,25 @@
+import ChildProcess
+import Foundation
+
+/// Names the git commit of a project's files, for the stack's history.
+enum GitCommit {
+  private static let length = 12
+
+  /// - Returns: such as `1a2b3c4d5e6f`, followed by `-dirty` if tracked files in the directory have changes. Empty if
+  ///   git cannot tell.
+  static func of(directory: String) async -> String {
+    let ancestors = sequence(first: URL(filePath: directory)) { $0.path == "/" ? nil : $0.deletingLastPathComponent() }
+    guard ancestors.contains(where: { FileManager.default.fileExists(atPath: "\($0.path)/.git") }) else { return "" }
+    // It writes nothing, since root would leave an index that its owner cannot change.
+    // https://git-scm.com/docs/git-status#_porcelain_format_version_2
+    let arguments = [
+      "-C", directory, "-c", "core.fsmonitor=false", "--no-optional-locks", "status", "--porcelain=v2", "--branch",
+      "--untracked-files=no", ".",
+    ]
+    guard let exit = try? await ChildCommand("git", arguments).text(timeout: .seconds(3), limit: 4 << 20),
+      exit.succeeded, let commit = exit.output.firstMatch(of: /# branch\.oid ([0-9a-f]+)/)?.1
+    else { return "" }
+    let isDirty = exit.output.split(separator: "\n").contains { !$0.hasPrefix("#") }
+    return commit.prefix(length) + (isDirty ? "-dirty" : "")
+  }
+}
