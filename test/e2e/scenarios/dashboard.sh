@@ -93,6 +93,9 @@ check "nothing of it became an element" equal "$(evaluate 'document.querySelecto
 press 'input' script
 check "the filter hides other lines" eventually 10 lacks checkpoint page_text .log
 check "a stack has charts" view stack/shop .chart MiB
+evaluate 'document.querySelectorAll(".ranges button")[1].click()' >/dev/null
+check "also of a day" sees main 'Memory without cache'
+check "with its deploy marked" sees .chart 'shop deployed'
 check "the mesh has a relayed path" view network .mesh 'via h'
 screen 1280 800 dark
 check "services" view services table shop_agent
