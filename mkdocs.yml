@@ -49,6 +49,7 @@ nav:
       - operations/new-address.md
       - operations/replace-authority.md
       - operations/lost-node.md
+      - operations/postgres-replica.md
       - operations/lost-manager.md
       - operations/lost-quorum.md
       - operations/restore-state.md

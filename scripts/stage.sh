@@ -20,6 +20,9 @@ install -D -m 0644 "$source_root/packaging/warren.sysusers" "$tree/lib/sysusers.
 for example in app traefik; do
   install -D -m 0644 -t "$tree/share/warren/examples/$example" "$source_root/examples/$example/compose.yaml"
 done
+replica=examples/postgres-replica
+install -D -m 0644 -t "$tree/share/warren/$replica" "$source_root/$replica/compose.yaml"
+install -m 0755 -t "$tree/share/warren/$replica" "$source_root/$replica/start.sh"
 guestbook=examples/guestbook
 install -D -m 0644 -t "$tree/share/warren/$guestbook" "$source_root/$guestbook"/{compose.yaml,Dockerfile,schema.sql}
 install -m 0755 -t "$tree/share/warren/$guestbook" "$source_root/$guestbook/index.cgi"
