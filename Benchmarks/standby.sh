@@ -3,7 +3,10 @@
 #   move      how long "volume move" stops a service that appends to a log, beside "tar | tar" of its volume
 #   rate      pgbench for SECONDS (default: 180) with a standby, beside the same without one before and after
 #   freeze    how long a copy freezes a writer of 100,000 files, of which one changes
+#   reads     how often one copy reads a file of MIB that keeps changing, on both nodes
+#   limit     the freeze for that file on a node with MEMORY_MIB of memory (default: 1024); only if it is named
 #   failover  the time from a power cut until PostgreSQL answers on another node
+# With FILE_SYSTEM=xfs or ext4, the volumes are on loop devices with that file system.
 # All hosts share this machine's cores and disk. Needs root, rsync and mmdebstrap.
 set -euo pipefail
 E2E=$(cd "$(dirname "$0")/../test/e2e" && pwd)
@@ -91,6 +94,89 @@ measure_freeze() {
   quietly api service delete many
 }
 
+# Rewrites 10 pages a second, all over a file on h2, whose standby is on h3.
+start_table() {
+  quietly api volume create table --node h2
+  quietly api service create writer --image postgres:debian --mount table:/data -- /bin/sh -c "trap exit INT TERM
+    while sleep 0.1; do dd if=/dev/urandom of=/data/table bs=8k count=1 conv=notrunc status=none \\
+      seek=\$(shuf -i 0-$((mib * 128 - 1)) -n 1); done"
+  on h2 dd if=/dev/urandom "of=$(data_of table)/table" bs=1M count="$mib" iflag=fullblock conv=notrunc,fsync status=none
+  quietly api volume update table --standby --standby-node h3 --every 10s --max-freeze 10m
+  # The first three copies make the second tree, its index and the notes about the file.
+  for _ in 1 2 3; do await_copy; done
+}
+stop_table() {
+  quietly api volume update table --no-standby
+  quietly api service delete writer
+  quietly api volume delete table --now
+}
+copies_sent() { grep -c replica.sent "$FLEET/log/h2.log" || true; }
+await_copy() {
+  local before
+  before=$(copies_sent)
+  while [ "$(copies_sent)" = "$before" ]; do sleep 0.2; done
+}
+# The kernel adds the reads of a program that has ended, such as rsync, to those of its parent.
+bytes_read() { on "$1" cat "/proc/$(daemons "$1")/io" | awk '$1 == "rchar:" { print $2 }'; }
+last_freeze() { grep copy.frozen "$FLEET/log/h2.log" | tail -1 | grep -oP 'for="?\K[0-9.e-]+'; }
+
+measure_reads() {
+  local primary standby
+  start_table
+  for _ in 1 2 3; do
+    primary=$(bytes_read h2) standby=$(bytes_read h3)
+    await_copy
+    primary=$(($(bytes_read h2) - primary)) standby=$(($(bytes_read h3) - standby))
+    printf 'reads of %s MiB: %.1f on the primary, %.1f on the standby; frozen for %.3f s\n' "$mib" \
+      "$(ratio $primary $((mib << 20)))" "$(ratio $standby $((mib << 20)))" "$(last_freeze)"
+  done
+  stop_table
+}
+
+limit_memory() (
+  fleet_use h2
+  if cgroup_is_v2; then echo "$1" >"/sys/fs/cgroup/$CGROUP/memory.max"; else
+    echo "${1/max/-1}" >"/sys/fs/cgroup/memory/$CGROUP/memory.limit_in_bytes"
+  fi
+)
+# Prints what the daemon on h2 has used during the next freeze. Unlike the time, that hardly depends on other load.
+watch_freeze() {
+  on h2 python3 - "$(daemons h2)" "$FLEET/log/h2.log" <<'END'
+import os, re, sys, time
+log, samples = open(sys.argv[2]), []
+log.seek(0, os.SEEK_END)
+while True:
+    match = re.search(r'copy.frozen.* for="?([0-9.e-]+)', log.read())
+    ticks = sum(map(int, open(f"/proc/{sys.argv[1]}/stat").read().split()[13:15]))
+    disk = int(re.search(r"read_bytes: (\d+)", open(f"/proc/{sys.argv[1]}/io").read())[1])
+    samples.append((time.monotonic(), ticks / os.sysconf("SC_CLK_TCK"), disk))
+    if match:
+        break
+    time.sleep(0.02)
+seconds, end = float(match[1]), samples[-1]
+start = min(samples, key=lambda sample: abs(end[0] - seconds - sample[0]))
+cpu, mib = end[1] - start[1], (end[2] - start[2]) >> 20
+print(f"frozen for {seconds:.3f} s, with {cpu:.2f} s of CPU and {mib} MiB from the disk")
+END
+}
+
+measure_limit() {
+  local memory=${MEMORY_MIB:-1024}
+  limit_memory $((memory << 20))
+  start_table
+  for _ in 1 2 3; do echo "$mib MiB with $memory MiB of memory: $(watch_freeze)"; done
+  stop_table
+  limit_memory max
+}
+
+mount_volumes() {
+  truncate -s $((mib * 3 + 4096))M "$FLEET/$1.img"
+  "mkfs.$FILE_SYSTEM" -q "$FLEET/$1.img"
+  on "$1" mount -o loop,X-mount.mkdir "$FLEET/$1.img" /var/lib/warren/volumes
+  # Without direct I/O each page would be cached twice.
+  losetup --direct-io=on "$(on "$1" findmnt -no SOURCE /var/lib/warren/volumes)"
+}
+
 measure_failover() {
   local from to began
   start_database
@@ -111,5 +197,6 @@ measure_failover() {
 }
 
 fleet_up h1 h2 h3
+[ -z "${FILE_SYSTEM:-}" ] || for host in h2 h3; do mount_volumes $host; done
 quietly three_managers
-for part in ${parts:-move rate freeze failover}; do "measure_$part"; done
+for part in ${parts:-move rate freeze reads failover}; do "measure_$part"; done

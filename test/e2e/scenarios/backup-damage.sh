@@ -24,6 +24,7 @@ check "a directory" add local "$FLEET/local"
 check "a backup" api backup run rows
 rm "$(largest_pack "$FLEET/local/volumes")"
 check "after a pack is lost, the next one fails" refuses 1 'backup repair' api backup run rows
+check "and records the damage" eventually 20 backup_conditions 'backup-damaged backup-failed'
 check "repair loses nothing that the volume still has" says 'is whole' api backup repair local --yes
 check "the backup restores" restores
 
@@ -41,8 +42,10 @@ check "a prune keeps the damaged snapshots" says '0 snapshots removed' api backu
 check "and a check knows them" says '3 snapshots marked as damaged' api backup check --read-data
 run db 'busybox cp /rows/signature.png /rows/later'
 on h1 cp "$FLEET/first" "$(on h1 find /var/lib/warren/volumes -path '*/data/later' -not -path '*.copy/*')"
-check "a backup of the lost data does not rely on its placeholder" refuses 1 'backup repair local' api backup run rows
-check "the repair then heals all snapshots" says 'is whole' api backup repair local --yes
+check "a backup stores the lost data again" api backup run rows
+check "so plain restic finds no damage" restic_alone "$FLEET/local/volumes" check --read-data
+check "and a prune" api backup prune
+check "removes the marks" lacks '"damaged": true' api backup snapshots rows -o json
 
 older=$(api backup snapshots rows -o json | jq -r '.[-1].time[:19]')Z
 sleep 1
@@ -79,10 +82,30 @@ flip_byte "$FLEET/sftp/volumes"
 check "a flipped byte is repaired there" says 'is whole' api backup repair nas --yes
 
 check "an S3 server" s3_up store
-check "as a destination" add cloud s3:http://store:9000/bucket --env-file "$FLEET/s3.env"
+check "as a destination warns of the packaged restic" says 'install restic 0.17' \
+  add cloud s3:http://store:9000/bucket --env-file "$FLEET/s3.env"
 check "a backup" api backup run rows --destination cloud
-flip_byte "$FLEET/s3/bucket/volumes"
-check "a flipped byte is repaired there too" says 'is whole' api backup repair cloud --yes
+bucket=$FLEET/s3/bucket/volumes
+# The server caches its listings.
+s3_restart() { s3_down store && s3_up store; }
+rm "$(largest_pack "$bucket")" && s3_restart
+check "which repairs a missing pack there" says 'is whole' api backup repair cloud --yes
+flip_byte "$bucket"
+check "but no flipped byte" refuses 1 'install restic 0.17' api backup repair cloud --yes
+check "the failed repair has recorded the damage" backup_conditions backup-damaged
+check "so a backup is not called saved" refuses 1 'it was uploaded, but' api backup run rows --destination cloud
+check "the current restic" use_current_restic h1
+check "repairs it" says 'is whole' api backup repair cloud --yes
+truncate -s -10 "$(largest_pack "$bucket")" && s3_restart
+check "and a pack that is cut short" says 'is whole' api backup repair cloud --yes
+flip_at "$(find "$bucket/index" -type f | head -1)" 40
+check "and an index file" says 'is whole' api backup repair cloud --yes
+file=$(find "$bucket/snapshots" -type f | head -1)
+flip_at "$file" 40
+check "a damaged snapshot file is named" refuses 1 "snapshots/${file##*/} (" api backup repair cloud --yes
+rm "$file" && s3_restart
+check "and without it the repair ends" says 'is whole' api backup repair cloud --yes
+on h1 umount /usr/bin/restic
 api backup delete cloud >/dev/null
 
 quick_repository "$FLEET/rest"

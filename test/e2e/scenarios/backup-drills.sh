@@ -38,6 +38,7 @@ api backup update offsite --verify-every never >/dev/null
 check "a backup does not hide it" refuses 1 'backup repair offsite' api backup run
 check "nor does a check that reads no data" refuses 1 'backup repair offsite' api backup check
 check "the drill fails" refuses 1 'is damaged' api backup drill
+check "the current restic, which a repair on S3 needs" use_current_restic h1
 check "repair" tell api backup repair offsite --yes
 check "ends the conditions, but for that of the drill" backup_conditions backup-drill-failed
 check "the drill passes, with its query" says 'verify command' api backup drill --stack shop

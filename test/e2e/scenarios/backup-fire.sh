@@ -11,9 +11,11 @@ fleet_up h1 h2 new
 repository=$FLEET/repository
 sql() { api service exec --timeout 30s db -- psql -U postgres -qAtc "$1" </dev/null; }
 has_rows() { equal "$(sql "select count(*), md5(string_agg(item, '' order by item)) from orders")" "$1"; }
+# The number of files besides the damaged one.
 restic_restores() {
   rm -rf "$FLEET/out"
-  restic_alone "$repository/volumes" restore --host rows latest --target "$FLEET/out" >/dev/null 2>&1
+  restic_alone "$repository/volumes" restore --host rows latest --target "$FLEET/out" --exclude pg_ident.conf \
+    >/dev/null 2>&1
   find "$FLEET/out" -type f | wc -l
 }
 # advice: the last command in the output of the previous one.

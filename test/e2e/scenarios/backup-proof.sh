@@ -61,6 +61,7 @@ flip_blob "$FLEET/repository/volumes" "$(echo "$node" | sha256sum | cut -c-64)"
 run shop_db 'busybox rm /rows/node && echo later >/rows/marker && busybox rm /rows/table' >/dev/null
 saved=$(api backup snapshots shop_rows -o json | jq -r '.[-1].time')
 check "a dry run shows what a repair would drop" says 'drop 1 unreadable blob' api backup repair nightly --dry-run
+check "and records the damage" backup_conditions backup-damaged
 check "the repair keeps the snapshots" says '2 snapshots could not be healed' api backup repair nightly --yes
 restore=(api backup restore shop_rows --at "$saved" --as rescued)
 check "which restore only with --partial" refuses 1 '--partial' "${restore[@]}"

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
-# A random file of a repository is damaged. After Warren's advice, plain restic restores all that it did before.
+# A random file of a repository is damaged. After Warren's advice, plain restic restores all that it did before,
+# and each backup that is called saved restores whole.
 # Each seed runs with the packaged and with the current restic. See damage-property.py.
 machine_power_off
 for library in data backup-servers; do

@@ -40,9 +40,14 @@ check "the volume fails over" eventually 60 api volume failover rows --yes --tim
 check "with the row that no backup has" has db /rows newer
 
 fleet_boot h1
-launches h1 start
-check "the old manager returns, and is told to become a worker" \
-  eventually 120 refuses 3 'warren leave --force' on h1 timeout 20 "$WARREN" start
+fleet_cut h1
+check "the old manager boots without its link" starts h1 start
+check "and runs the service on the old data" eventually 60 runs_containers h1 1
+writer=$(runs h1 | cut -d' ' -f2)
+fleet_heal h1
+check "with the link it learns that it was replaced, and ends" eventually 120 is_off h1
+check "having stopped that service" refuses 1 'No such process' on h1 kill -0 "$writer"
+check "it is told to become a worker" refuses 3 'warren leave --force' on h1 timeout 20 "$WARREN" start
 check "it leaves" w h1 leave --force
 check "and joins as the runbook says" starts h1 worker start --manager h2:8080 --node-id h1 \
   --token "$(api cluster join-token worker -q)"
