@@ -53,7 +53,7 @@ package struct NodeTags: Sendable {
   private func move(_ image: String, to digest: String, on node: NodeID, _ operations: any NodeOperations) async throws
   {
     let known = context.store.view.imageRecords(named: image)
-    try await operations.moveTag(to: "\(image)@\(digest)")
+    try await operations.moveTag(to: ContainerSpec(image: image).image(pinnedTo: digest))
     if known.isEmpty { return }
     let images = try await operations.listImages()
     try await context.store.update { try ImageRecords.noteMove(of: known, on: node, to: images, in: &$0) }

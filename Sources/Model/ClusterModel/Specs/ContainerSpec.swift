@@ -89,8 +89,11 @@ package struct Ulimit: Hashable, Sendable {
 }
 
 extension ContainerSpec {
+  /// A pinned reference always has a tag, because nodes keep its image as `NAME:TAG` or `NAME:TAG@DIGEST`.
   /// - Parameter digest: empty leaves the reference as it is.
   package func image(pinnedTo digest: String) -> String {
-    digest.isEmpty || image.contains("@") ? image : "\(image)@\(digest)"
+    if digest.isEmpty || image.contains("@") { return image }
+    let hasTag = image.split(separator: "/").last?.contains(":") == true
+    return "\(image)\(hasTag ? "" : ":latest")@\(digest)"
   }
 }

@@ -66,6 +66,11 @@ import Testing
     #expect(fixture.service.imageDigests == [1: first] && fixture.wanted.map(\.id) == ids)
   }
 
+  @Test(arguments: [("web", "web:latest@d"), ("host:5000/web", "host:5000/web:latest@d"), ("web:1", "web:1@d")])
+  func aPinnedReferenceHasTheTagThatNodesKeepItUnder(image: String, pinned: String) {
+    #expect(ContainerSpec(image: image).image(pinnedTo: "d") == pinned)
+  }
+
   @Test func anInvalidDigestPinsNothing() throws {
     var fixture = try RolloutFixture(replicas: 1)
     try resolve(fixture.wanted[0], to: "latest", in: &fixture)
