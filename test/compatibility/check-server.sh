@@ -100,6 +100,9 @@ check_finished_takeover() {
   check "which replaces no container" still_run h2 "$containers"
   check "an update is asked for the image that was built by hand" home stack update blog helper --timeout 2m
   check "and does not take the stranger's" has_image blog_helper own
+  check "an image that its tag still has follows the registry, and the others are left to the owner" \
+    holds 'INDEX(.service) | .notes_notes.state == "IMAGE_STATE_CURRENT" and .blog_app.mayFollow
+      and .blog_helper.mayFollow and (.blog_worker.mayFollow | not)' home stack outdated
   check "the takeover is undone" with_docker home takeover --undo --all
   check "Docker runs its containers with their restart policies" \
     docker_runs '/blog-app-1 always /blog-helper-1 always /blog-worker-1 always /notes always'
