@@ -105,6 +105,8 @@ struct OwnContainerd: Sendable {
       // The shims hand each command to runc in a temporary file.
       environment.append("TMPDIR=\(runDirectory)")
     }
+    let state = stateDirectory
+    let configuration = configuration(state: state, address: state.isWithin(directory) ? socketPath : linkSocket())
     do { try Self.keep(configuration, in: configFile) } catch  where access(configFile, R_OK) == 0 {
       logger.warning("containerd.configuration-not-renewed", metadata: ["error": "\(error)"])
     }
@@ -128,6 +130,15 @@ struct OwnContainerd: Sendable {
       (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\(process)/cwd"))?.isWithin(resolved) == true
     }
     return isInUse ? onDisk : runDirectory + "/state"
+  }
+
+  /// Each start makes the sockets anew, which fails on a disk without inodes. So they are in memory, behind a link.
+  /// - Returns: the path on which containerd is to listen.
+  private func linkSocket() -> String {
+    guard let target = runDirectory.map(Self.socketPath(in:)) else { return socketPath }
+    if (try? FileManager.default.destinationOfSymbolicLink(atPath: socketPath)) == target { return target }
+    unlink(socketPath)
+    return symlink(target, socketPath) == 0 ? target : socketPath
   }
 
   /// Writes only what the file does not say already: for that there is room on a full disk, too.
@@ -172,12 +183,12 @@ struct OwnContainerd: Sendable {
   /// Version 2 is read by 1.6, 1.7 and 2.x. The plugins left out are Kubernetes' and snapshotters that need set-up. A
   /// shim that does not answer in time when containerd starts is taken for dead, and its container killed: on a busy
   /// machine the usual 5 s are too short.
-  private var configuration: String {
+  private func configuration(state: String, address: String) -> String {
     """
     # Written by Warren at each start.
     version = 2
     root = "\(directory)/root"
-    state = "\(stateDirectory)"
+    state = "\(state)"
     disabled_plugins = [
       "io.containerd.grpc.v1.cri", "io.containerd.cri.v1.images", "io.containerd.cri.v1.runtime",
       "io.containerd.snapshotter.v1.aufs", "io.containerd.snapshotter.v1.btrfs", "io.containerd.snapshotter.v1.devmapper",
@@ -186,7 +197,7 @@ struct OwnContainerd: Sendable {
     ]
 
     [grpc]
-    address = "\(socketPath)"
+    address = "\(address)"
 
     [timeouts]
     "io.containerd.timeout.shim.load" = "1m"
