@@ -43,7 +43,9 @@ END
 # project NAME ARGUMENTS...: `compose` for the project in that directory.
 project() { api compose --project-directory "$FLEET/$1" -f "$FLEET/$1/compose.yaml" "${@:2}" </dev/null; }
 start_filling() { project app exec -T leak sh -c 'echo >/tmp/go'; }
-is_full() { exits_with 1 on "$1" sh -c 'head -c 2M /dev/zero >/var/lib/warren/probe; s=$?; rm -f /var/lib/warren/probe; exit $s'; }
+is_full() {
+  says 'No space left' on "$1" sh -c '(head -c 2M /dev/zero >/var/lib/warren/probe); rm -f /var/lib/warren/probe'
+}
 
 disk_condition='.conditions[] | select(.kind == "disk-low" and .severity == "CONDITION_SEVERITY_CRITICAL")'
 # blames TEXT: the critical condition names it as the largest item.

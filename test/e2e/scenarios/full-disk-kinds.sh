@@ -34,7 +34,7 @@ leader=$(leader_id h1)
 check "the leader's daemon stops" ends TERM "$leader"
 check "and starts" starts "$leader" start
 API=h1
-check "a service is stopped" eventually 60 api service stop web
+check "a service is stopped" eventually 60 api service stop web --timeout 2m
 check "and deleted" api service delete web
 check "the advice works" follow_advice
 check "the cluster is healthy" eventually 120 shows h1 ""

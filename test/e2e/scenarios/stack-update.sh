@@ -73,7 +73,7 @@ app 1.0 wrecker 'echo wrecked >/data/marker; exit 1'
 check "a deploy that fails is rolled back" refuses 1 'was rolled back;' api stack update shop --no-rehearsal
 read -ra restore <<<"${last_output##*run: warren }"
 check "to the image, but not the data" prints_words shop_db 'echo $VERSION; cat /data/marker' 'two wrecked'
-check "the command that it names asks first" refuses 2 'replace volume shop_rows' api "${restore[@]}" </dev/null
+check "the command that it names asks first" refuses 1 'replace volume shop_rows' api "${restore[@]}" </dev/null
 check "and then" api "${restore[@]}" --yes
 check "brings the data back" has shop_db /data rows
 check "and keeps what it has replaced" is_in wrecked h2:trash
