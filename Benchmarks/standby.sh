@@ -101,9 +101,10 @@ start_table() {
     while sleep 0.1; do dd if=/dev/urandom of=/data/table bs=8k count=1 conv=notrunc status=none \\
       seek=\$(shuf -i 0-$((mib * 128 - 1)) -n 1); done"
   on h2 dd if=/dev/urandom "of=$(data_of table)/table" bs=1M count="$mib" iflag=fullblock conv=notrunc,fsync status=none
+  # Its pages would stay cached at the expense of another cgroup.
+  on h2 dd "if=$(data_of table)/table" iflag=nocache count=0 status=none
   quietly api volume update table --standby --standby-node h3 --every 10s --max-freeze 10m
-  # The first three copies make the second tree, its index and the notes about the file.
-  for _ in 1 2 3; do await_copy; done
+  await_copy
 }
 stop_table() {
   quietly api volume update table --no-standby
@@ -123,6 +124,8 @@ last_freeze() { grep copy.frozen "$FLEET/log/h2.log" | tail -1 | grep -oP 'for="
 measure_reads() {
   local primary standby
   start_table
+  # These make the second tree, its index and the notes about the file.
+  await_copy && await_copy
   for _ in 1 2 3; do
     primary=$(bytes_read h2) standby=$(bytes_read h3)
     await_copy
@@ -137,6 +140,8 @@ limit_memory() (
   fleet_use h2
   if cgroup_is_v2; then echo "$1" >"/sys/fs/cgroup/$CGROUP/memory.max"; else
     echo "${1/max/-1}" >"/sys/fs/cgroup/memory/$CGROUP/memory.limit_in_bytes"
+    # With cgroup v1 a command does not enter the machine's cgroups by itself.
+    on h2 sh -c "echo $(daemons h2) >/sys/fs/cgroup/memory/cgroup.procs"
   fi
 )
 # Prints what the daemon on h2 has used during the next freeze. Unlike the time, that hardly depends on other load.
@@ -164,7 +169,7 @@ measure_limit() {
   local memory=${MEMORY_MIB:-1024}
   limit_memory $((memory << 20))
   start_table
-  for _ in 1 2 3; do echo "$mib MiB with $memory MiB of memory: $(watch_freeze)"; done
+  for _ in 1 2; do echo "$mib MiB with $memory MiB of memory: $(watch_freeze)"; done
   stop_table
   limit_memory max
 }

@@ -100,7 +100,7 @@ truncate -s -10 "$(largest_pack "$bucket")" && s3_restart
 check "and a pack that is cut short" says 'is whole' api backup repair cloud --yes
 flip_at "$(find "$bucket/index" -type f | head -1)" 40
 check "and an index file" says 'is whole' api backup repair cloud --yes
-file=$(find "$bucket/snapshots" -type f | head -1)
+file=$(find "$bucket/snapshots" -type f -printf '%T@ %p\n' | sort -n | head -1 | cut -d' ' -f2-)
 flip_at "$file" 40
 check "a damaged snapshot file is named" refuses 1 "snapshots/${file##*/} (" api backup repair cloud --yes
 rm "$file" && s3_restart
