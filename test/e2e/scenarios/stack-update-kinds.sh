@@ -18,7 +18,6 @@ image() { release "$MACHINE/web.tar" "$1:latest" "$2" "${3:-:}; exec httpd -f -p
 service() { echo "  $1: {image: '127.0.0.1:5000/$1', stop_grace_period: 0s, restart: always${2:+, $2}}"; }
 # stack NAME LINE...
 stack() { compose "h1:$1" "${@:2}" && api compose -f "/srv/$1/compose.yaml" up -d --wait; }
-live='busybox ip route | busybox grep -q default'
 
 echo "  -- one judge"
 image slow one
@@ -40,9 +39,12 @@ check "its data is whole" has bare_bare /data rows
 
 echo "  -- services that cannot be rehearsed"
 for name in db agent caller; do image $name one; done
-image tunnel one "$live || exit 1"
+# The tunnel ends unless it reaches something that a copy does not have.
+connects='sleep 1; wget -qO- agent || exit 1'
+image tunnel one "$connects"
 check "a stack" stack mixed "$(service db 'networks: {fixed: {ipv4_address: 172.29.0.5}}')" \
-  "$(service agent 'volumes: [/var/run/docker.sock:/var/run/docker.sock]')" "$(service tunnel)" \
+  "$(service agent 'volumes: [/var/run/docker.sock:/var/run/docker.sock]')" \
+  "$(service tunnel 'depends_on: [agent]')" \
   "$(service caller 'environment: {DB: 172.29.0.5:80}, networks: [fixed]')" \
   'networks: {fixed: {ipam: {config: [{subnet: 172.29.0.0/24}]}}}'
 image db two
@@ -52,7 +54,7 @@ check "and the others are named" told 'mixed_agent keeps its outdated image.*Doc
   'mixed_tunnel was not rehearsed, because it fails in a copy also without' 'mixed_caller was not .*172.29.0.5'
 check "it runs" runs_version mixed_db two
 check "the agent is as it was" runs_version mixed_agent one
-image tunnel two "$live || exit 1"
+image tunnel two "$connects"
 check "the tunnel alone is refused" refuses_matching 1 'cannot be rehearsed.*--no-rehearsal' \
   api stack update mixed tunnel
 check "and its image is not marked" holds '.[] | select(.service == "mixed_tunnel") | .triedDigests == null' \
@@ -66,8 +68,8 @@ head -c 500M /dev/zero >"$(disk h1)/srv/films/film"
 check "a stack" stack media "$(service media 'volumes: [config:/config, /srv/media/settings.json:/settings.json,
   {type: bind, source: /srv/films, target: /films, x-warren: {backup: false}}]')" 'volumes: {config: {}}'
 mark media_media /config old
-image media vandal 'busybox rm /films/marker || exit 2; exit 1'
-check "a rehearsal can delete from it" refuses 1 'media_media exited with 1' api stack update media
+image media vandal '[ -e /films/film ] && busybox rm -f /films/marker && echo it is deleted; exit 1'
+check "a rehearsal can delete from it" refuses 1 'it is deleted' api stack update media
 check "but not for real" has media_media /films film
 image media two 'echo new >/config/marker; echo new >/settings.json'
 check "an update" tell api stack update media
@@ -107,7 +109,8 @@ quick_repository "$FLEET/repository"
 check "a destination" api backup add local "$FLEET/repository" --password-file "$FLEET/password" \
   --schedule '0 0 29 2 *' --keep 1
 image large one
-check "a stack" stack large "$(service large 'volumes: [rows:/data]')" 'volumes: {rows: {}}'
+check "a stack" stack large "$(service large 'volumes: [rows:/data], x-warren: {backup: {live: true}}')" \
+  'volumes: {rows: {}}'
 check "with half of the disk" run large_large 'echo rows >/data/marker; busybox dd if=/dev/zero of=/data/blob bs=1M count=150'
 image large wrecker 'echo wrecked >/data/marker; busybox rm -f /data/blob; exit 1'
 check "has no room for a rehearsal" refuses 1 'add --no-rehearsal' api stack update large

@@ -10,14 +10,14 @@ on() { on_host "${@:2}"; }
 api() { on_host "$WARREN" "$@"; }
 REGISTRY_HOST=machine
 postgres=$(debian_image postgres)
+client=$(debian_image app)
 start_surroundings
 unpack_docker
 check "Docker runs" docker_start
 
 # app VERSION MIGRATION: the application has no check and no data of its own. It opens its port after the migration.
 app() {
-  release "$postgres" app:latest "$1" "set -e; until pg_isready -h db; do sleep 1; done; $2
-    exec perl -MIO::Socket::INET -e '\$s = IO::Socket::INET->new(Listen => 1, LocalPort => 8000) or die; sleep'"
+  release "$client" app:latest "$1" "set -e; until pg_isready; do sleep 1; done; $2; exec busybox httpd -f -p 8000"
 }
 sql() { in_project "$@" compose exec -T db psql -U postgres -qAtc "$query" </dev/null; }
 rows() { query='select count(*), md5(string_agg(orders::text, $$ $$ order by n)) from orders' sql "$WARREN"; }
@@ -61,7 +61,7 @@ check "a later row" sql "$WARREN"
 before=$(rows)
 
 # Only the live service finds the name outside.test.
-app three 'if getent hosts outside.test; then psql -c "delete from orders where n > 10"; exit 1; fi'
+app three 'if busybox nslookup -type=a outside.test; then psql -c "delete from orders where n > 10"; exit 1; fi'
 check "the next image passes its rehearsal, and fails live" eventually 600 updates_are 'SUCCEEDED FAILED'
 check "it has wrecked the table" equal "$(rows | cut -d'|' -f1)" 11
 advice=$(api status -o json | jq -r '.. | strings | select(test("--with-data"))' | head -1)
