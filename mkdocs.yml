@@ -99,6 +99,7 @@ nav:
       - design/failover.md
       - design/security.md
       - design/takeover.md
+      - design/history.md
       - design/child-processes.md
       - adr/README.md
   - Testing:

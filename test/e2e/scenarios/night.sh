@@ -20,7 +20,7 @@ file() {
 services:
   db: *base
   leaky: {<<: *base, mem_limit: 24m, memswap_limit: 24m}
-  busy: {<<: *base, cpus: 0.2}"
+  busy: {<<: *base, cpus: 0.05}"
 }
 shop() { api compose -f /srv/shop/compose.yaml "$@"; }
 in_git() { on h1 git -C /srv/shop -c user.name=owner -c user.email=owner@example.com "$@"; }
@@ -42,7 +42,7 @@ check "although its container lives on" equal "$(running shop_leaky '.[0].status
 check "service ps has the cause of the crash" says 'ago: exited with 3' api service ps shop_db
 check "and so has compose ps" says 'shop-db-1 crashed' shop ps
 usage() { api stats --since 1h -o json | holds ".[] | select(.name == \"$1\") | .total | $2"; }
-check "the load is recorded" eventually 90 usage shop_busy '.cpuPeakPercent > 10 and .throttledPercent > 0'
+check "the load is recorded" eventually 90 usage shop_busy '.cpuPeakPercent > 3 and .throttledPercent > 0'
 check "the daemon stops" ends TERM h1
 fleet_power_off h1
 check "the machine boots" boot h1
@@ -59,7 +59,7 @@ named() {
   tell api "${words[@]}"
 }
 check "its command for usage" named stats
-check "has the peak" told '^shop_busy +[0-9.]+% / [12][0-9]\.[0-9]% +20'
+check "has the peak" told '^shop_busy +[0-9.]+% / [3-6]\.[0-9]% +20'
 check "with its time" usage shop_busy ".cpuPeakAt | fromdate | . >= $burn_from and . < $burn_from + 100"
 check "its command for events" named events
 check "has all the rest" eventually 20 eval 'named events && told "node .* booted" \
