@@ -89,8 +89,8 @@ import Testing
     try site.update { _ in }
     try reportDamage(on: 0)
     #expect(site.view.damageResult(at: site.destination) != nil)
-    site.recordSuccess("rows", day: 1)
-    let status = BackupStatus(of: site.destination, in: site.view, now: day(1))
+    site.recordSuccess("rows", day: 0.01)
+    let status = BackupStatus(of: site.destination, in: site.view, now: day(0.01))
     let entry = try #require(status.entries.first { $0.name == "rows" })
     #expect(entry.state == .failed && entry.reason.contains("backup repair nightly"))
   }
