@@ -128,8 +128,7 @@ package struct IngressStack {
           tmpfs: [/tmp]
           sysctls: [\(Self.sysctl)]
           stop_grace_period: 15s
-          x-warren:
-            update: \(spec.imageUpdates == nil ? "false" : "notify")
+          x-warren:\(spec.imageUpdates == nil ? "" : "\n      update: notify")
             readiness: http://:80\(IngressProxy.healthPath)
             readiness_start_period: 60s
             liveness: http://:80\(IngressProxy.healthPath)
