@@ -71,15 +71,21 @@ struct AddressChange {
     let beginnings = Set(subnets.map { "\($0.network.bytes[0])." })
     guard beginnings.contains(where: { strstr(setting.text, $0) != nil }) else { return [] }
     let lines = setting.text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
-      .map { Self.mentions(in: String(decoding: $0, as: UTF8.self), isOfFile: setting.isFile) }
-    let isAdmitted = lines.contains(where: coversRange)
-    return lines.enumerated().flatMap { index, mentions in
-      // A list of ranges may have a line for each. A single address is more often one that is called, and a range
-      // elsewhere in the file does not help with that.
+      .map { String(decoding: $0, as: UTF8.self) }
+    let mentionsByLine = lines.map { Self.mentions(in: $0, isOfFile: setting.isFile) }
+    let admitting = Set(zip(lines, mentionsByLine).filter { coversRange($0.1) }.map { Self.words(of: $0.0) })
+    return mentionsByLine.enumerated().flatMap { index, mentions in
+      // A list of ranges may have a line for each, and those lines have the same words. A single address is more often
+      // one that is called, and a range elsewhere in the file does not help with that.
       mentions.filter { isLost($0.subnet, keeping: kept) }
-        .filter { $0.subnet.count == 1 ? !coversRange(mentions) : !isAdmitted }
+        .filter { $0.subnet.count == 1 ? !coversRange(mentions) : !admitting.contains(Self.words(of: lines[index])) }
         .map { (setting.isFile ? "\(setting.place):\(index + 1)" : setting.place, $0) }
     }
+  }
+
+  /// What a line says about its addresses, such as `allow` or `reject`, without a comment at its end.
+  private static func words(of line: String) -> [Substring] {
+    line.prefix { $0 != "#" }.split { !$0.isLetter }
   }
 
   private func coversRange(_ mentions: [Mention]) -> Bool {

@@ -18,6 +18,13 @@ struct DockerClient: Sendable {
   /// Docker's program, for a command that the user is to run. The bare name may be a link to Warren.
   static var command: String { LocalProgram.find("docker") ?? "docker" }
 
+  /// The same for Compose. Debian 12 has no plugin, only the separate program.
+  static var composeCommand: String {
+    let directories = ["/usr/local/lib", "/usr/local/libexec", "/usr/lib", "/usr/libexec"]
+    let hasPlugin = directories.contains { "\($0)/docker/cli-plugins/docker-compose".isExistingPath }
+    return (hasPlugin ? nil : LocalProgram.find("docker-compose")) ?? "\(command) compose"
+  }
+
   /// How to keep containers from running, also after a boot, without losing anything of them.
   static func adviceToStop(_ names: String) -> String {
     "run '\(command) update --restart=no \(names)' and '\(command) stop \(names)'"

@@ -169,7 +169,7 @@ struct ProjectPlan {
     if let container = found.first, service.namesImage, !container.image.isSameImage(as: service.image) {
       return findings.obstacles.append(
         "\(container.name) runs \(container.image), and the file says \(service.image); "
-          + "run 'docker compose up -d' first, or undo the change")
+          + "run '\(DockerClient.composeCommand) up -d' first, or undo the change")
     }
     // A digest means the same image everywhere, and Docker's archive would have another.
     if service.image.contains("@") { return }
@@ -181,7 +181,8 @@ struct ProjectPlan {
       service.namesImage ? service.image : "\(project.name)-\(service.spec.name.dropFirst(project.name.count + 1))"
     let earlier = images.firstIndex { $0.name.isSameImage(as: service.image) }
     if ids.union(earlier.map { [images[$0].source] } ?? []).count(where: { $0.hasPrefix("sha256:") }) > 1 {
-      findings.obstacles.append("Docker runs several versions of \(tag); bring them to one with 'docker compose up -d'")
+      findings.obstacles.append(
+        "Docker runs several versions of \(tag); bring them to one with '\(DockerClient.composeCommand) up -d'")
     } else if let earlier {
       images[earlier].source = ids.first ?? images[earlier].source
     } else {

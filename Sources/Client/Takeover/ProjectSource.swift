@@ -120,6 +120,17 @@ extension ProjectSource {
         + "take it over without that with --ignore-unsupported")
   }
 
+  /// The step of the plan. Compose 1 records relative paths without their start, so a file may exist and not be found.
+  func newFileLine(in server: DockerServer) -> String? {
+    guard let newFile else { return nil }
+    let labels = server.containers(of: stack).compactMap { $0.labels["com.docker.compose.project.config_files"] }
+    guard let files = labels.max(by: { $0.count < $1.count }), !files.isEmpty else {
+      return "write \(newFile.path), since Docker's labels name no file"
+    }
+    return "write \(newFile.path), since not every file in Docker's labels was found (\(files)); to use your files "
+      + "instead, run 'warren compose -p \(stack) -f FILE up -d --from-docker' with an -f for each"
+  }
+
   /// Only its owner may read the file, because it has the container's variables. That is the owner of the directory
   /// above, and not root, who runs this through sudo.
   func writeNewFile() throws {

@@ -12,6 +12,8 @@ struct SettingText {
   var isFile = false
 
   private static let mostFileBytes = 128 << 10
+  /// A file without an extension in a writable path is more often data, so only a short one is read.
+  private static let mostWritableFileBytes = 16 << 10
   /// A mount may be a media library, so only its top is searched.
   private static let mostEntries = 1000
   private static let configurationEndings: Set<Substring> = [
@@ -47,13 +49,15 @@ struct SettingText {
     let isOfDocker = bind?.realPath.overlaps(path: project.server.root.realPath) == true
     guard let top = mount.type == "bind" ? (isOfDocker ? nil : bind) : volume else { return [] }
     let ownFiles = project.documents.sourceFiles.files.map(\.path)
-    return paths(below: top, isWritable: mount.isWritable).filter { !ownFiles.contains($0) }.compactMap { path in
+    let mostBareBytes = !mount.isWritable ? mostFileBytes : mount.type == "bind" ? mostWritableFileBytes : 0
+    return paths(below: top, mostBareBytes: mostBareBytes).filter { !ownFiles.contains($0) }.compactMap { path in
       (try? InputFile.read(path, upTo: mostFileBytes)).flatMap { file(path, $0) }
     }
   }
 
   /// The small files that look like configuration, the nearest first. Logs and data are full of clients' addresses.
-  private static func paths(below top: String, isWritable: Bool) -> [String] {
+  /// - Parameter mostBareBytes: the limit for a file without an extension.
+  private static func paths(below top: String, mostBareBytes: Int) -> [String] {
     var queue = [top]
     var found: [String] = []
     var index = 0
@@ -70,7 +74,7 @@ struct SettingText {
         queue += names.sorted().prefix(mostEntries - queue.count).map { "\(path)/\($0)" }
       } else if status.st_mode & S_IFMT == S_IFREG, status.st_size <= mostFileBytes {
         let isNamedSo = configurationEndings.contains(words.last ?? "") || words == ["caddyfile"]
-        if path == top || isNamedSo || words.count == 1 && !isWritable { found.append(path) }
+        if path == top || isNamedSo || words.count == 1 && status.st_size <= mostBareBytes { found.append(path) }
       }
     }
     return found

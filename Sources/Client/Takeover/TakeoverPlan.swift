@@ -139,7 +139,7 @@ struct TakeoverPlan {
 
   /// The steps, for people.
   var lines: [String] {
-    let files = projects.compactMap(\.source.newFile).map { "write \($0.path), since Docker's labels name no file" }
+    let files = projects.compactMap { $0.source.newFileLine(in: server) }
     let images = projects.flatMap(\.images).distinct { "\($0.name) \($0.source)" }
       .map { "take the image \($0.name) (\(ByteCount.text($0.bytes)))" }
     let data = volumes.map {

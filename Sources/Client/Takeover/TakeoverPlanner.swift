@@ -103,7 +103,7 @@ struct TakeoverPlanner {
       guard let found = try await site.docker.image(image.source) else {
         if image.source.hasPrefix("sha256:") {
           plan.findings.obstacles.append(
-            "Docker no longer has the image that runs as \(image.name); run 'docker compose up -d'")
+            "Docker no longer has the image that runs as \(image.name); run '\(DockerClient.composeCommand) up -d'")
         } else {
           let way = image.build == nil ? "pulled" : "built"
           plan.findings.warnings.append("Docker has no image \(image.name), so it is \(way)")

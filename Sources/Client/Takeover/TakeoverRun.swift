@@ -191,7 +191,7 @@ package struct TakeoverRun {
     for line in differences + addresses + obstacles { Terminal.safeNote("error: \(line)") }
     let change =
       differences.isEmpty
-      ? "change those settings and have Docker apply them, as with 'docker compose up -d'"
+      ? "change those settings and have Docker apply them, as with '\(DockerClient.composeCommand) up -d'"
       : "make the files say what Docker runs (values from your shell belong in .env, since sudo drops them)"
     let remedy = "\(change), or accept the differences with \(acceptFlag)"
     throw WarrenError(

@@ -53,6 +53,7 @@ struct TakeoverSwitch {
     let cause = isInterrupted ? "the takeover was interrupted" : WarrenError.message(of: error)
     Terminal.safeNote("Undoing the takeover: \(cause)")
     var undo = TakeoverUndo(record, at: site)
+    undo.isAutomatic = true
     do {
       let result = try await undo.run()
       return WarrenError(

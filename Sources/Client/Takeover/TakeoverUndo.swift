@@ -16,6 +16,8 @@ package struct TakeoverUndo {
 
   /// The user's choice. Without one, the data of Warren is taken back if that is known to be safe.
   package var keeps: Side?
+  /// The takeover has just failed, and nobody has asked for the way back.
+  var isAutomatic = false
   private var record: TakeoverRecord
   private let site: TakeoverSite
 
@@ -28,9 +30,7 @@ package struct TakeoverUndo {
   /// - Throws: an error that says which side runs now, and what to do next.
   package mutating func run() async throws -> String {
     let syncs: [VolumeSync]
-    do { syncs = try await volumesToCopyBack() } catch {
-      throw WarrenError(.failedPrecondition, "the takeover of \(record.title) is not undone; \(Self.text(error))")
-    }
+    do { syncs = try await volumesToCopyBack() } catch { throw await refusal(because: Self.text(error)) }
     if !syncs.isEmpty { try await copyBack(syncs) }
     let result: (text: String, isAsBefore: Bool)
     let trash: String
@@ -51,6 +51,17 @@ package struct TakeoverUndo {
     return text
   }
 
+  private func refusal(because reason: String) async -> WarrenError {
+    var parts = ["the takeover of \(record.title) is not undone", reason]
+    if record.stage == .deploying, (try? await site.restartedContainers(since: record))?.isEmpty == true {
+      parts.insert("Docker's containers are stopped, so nothing serves in place of those that failed in Warren", at: 1)
+    }
+    if record.stage == .deploying, !reason.contains(record.undoCommand) {
+      parts.append("to start Docker's containers, run '\(record.undoCommand)' after that")
+    }
+    return WarrenError(.failedPrecondition, parts.joined(separator: "; "))
+  }
+
   private static func text(_ error: any Error) -> String { WarrenError.message(of: error) }
 
   /// Changes nothing.
@@ -62,7 +73,7 @@ package struct TakeoverUndo {
     if keeps == .docker {
       Terminal.warnings(decision.dataInPlace.map { "Docker has no copy of \($0.title), which is used as it is now" })
     }
-    return try await decision.volumesToCopyBack(keeping: keeps)
+    return try await decision.volumesToCopyBack(keeping: keeps, isAutomatic: isAutomatic)
   }
 
   /// Warren's services are only stopped, so that they can serve again if the copy fails.

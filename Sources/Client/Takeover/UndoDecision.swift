@@ -1,5 +1,6 @@
 import ClientKit
 import ClusterModel
+import CommandKit
 import Foundation
 import ProgramSupport
 import WarrenAPI
@@ -34,10 +35,12 @@ struct UndoDecision {
     self.site = site
   }
 
-  /// - Parameter side: the user's choice.
+  /// - Parameters:
+  ///   - side: the user's choice.
+  ///   - isAutomatic: the takeover has just failed, so a refusal would leave the application down.
   /// - Returns: empty if Docker's volumes stay as they are.
   /// - Throws: if there is no way back, or the user has to choose.
-  func volumesToCopyBack(keeping side: TakeoverUndo.Side?) async throws -> [VolumeSync] {
+  func volumesToCopyBack(keeping side: TakeoverUndo.Side?, isAutomatic: Bool) async throws -> [VolumeSync] {
     try await requireNoOtherUser()
     let ids = server.containers.map(\.id)
     if let gone = record.containers.first(where: { $0.wasRunning && !ids.contains($0.id) }) {
@@ -64,19 +67,25 @@ struct UndoDecision {
     let canResume = record.stage == .deploying && restarted.isEmpty
     let resume = canResume ? ", or go on with 'warren takeover \(record.name)'" : ""
     let doubt = dataOutsideCopies ?? (isUnchanged ? nil : doubtAboutCopies)
-    if let reason = doubtAboutWriters, let place = try await firstChangedInPlace() {
+    let changed = doubtAboutWriters == nil ? nil : try await firstChangedInPlace()
+    if let place = changed, let reason = doubtAboutImages {
       let doubts = [doubt ?? reason, reason].distinct(by: \.self).joined(separator: "; ")
       throw WarrenError(
         .failedPrecondition,
         "\(doubts); \(place) has changed since the switch, and Docker has no older copy of it; nothing was changed; "
           + "to go on with today's data, give Docker's containers today's images and settings with "
-          + "'\(DockerClient.command) compose create' and run '\(command) --keep warren'; to go on with the old data, "
+          + "'\(DockerClient.composeCommand) create' and run '\(command) --keep warren'; to go on with the old data, "
           + "stop the services, restore \(place) from a backup and run '\(command) --keep docker'\(resume)")
     }
-    guard let doubt else { return restarted.isEmpty ? syncs : [] }
+    let inPlace = changed.map { "\($0) has changed since the switch, and Docker's containers will use it as it is now" }
+    guard let reason = doubt ?? (changed == nil || isAutomatic ? nil : doubtAboutWriters) else {
+      if let inPlace { Terminal.warnings(["Warren's containers had other settings than Docker's; \(inPlace)"]) }
+      return restarted.isEmpty ? syncs : []
+    }
+    let doubts = [reason, inPlace].compactMap(\.self).joined(separator: "; ")
     throw WarrenError(
       .failedPrecondition,
-      "\(doubt); nothing was changed; choose the volumes to go back with: '\(command) --keep warren' "
+      "\(doubts); nothing was changed; choose the volumes to go back with: '\(command) --keep warren' "
         + "or '\(command) --keep docker'\(resume)")
   }
 
@@ -130,6 +139,10 @@ struct UndoDecision {
     // The user has already chosen Warren's data if copying it back has begun.
     if record.isPartlyCopiedBack { return nil }
     if record.hasDifferences { return "Warren's containers had other settings than Docker's, and have written data" }
+    return doubtAboutImages
+  }
+
+  private var doubtAboutImages: String? {
     if let updated = services.first(where: hasRunAnotherImage) {
       return "\(updated.spec.name) has run another image since the switch, whose data Docker's container may not read"
     }
@@ -152,7 +165,7 @@ struct UndoDecision {
     WarrenError(
       .failedPrecondition,
       "Docker no longer has \(what); nothing was changed; create it again without starting it, with "
-        + "'\(DockerClient.command) compose create' or 'docker create', and run '\(record.undoCommand)' again")
+        + "'\(DockerClient.composeCommand) create' or 'docker create', and run '\(record.undoCommand)' again")
   }
 
   private func sync(from copy: Warren_V1_Volume) throws -> VolumeSync {

@@ -64,6 +64,7 @@ check "and another command" refuses 1 'differs from the files in: command' \
   in_project COMMAND=missing "$WARREN" compose up -d --from-docker
 check "a deploy that fails with accepted differences does not go back by itself" refuses 1 'had other settings' \
   in_project COMMAND=missing "$WARREN" compose up -d --from-docker --ignore-unsupported
+check "and a refused way back says that nothing serves" refuses 1 'nothing serves' takeover --undo shop
 check "its advice" says "Docker's containers run as before" on_host "$WARREN" takeover --undo shop --keep docker
 check "undoes it" is_undone
 

@@ -68,6 +68,31 @@ final class TakeoverSurroundingsTests {
   }
 
   @Test(arguments: [
+    ("host all all 172.16.0.0/12 scram-sha-256\nhost all all 0.0.0.0/0 reject", 1),
+    ("allow 172.16.0.0/12; deny all;\nset_real_ip_from 10.0.0.0/8;", 1),
+    ("allow 172.16.0.0/12;\n  allow 10.72.0.0/13; # Warren", 0),
+    ("[\n\"172.16.0.0/12\",\n\"10.72.0.0/13\"\n]", 0),
+  ])
+  func `A range on another line counts only with the same words`(text: String, count: Int) throws {
+    try write(text, to: "a.conf")
+    #expect(try addressFindings("init: false", mounts: ["\(directory):/conf"]).count == count)
+  }
+
+  @Test func `A short file without an extension is searched in a writable path`() throws {
+    try write("allow 172.16.0.0/12;", to: "default")
+    try write(String(repeating: "172.17.0.3\n", count: 2000), to: "visitors")
+    let findings = try addressFindings("init: false", mounts: ["\(directory):/sites"])
+    #expect(findings.count == 1 && findings.first?.contains("\(directory)/default:1;") == true)
+  }
+
+  @Test func `The plan names the labelled files if one was not found`() throws {
+    let config = labels(["project.working_dir": "\(directory)/base", "project.config_files": "../base/a.yml,b.yml"])
+    let server = try FakeDockerServer().adding("db", config: config).server
+    let line = try ProjectSource(finding: "shop", in: server, orIn: "/nowhere").newFileLine(in: server)
+    #expect(line?.contains("was found (../base/a.yml,b.yml)") == true)
+  }
+
+  @Test(arguments: [
     ("a.yml,b.yml", ["/srv/shop/a.yml", "/srv/shop/b.yml"]),
     ("shop/a.yml,common/b.yml", ["/srv/shop/a.yml", "/srv/common/b.yml"]),
     ("../a.yml,../b.yml", ["/srv/shop/a.yml", "/srv/shop/b.yml"]),
