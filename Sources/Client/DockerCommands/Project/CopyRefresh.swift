@@ -17,15 +17,20 @@ struct CopyRefresh {
 
   /// - Returns: the ids of the services that run with new tasks now, and so need no restart.
   func run(for services: [Warren_V1_Service]) async throws -> Set<String> {
+    try await noteUnsentFiles(of: services)
     var request = try await request(for: services)
     if request.changes.isEmpty { return [] }
     // A deploy does more than a restart may, so only the services with changed files get one.
     let revisions = Dictionary(services.map { ($0.spec.name, $0.revision) }) { first, _ in first }
-    let changed = try await send(request, isDryRun: true).services.filter { $0.revision != revisions[$0.spec.name] }
+    let plan = try await send(request, isDryRun: true)
+    let changed = plan.services.filter { $0.revision != revisions[$0.spec.name] }
     request.changes.removeAll { change in !changed.contains { $0.spec.name == change.spec.name } }
     if request.changes.isEmpty { return [] }
-    let response = try await send(request, isDryRun: false)
+    // All users of a file share one config, and a new version of it reaches them all.
+    let others = try updated(.service, in: plan).filter { name in !changed.contains { $0.spec.name == name } }
     Terminal.notes(changed.map { "read-only files of \($0.spec.name) have changed, so its containers are replaced" })
+    Terminal.notes(others.map { "\($0) mounts the same files, so its containers are replaced too" })
+    let response = try await send(request, isDryRun: false)
     let findings = try [Finding](wire: response.findings)
     Terminal.warnings(findings.filter { $0.kind == .dataMissing }.map(\.text))
     let running = response.services.filter { !$0.control.stopped }
@@ -66,7 +71,12 @@ struct CopyRefresh {
     request.stack = project.name
     // That makes none of them an orphan, and leaves their images and their stops alone.
     request.inactiveServices = try await project.deployed(withOrphans: true, client).map(\.spec.name)
-    request.secrets = paths.set.secrets.filter { $0.kind == .config && unsent.contains($0.name) }.map { config in
+    addConfigs(unsent, of: paths.set, to: &request)
+    return request
+  }
+
+  private func addConfigs(_ names: Set<String>, of set: DocumentSet, to request: inout Warren_V1_ApplyServicesRequest) {
+    request.secrets = set.secrets.filter { $0.kind == .config && names.contains($0.name) }.map { config in
       .with {
         $0.kind = .config
         $0.name = config.name
@@ -74,7 +84,56 @@ struct CopyRefresh {
         $0.data = .init(config.data)
       }
     }
-    return request
+  }
+
+  private func updated(_ kind: ObjectName.Kind, in plan: Warren_V1_ApplyServicesResponse) throws -> [String] {
+    try [Finding](wire: plan.findings).filter { $0.kind == .updated && $0.object.kind == kind }.map(\.object.name)
+  }
+
+  /// Names the files whose edits a restart shows under Compose, but which only a deploy sends here.
+  private func noteUnsentFiles(of services: [Warren_V1_Service]) async throws {
+    let users = try services.filter { !$0.deleting }.map(ClusterService.init(wire:)).filter { service in
+      let container = service.spec.task.container
+      return !container.configs.isEmpty || container.mounts.contains(where: \.readOnly)
+    }
+    guard !users.isEmpty, let declared = try? files.declared() else { return }
+    let advice = "a restart does not send it; run 'warren compose up -d'"
+    for config in try await changedConfigs(of: users, in: declared) {
+      Terminal.notes(["config \(config) has changed, and \(advice)"])
+    }
+    let written = declared.relativePaths.filter { !$0.mount.readOnly }.map(\.mount.source)
+    for path in declared.relativePaths where path.hasContent {
+      // What a service writes is data, and has no original here.
+      guard !written.contains(where: { $0.overlaps(path: path.mount.source) }),
+        let service = users.first(where: { $0.spec.name == path.serviceName }),
+        let mount = service.spec.task.container.mount(at: path.mount.target), mount.kind != .tmpfs
+      else { continue }
+      let local = try await client.clusterNodes(options.callOptions).first(where: \.runsTasksOnThisMachine)
+      let tasks = try await client.allTasks(service: service.id.rawValue, currentOnly: true, options.callOptions)
+      guard let task = tasks.first(where: { !$0.nodeID.isEmpty && $0.nodeID != local?.id.rawValue }) else { continue }
+      let subject = "\(path.origin.path) of \(path.serviceName)"
+      Terminal.notes(["\(subject) is on node \(task.nodeID); if you have edited it here, \(advice)"])
+    }
+  }
+
+  /// The entries under `configs` that these services use, and that a deploy would give a new value.
+  private func changedConfigs(of services: [ClusterService], in declared: DocumentSet) async throws -> [String] {
+    var request = Warren_V1_ApplyServicesRequest()
+    let references = services.flatMap(\.spec.task.container.configs)
+    addConfigs(Set(references.map(\.name)), of: declared, to: &request)
+    if request.secrets.isEmpty { return [] }
+    request.stack = project.name
+    request.inactiveServices = try await project.deployed(withOrphans: true, client).map(\.spec.name)
+    request.changes = services.map { service in
+      .with {
+        $0.spec = service.spec.wire
+        $0.version = service.meta.version
+      }
+    }
+    // Someone who may restart a service need not be allowed to deploy it.
+    guard let plan = try? await send(request, isDryRun: true) else { return [] }
+    let names = try updated(.config, in: plan)
+    return Set(references.filter { names.contains($0.name) }.map { "\($0.name) (\($0.target))" }).sorted()
   }
 
   /// Such a service reads no copy, so it keeps its containers, as under Compose.
