@@ -16,15 +16,27 @@ extension ServicePlanner {
     return node
   }
 
-  /// Whether a replacement on another node would have to wait, or would start without the task's data.
+  /// Whether a replacement on another node would have to wait, would start without the task's data, or is not wanted
+  /// while the task's node reboots.
   func isHeldByData(_ task: ClusterTask) -> Bool {
-    task.isPinned || task.nodeID.flatMap { nodes[$0] }?.isReadyOrRebooting == true && hasData(task)
+    if task.isPinned { return true }
+    guard let node = task.nodeID.flatMap({ nodes[$0] }) else { return false }
+    return node.isReadyOrRebooting && hasData(task) || node.isRebooting && staysForReboot(task)
   }
 
   private func hasData(_ task: ClusterTask) -> Bool { task.staysDuringDrain || staying.contains(task.id) }
 
   private func leavesForReboot(_ task: ClusterTask) -> Bool {
-    task.slot > 0 && task.run == nil && !service.appliedControl.isStopped && !hasData(task) && hasAlternative(for: task)
+    task.slot > 0 && task.run == nil && !service.appliedControl.isStopped && !hasData(task) && !staysForReboot(task)
+      && hasAlternative(for: task)
+  }
+
+  /// A replacement would not serve the clients that reach the task at its node's address, and would repeat the work of
+  /// a container that is meant to run once.
+  private func staysForReboot(_ task: ClusterTask) -> Bool {
+    let isReachedAtNode = task.spec.network == .host || task.spec.ports.contains { !$0.isMesh }
+    let runsOnce = service.spec.isSingleContainer && task.spec.restart.condition == .none
+    return task.slot > 0 && (isReachedAtNode || runsOnce)
   }
 
   /// Pins the existing slots to their current nodes when a service begins to pin its slots. The scheduler pins new

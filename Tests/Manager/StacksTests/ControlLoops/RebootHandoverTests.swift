@@ -30,6 +30,26 @@ import Testing
     #expect(try leavingTasks(fixture) == 0)
   }
 
+  @Test(arguments: ["host network", "host port", "runs once"]) func aTaskWaitsForItsNode(reason: String) throws {
+    var fixture = try RolloutFixture(replicas: 1, nodes: 2) { spec in
+      switch reason {
+      case "host network": spec.task.network = .host
+      case "host port": spec.task.ports = [PublishedPort(hostPort: 8092, containerPort: 80)]
+      default:
+        spec.task.container.options.keepsFiles = true
+        spec.task.restart.condition = .none
+      }
+    }
+    let before = fixture.wanted.map(\.id)
+    try announceReboot(&fixture)
+    #expect(try leavingTasks(fixture) == 0)
+    var node = try #require(fixture.cluster.view.node("m1"))
+    node.state = .down
+    try fixture.cluster.update { try $0.put(node) }
+    try fixture.advance(.seconds(5))
+    #expect(fixture.wanted.map(\.id) == before)
+  }
+
   @Test(arguments: [1, 2]) func aTaskThatFitsNowhereElseIsNotWaitedFor(nodes: Int) throws {
     var fixture = try RolloutFixture(replicas: nodes, nodes: nodes) { $0.task.placement.maxPerNode = 1 }
     let before = fixture.wanted.map(\.id)
