@@ -35,7 +35,9 @@ extension StoreChange {
     case .service(let old?, let new?):
       var scaled = old.spec
       if let from = old.spec.mode.replicas, let to = new.spec.mode.replicas, to < from { scaled.mode = new.spec.mode }
-      return new.spec != scaled
+      // A container that is replaced or restarted could not start again.
+      let restarts = new.control.generation != old.control.generation && !new.control.isStopped
+      return new.spec != scaled || new.revision != old.revision || restarts
     case .service(nil, _), .task(nil, _), .volume(nil, _), .network(nil, _), .secretValue(nil, _), .secret(nil, _),
       .certificate(nil, _), .backupDestination(nil, _), .stack(nil, _):
       return true

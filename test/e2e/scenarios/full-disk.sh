@@ -42,6 +42,7 @@ check "and docker system df has the volume" says 'Local Volumes 3MiB' api docker
 check "logs work" says 'leak has started' project app logs
 check "and exec" says debug.log project app exec -T leak ls /tmp
 check "a new service is refused with the reason" refuses 1 'the disk of h1 is full' service extra
+check "and so is a restart, which could not start again" refuses 1 'is full' project site restart
 check "the daemon stops" ends TERM h1
 check "and starts" starts h1 start
 check "no container was touched" eventually 30 still_run h1 "$before"

@@ -42,13 +42,15 @@ enum DiskCondition {
         "to discard \(item.title), run \($0)"
       }
     case .volume, .path:
-      let users = view.tasks(onNode: node).filter { $0.isMeantToRun && $0.uses(data: item.id) }
-      guard let user = users.map(\.serviceName).min() else { return "delete what is not needed in \(item.title)" }
-      return "delete what is not needed in \(item.title), for example from 'warren service exec \(user) -it -- sh'"
+      // Not through a container, which may have crashed on the full disk.
+      let data = "\(view.node(node)?.description.dataDirectory ?? "")/volumes/\(item.id)/data"
+      return
+        "empty or delete the files that are not needed; 'du -ah \(item.kind == .path ? item.name : data)' on \(node) lists them"
     case .trash:
       return "to delete \(item.title) for good, run 'warren volume delete --now \(item.id)\(VolumeCopy.idSuffix)'"
     case .image: return item.isUnused ? "run 'warren image prune'" : nil
-    case .other: return "delete files that are not Warren's; 'du -xh -d 2 /' on \(node) finds them"
+    case .other:
+      return "delete files that are not Warren's; 'du -xh -d 2 $(stat -c %m \(item.disk))' on \(node) finds them"
     case .copy: return nil
     }
   }
@@ -59,7 +61,10 @@ enum DiskCondition {
     if task.run != nil { return task.status.state.isTerminal ? nil : "'warren task stop \(task.id)'" }
     guard let replicas = spec.mode.replicas else { return "'warren service delete \(spec.name)', then deploy it again" }
     let scale = "warren service scale \(spec.name) --replicas"
-    return "'\(scale) 0', then '\(scale) \(replicas)'"
+    guard view.service(task.serviceID)?.control.isStopped == true else {
+      return "'\(scale) 0', then '\(scale) \(replicas)'"
+    }
+    return "'\(scale) 0', and once there is room '\(scale) \(replicas)' and 'warren service start \(spec.name)'"
   }
 }
 
@@ -73,7 +78,7 @@ extension DiskItem {
     case .path: "path \(name)"
     case .copy: "a copy of \(name)"
     case .trash: "the deleted volume \(name)"
-    case .other: "files outside Warren"
+    case .other: "other files"
     }
   }
 }

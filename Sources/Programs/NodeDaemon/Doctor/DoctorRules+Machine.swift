@@ -41,12 +41,12 @@ extension DoctorRules {
       return .failure("disk", "\(disk.path) is read-only", fix: "mount it writable, or choose another with --data-dir")
     }
     if disk.freeBytes < leastFree {
-      return .failure("disk", free, fix: "free some space; 'warren image prune' removes unused images")
+      return .failure("disk", free, fix: "free some space; 'warren df' shows what takes it")
     }
     if let files = disk.freeFiles, files < 10_000 {
       return .failure(
         "disk", "only \(files) more files fit at \(disk.path)",
-        fix: "remove files; 'warren image prune' removes unused images")
+        fix: "remove files; 'warren df' shows what has them")
     }
     if disk.freeBytes < comfortablyFree {
       return .warning("disk", free, fix: "2 GiB or more leaves room for images and logs")

@@ -35,7 +35,8 @@ struct DiskSurvey {
     for index in images.indices { images[index].disk = imageDisk ?? "" }
 
     let measured = await TreeSizes.measure(trees, within: max(deadline - .now, .zero))
-    let items = (measured.filter { $0.files > 0 || $0.isPartial } + images).sorted { $0.bytes > $1.bytes }
+    let deleted = query.containersOnly ? [] : await deletedOpenFiles(on: diskOfDevice)
+    let items = (measured.filter { $0.files > 0 || $0.isPartial } + images + deleted).sorted { $0.bytes > $1.bytes }
     report.items = Array(items.prefix(Self.mostItems))
     report.disks = Set(diskOfDevice.values).sorted().compactMap(NodeDisk.init(measuring:))
     if !query.containersOnly, report.notes.isEmpty {
@@ -54,6 +55,22 @@ struct DiskSurvey {
       if let directory { trees.append(TreeSizes.Tree(item, at: directory)) }
     }
     return (trees, query.containersOnly ? [] : try await runtime.images.diskItems(inUse: try await imagesInUse()))
+  }
+
+  /// Deleting a log that a program still writes frees nothing, and hides the file from every walk.
+  private func deletedOpenFiles(on disks: [UInt64: String]) async -> [DiskItem] {
+    let found = try? await onOwnThread { [tasks, containers = runtime.containerStore] in
+      tasks.flatMap { task in
+        containers.deletedOpenBytes(of: task.status.containerID).compactMap { device, bytes -> DiskItem? in
+          guard let disk = disks[device], bytes > 0 else { return nil }
+          var item = DiskItem(.container, name: "\(task.displayName) (deleted, but open)", id: task.id.rawValue)
+          item.disk = disk
+          item.bytes = bytes
+          return item
+        }
+      }
+    }
+    return found ?? []
   }
 
   /// The trees in the node's data directory.

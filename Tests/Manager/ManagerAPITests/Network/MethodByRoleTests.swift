@@ -55,7 +55,8 @@ import WarrenProto
   @Test func aViewerMayOnlyRead() {
     let methods = RPCPolicy.table.filter { $0.value.access.scope(for: .viewer) != nil }.keys
     let others = methods.filter { !$0.hasPrefix("Get") && !$0.hasPrefix("List") }
-    #expect(others.sorted() == ["CheckDeploy", "CheckImages", "ServiceLogs", "StreamEvents", "WatchTasks"])
+    #expect(
+      others.sorted() == ["CheckDeploy", "CheckImages", "MeasureDisks", "ServiceLogs", "StreamEvents", "WatchTasks"])
     #expect(!methods.contains("GetStackFiles") && !methods.contains("ListProcesses"))
   }
 

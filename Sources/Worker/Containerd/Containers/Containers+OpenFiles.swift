@@ -7,16 +7,30 @@ extension Containers {
     let pids = ContainerCgroups(namespace: client.namespace).members(of: id)
     guard let first = pids.min() else { return [] }
     // The tables also list the sockets of all else that shares the network namespace.
-    let files = Set(pids.flatMap(Self.openFiles))
+    let files = Set(pids.flatMap(Self.descriptors).compactMap(Self.target))
     let rows = ["tcp", "tcp6"].flatMap { kernelText("/proc/\(first)/net/\($0)").split(separator: "\n") }
     let listeners = rows.compactMap(TCPListener.init(row:))
     return Set(listeners.filter { $0.isFixedAndReachable && files.contains("socket:[\($0.inode)]") }.map(\.port))
   }
 
-  private static func openFiles(of pid: Int32) -> [String] {
-    let directory = "/proc/\(pid)/fd"
-    let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
-    return names.compactMap { try? FileManager.default.destinationOfSymbolicLink(atPath: "\(directory)/\($0)") }
+  /// The space that the container holds in files that were deleted while it has them open, by device. It blocks while
+  /// it reads /proc.
+  package func deletedOpenBytes(of id: String) -> [UInt64: Int64] {
+    var sizes: [[UInt64]: Int64] = [:]
+    for link in ContainerCgroups(namespace: client.namespace).members(of: id).flatMap(Self.descriptors) {
+      var file = stat()
+      guard Self.target(of: link)?.hasSuffix(" (deleted)") == true, stat(link, &file) == 0 else { continue }
+      sizes[[UInt64(file.st_dev), UInt64(file.st_ino)]] = Int64(file.st_blocks) * 512
+    }
+    return Dictionary(sizes.map { ($0.key[0], $0.value) }, uniquingKeysWith: +)
+  }
+
+  private static func descriptors(of pid: Int32) -> [String] {
+    ((try? FileManager.default.contentsOfDirectory(atPath: "/proc/\(pid)/fd")) ?? []).map { "/proc/\(pid)/fd/\($0)" }
+  }
+
+  private static func target(of link: String) -> String? {
+    try? FileManager.default.destinationOfSymbolicLink(atPath: link)
   }
 }
 
