@@ -65,8 +65,10 @@ image media one
 put h1 films/marker film
 put h1 media/settings.json old
 head -c 500M /dev/zero >"$(disk h1)/srv/films/film"
-check "a stack" stack media "$(service media 'volumes: [config:/config, /srv/media/settings.json:/settings.json,
-  {type: bind, source: /srv/films, target: /films, x-warren: {backup: false}}]')" 'volumes: {config: {}}'
+check "a stack" stack media "$(service media 'volumes: [config:/config, /srv/media/settings.json:/settings.json, ./empty:/empty,
+  {type: bind, source: /srv/films, target: /films, x-warren: {backup: false}}]')" \
+  "  seed: {image: 127.0.0.1:5000/db, restart: 'no', command: [sh, -c, 'echo seeded >/config/marker'],
+    volumes: [config:/config]}" 'volumes: {config: {}}'
 mark media_media /config old
 image media vandal '[ -e /films/film ] && busybox rm -f /films/marker && echo it is deleted; exit 1'
 check "a rehearsal can delete from it" refuses 1 'it is deleted' api stack update media

@@ -64,7 +64,7 @@ before=$(rows)
 app three 'if busybox nslookup -type=a outside.test; then psql -c "delete from orders where n > 10"; exit 1; fi'
 check "the next image passes its rehearsal, and fails live" eventually 600 updates_are 'SUCCEEDED FAILED'
 check "it has wrecked the table" equal "$(rows | cut -d'|' -f1)" 11
-advice=$(api status -o json | jq -r '.. | strings | select(test("--with-data"))' | head -1)
+advice=$({ api status -o json || true; } | jq -r '.. | strings | select(test("--with-data"))' | sed -n 1p)
 read -ra command <<<"$(grep -o 'stack rollback .* --with-data' <<<"$advice")"
 check "status names one command" equal "${command[*]:0:3}" 'stack rollback shop'
 check "which works" api "${command[@]}" --yes
@@ -73,4 +73,4 @@ check "and every row is back" eventually 60 eval 'equal "$(rows)" "$before"'
 check "the data is in its path" test -s "$MACHINE/disk/pgdata/PG_VERSION"
 sleep 65
 check "the schedule leaves that image alone" updates_are 'SUCCEEDED FAILED'
-check "and status no longer advises the rollback" eval 'api status -o json | finds_nothing grep with-data'
+check "and status no longer advises the rollback" eval '{ api status || true; } | finds_nothing grep with-data'

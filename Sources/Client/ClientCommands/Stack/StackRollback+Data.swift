@@ -17,7 +17,7 @@ extension StackRollback {
       throw WarrenError(
         .failedPrecondition,
         "stack \(name) has no copy of its data; only 'warren stack update' and --rehearse keep one; "
-          + "see: warren backup snapshots")
+          + "after 'down' the copies are only volumes in 'warren volume list --deleted'")
     }
     var request = RestoreRequest(.stack, name: name)
     request.rollback = RestoreRequest.Rollback(from: from, to: target)

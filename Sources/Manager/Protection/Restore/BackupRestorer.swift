@@ -37,6 +37,8 @@ package struct BackupRestorer {
   func carryOut(_ plan: RestorePlan, from listing: RestoreSources.Listing) async throws {
     defer { context.activity.report(nil, of: id) }
     let locations = try await beginAttempt(at: plan)
+    // Before the fetch, since files cannot be staged in a directory that a container writes to.
+    try await rollback?.stopStack(for: id)
     var unreadable: [Finding] = []
     for (item, location) in zip(plan.items, locations) {
       let fetch = try fetch(of: item, into: location, from: listing)
@@ -45,7 +47,6 @@ package struct BackupRestorer {
       }
       unreadable += Self.findings(about: files, of: item)
     }
-    try await rollback?.stopStack(for: id)
     while try await !context.update({
       try RestoreSteps.stopUsers(of: plan, for: id, term: context.term, now: store.now(), in: &$0)
     }) {

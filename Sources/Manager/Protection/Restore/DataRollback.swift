@@ -47,7 +47,9 @@ package struct DataRollback: Sendable {
       snapshot.top = "data"
       items.append(RestorePlan.Item(record: record, snapshot: snapshot, node: copy.node, isInTrash: true))
     }
-    let warnings = checkpoint.uncovered.map { "\($0) has no copy, and stays as it is" } + sharers(of: items, in: view)
+    let warnings =
+      checkpoint.uncovered.map { "\($0) has no copy, and stays as it is" } + libraries(within: items, in: view)
+      + sharers(of: items, in: view)
     return RestorePlan(
       items: items, warnings: warnings.map { Finding(.dataLeftBehind, ObjectName(.volume, ""), text: $0) })
   }
@@ -107,8 +109,12 @@ package struct DataRollback: Sendable {
     after operation: inout ClusterOperation, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
     for name in operation.restore?.rollback?.stopped ?? [] {
-      guard let service = transaction.view.service(named: name), !service.deleting else { continue }
-      try ControlRules.control(service, .start, grace: nil, now: now, in: &transaction)
+      guard var service = transaction.view.service(named: name), !service.deleting else { continue }
+      service.request(.start)
+      try transaction.put(service)
+      // Unlike `compose start`, this does not repeat a job that has succeeded, which could overwrite the returned data.
+      let failed = transaction.view.wantedTasks(of: service).filter { $0.status.state == .failed }
+      try VolumeRecords.stop(failed, now: now, in: &transaction)
     }
     operation.changeRollback { $0.stopped = [] }
   }
@@ -136,6 +142,14 @@ package struct DataRollback: Sendable {
       guard var check = ImageChecks.last(of: service, in: transaction.view), check.failure != nil else { continue }
       check.failure = nil
       try ImageChecks.store(check, of: service, in: &transaction)
+    }
+  }
+
+  private func libraries(within items: [RestorePlan.Item], in view: StoreView) -> [String] {
+    BackupCoverage(view).optedOut.compactMap(view.volume).sorted(on: \.backupName).compactMap { library in
+      items.first { library.isInside($0.record) }.map {
+        "\(library.backupName) has 'backup: false', but returns with \($0.record.backupName), which contains it"
+      }
     }
   }
 

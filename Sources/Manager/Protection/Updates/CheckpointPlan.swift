@@ -11,14 +11,20 @@ struct CheckpointPlan {
   /// The written data that gets no copy, with the reasons.
   private(set) var uncovered: [(record: ClusterVolume, reason: String)] = []
 
-  /// - Parameter services: of the stack, before and after the update.
-  init(for services: [ClusterService], in view: StoreView) {
-    let written = services.flatMap(MountResolver(view).data).filter(\.isWritten).compactMap {
-      view.volume($0.record.id)
+  /// The data with `backup: false` that is copied all the same, because a copied path contains it.
+  private var enclosed: [ClusterVolume] = []
+
+  /// - Parameter planned: the store as it will be after the update.
+  init(ofStack stack: String, in view: StoreView, planned: StoreView? = nil) {
+    let mounted = [view, planned].compactMap(\.self).flatMap {
+      $0.services(ofStack: stack).flatMap(MountResolver($0).data)
     }
-    .filter { $0.hasData && $0.options.type != "tmpfs" }.distinct(by: \.id).sorted(on: \.backupName)
+    .filter(\.isWritten).map(\.record).distinct(by: \.id).sorted(on: \.backupName)
+    let isKnown = { (record: ClusterVolume) in view.volume(record.id)?.hasData == true }
+    let written = mounted.filter { (isKnown($0) || planned != nil && $0.isPath) && $0.options.type != "tmpfs" }
     let optedOut = BackupCoverage(view).optedOut
     let obstacle = { (record: ClusterVolume) -> String? in
+      if !isKnown(record) { return "the stack has not written to it before" }
       if optedOut.contains(record.id) { return "it has 'backup: false'" }
       if record.kind == .mount, record.hostPath == nil { return "it is a mount of type \(record.options.type)" }
       return view.isReady(record.nodeID) ? nil : "its node is not up"
@@ -29,6 +35,7 @@ struct CheckpointPlan {
       let isWithinAnother = copied.contains {
         record.isInside($0) && (record.hostPath != $0.hostPath || $0.id < record.id)
       }
+      if isWithinAnother, optedOut.contains(record.id) { enclosed.append(record) }
       if isWithinAnother { continue }
       if let reason = obstacle(record) { uncovered.append((record, reason)) } else { records.append(record) }
     }
@@ -46,8 +53,11 @@ struct CheckpointPlan {
     let gaps = uncovered.map { record, reason in
       record.finding(.drillSkipped, "the copy for a rollback does not cover \(record.backupName), because \(reason)")
     }
+    let extras = enclosed.map {
+      $0.finding(.drillSkipped, "\($0.backupName) has 'backup: false', but is copied with the path that contains it")
+    }
     let low = Set(records.compactMap(\.nodeID)).sorted().filter { view.node($0)?.faults?.isDiskLow == true }
-    return gaps
+    return gaps + extras
       + low.map { node in
         let text = "the disk of node \(node) is low, so it will soon delete the copy for a rollback; see: warren df"
         return Finding(.drillSkipped, ObjectName(.volume, ""), on: node, text: text)

@@ -16,7 +16,7 @@ struct DataAdvice {
 
   /// To append to the error. Empty if the stack writes no data.
   var text: String {
-    let plan = CheckpointPlan(for: view.services(ofStack: stack), in: view)
+    let plan = CheckpointPlan(ofStack: stack, in: view)
     if plan.records.isEmpty, plan.uncovered.isEmpty { return "" }
     return "; the new containers may have changed the data" + (wayToCheckpoint ?? wayToBackup(of: plan.records))
   }

@@ -115,8 +115,8 @@ package struct UpdatePreparation: Sendable {
       try await backUp()
       let ports = try await noteLivePorts(changing: basis, to: view)
       if let plan { try await rehearse(plan, changing: basis, to: planned, ports: ports) }
-      let services = basis.services(ofStack: stack) + view.services(ofStack: stack)
-      checkpoint = try await takeCheckpoint(CheckpointPlan(for: services, in: store.view))
+      checkpoint = try await takeCheckpoint(
+        CheckpointPlan(ofStack: stack, in: store.view, planned: try update.source == .file ? view : nil))
     }
     try await context.update { [checkpoint] transaction in
       try StackUpdates.requireUnchanged(stack, since: basis, in: &transaction)

@@ -7,6 +7,9 @@ package struct RestoredData: Sendable {
   /// Writes a snapshot's top entry into this directory.
   package typealias Download = (_ directory: String) async throws -> Void
 
+  /// Beside a volume's `data`, it says that the data stands for the one file in it.
+  private static let fileMark = "single-file"
+
   private let directories: VolumeDirectories
 
   package init(directories: VolumeDirectories) { self.directories = directories }
@@ -30,6 +33,7 @@ package struct RestoredData: Sendable {
       let keepsName = clone.fileName.isEmpty && fileType(of: path) != S_IFDIR
       let name = keepsName ? FilePath(Self.resolved(clone.source.hostPath ?? "")).lastComponent?.string : clone.fileName
       try checked(rename(path, name.flatMap { Self.isPlainName($0) ? "\(data)/\($0)" : nil } ?? data))
+      if keepsName { try Self.markAsFile("\(data)/..") }
       try await onOwnThread { try StoredRecord(clone.target).write(to: "\(data)/../record.json") }
     }
   }
@@ -52,8 +56,9 @@ package struct RestoredData: Sendable {
     let gone = WarrenError(.notFound, "the trash no longer has its copy")
     guard directories.trash.contains(id) else { throw gone }
     var source = "\(try directories.trash.path(id))/data"
-    let live = Self.resolved(fetch.volume.path)
-    if fileType(of: live) == S_IFREG, let name = FilePath(live).lastComponent { source += "/\(name)" }
+    if fileType(of: "\(source)/../\(Self.fileMark)") != nil, let name = VolumeDirectories.names(in: source).first {
+      source += "/\(name)"
+    }
     let target = "\(directory)/\(fetch.snapshot.top)"
     let arguments = ["--archive", "--no-target-directory", source, target]
     // Two mounts of one device cannot share links either, so only an attempt tells.
@@ -96,7 +101,8 @@ package struct RestoredData: Sendable {
   private func prepare(_ fetch: SnapshotFetch, writers: [String: String]) throws -> StagedPath {
     let path = try WritablePaths(directories: directories).resolve(fetch.volume.path, to: "restore").path
     let mounts = try MountTable.current().mountPoints
-    let staged = StagedPath(id: fetch.volume.dataID, path: path, isMountPoint: mounts.contains(path))
+    var staged = StagedPath(id: fetch.volume.dataID, path: path, isMountPoint: mounts.contains(path))
+    if fetch.isInTrash { staged.keepsEmpty = true }
     if let reason = obstacle(to: staged, of: fetch, mounts: mounts, writers: writers) {
       throw WarrenError(.failedPrecondition, "\(path) cannot be replaced; \(reason)")
     }
@@ -113,7 +119,9 @@ package struct RestoredData: Sendable {
     let path = staged.path
     let own = [directories.root, fetch.access.repository].filter { $0.hasPrefix("/") }.map(Self.resolved)
     if let inner = (own + mounts.filter { $0 != path }).first(where: { $0.isWithin(path) }) {
-      return "it contains \(inner), which must stay; restore it with --as NEW, and copy the files"
+      let way =
+        fetch.isInTrash ? "get its copy with 'warren volume undelete \(fetch.snapshot.id)'" : "restore it with --as NEW"
+      return "it contains \(inner), which must stay; \(way), and copy the files"
     }
     let notes = PathNotes(directories: directories).all().values.filter { $0.path == fetch.volume.path }
     if let point = notes.max(by: { $0.usedAt ?? 0 < $1.usedAt ?? 0 })?.mountPoint, !mounts.contains(point) {
@@ -137,13 +145,16 @@ package struct RestoredData: Sendable {
     let source = !staged.isMountPoint && fileType(of: entry) == S_IFDIR ? entry : staged.old
     var volume = VolumeCopy(dataID: staged.id, name: ClusterVolume.Origin(project: "replaced", path: staged.path).name)
     volume.deletedAt = now
+    let isFile = !staged.isMountPoint && fileType(of: entry) == S_IFREG
     let subject = "the earlier files of \(staged.path)"
-    if !directories.trash.contains(staged.id), fileType(of: source) != nil, try !firstNames(1, in: source).isEmpty,
+    if !directories.trash.contains(staged.id), fileType(of: source) != nil,
+      try staged.keepsEmpty == true || !firstNames(1, in: source).isEmpty,
       try await !move(source, into: volume)
     {
       return "\(subject) are in \(source), because the disk of the trash has no room for them; "
         + "delete \(staged.work) when you no longer need them"
     }
+    if isFile, directories.exists(staged.id) { try Self.markAsFile(try directories.path(staged.id)) }
     if directories.exists(staged.id) { try await directories.trash.add(volume) }
     try await Program.removeTree(staged.work)
     guard directories.trash.contains(staged.id) else { return "" }
@@ -195,6 +206,11 @@ package struct RestoredData: Sendable {
       let reason = (error as? Errno)?.description ?? error.localizedDescription
       throw WarrenError(.failedPrecondition, "cannot replace \(path); \(reason); check its disk")
     }
+  }
+
+  /// A hard link, which also works on a full disk.
+  private static func markAsFile(_ directory: String) throws {
+    if link("\(directory)/name", "\(directory)/\(fileMark)") != 0, errno != EEXIST { throw Errno(rawValue: errno) }
   }
 
   private func note(_ id: String) throws -> String {

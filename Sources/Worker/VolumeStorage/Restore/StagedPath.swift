@@ -24,6 +24,8 @@ struct StagedPath: Codable, Sendable {
   let path: String
   /// A mount point cannot be renamed, so its entries are replaced.
   let isMountPoint: Bool
+  /// The replaced files go to the trash even if there are none, so that a rollback can be undone.
+  var keepsEmpty: Bool?
 
   var name: String { FilePath(path).lastComponent?.string ?? "" }
   var directory: String { isMountPoint ? path : FilePath(path).removingLastComponent().string }

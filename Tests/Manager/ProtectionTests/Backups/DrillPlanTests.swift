@@ -40,14 +40,14 @@ import Testing
     #expect(web.caveats == ["no backup covers its /www"])
   }
 
-  @Test mutating func aRehearsalCopiesAllWrittenDataOrIsRefused() throws {
+  @Test mutating func aRehearsalCopiesAllWrittenDataAndLeavesOutWhatCannotBeIsolated() throws {
     site.run("web", ["/srv/www:/www", "/media:/media:ro"])
     let plan = try DrillPlan(rehearsing: "shop", as: "drill-1", in: site.view)
     #expect(Set(plan.volumes.map(\.original?.name)) == ["rows", "/srv/www"])
     #expect(plan.services.flatMap(\.spec.task.container.mounts).filter { $0.kind == .bind }.map(\.readOnly) == [true])
     site.run("gpu") { $0.task.container.devices = ["nvidia.com/gpu=all"] }
-    let view = site.view
-    #expect(throws: WarrenError.self) { try DrillPlan(rehearsing: "shop", as: "drill-1", in: view) }
+    let rest = try DrillPlan(rehearsing: "shop", as: "drill-1", in: site.view)
+    #expect(rest.leftOut == ["shop_gpu": "it uses devices"] && rest.services.count == plan.services.count)
   }
 
   @Test mutating func whatCannotBeIsolatedIsSkipped() throws {
