@@ -1,34 +1,50 @@
-/// Hides what looks like a credential in a setting that is shown, since such output ends up in CI logs and tickets.
+/// Hides what looks like a credential in a setting that is shown, since such output ends up in CI logs and tickets. It
+/// would rather hide too much.
 enum Credentials {
   private static let mask = "***"
 
   /// - Parameter key: such as `environment.DB_PASSWORD`.
   static func masking(_ value: String, named key: String) -> String {
-    let name = key.drop { $0 != "." }
-    if ["environment", "labels", "deploy"].contains(key.prefix { $0 != "." }), !value.isEmpty {
-      if isSecret(name: name) || value.wholeMatch(of: /[\w+\/=-]{24,}/) != nil && isRandom(value) { return mask }
+    let group = key.prefix { $0 != "." }
+    let isText =
+      ["environment", "labels", "command", "entrypoint", "healthcheck", "liveness", "post_start", "pre_stop"]
+      .contains(where: key.hasPrefix) || key.hasPrefix("deploy.labels") || key.hasPrefix("x-warren.backup")
+    guard isText, !value.isEmpty else { return value }
+    if isSecret(name: key.dropFirst(group.count)) { return mask }
+    let text = value.replacing(/:\/\/\S*@/, with: "://\(mask)@").replacing(/[\w+=-]{20,}/) {
+      isRandom($0.0) ? mask : String($0.0)
     }
-    var isMasking = false
-    let words = value.replacing(/(:\/\/[^\s:\/@]*:)\S+@/) { "\($0.1)\(mask)@" }.fields(separator: " ").map { word in
-      defer { isMasking = word.hasPrefix("-") && !word.contains("=") && isSecret(name: word) }
-      return isMasking ? mask : maskingAssignments(in: word)
+    // Where a credential ends depends on a syntax that is unknown here, so all that follows its name is hidden.
+    guard let end = text.firstMatch(of: start)?.range.upperBound, end < text.endIndex else {
+      return text.replacing(/(^|\s)[\w.-]+:\S+@/) { "\($0.1)\(mask)@" }
     }
-    return words.joined(separator: " ")
+    return text[..<end] + mask
   }
 
-  /// As in `--password=x`, `?token=x&a=b` and `User=a;Password=x`.
-  private static func maskingAssignments(in word: Substring) -> String {
-    String(word.replacing(/([\w.-]{1,64})=([^;&,]+)/) { isSecret(name: $0.1) ? "\($0.1)=\(mask)" : String($0.0) })
+  /// What stands before a credential within a text.
+  private static var start: Regex<Substring> {
+    #/
+    (?i)
+    # As in password=, "token": and --requirepass.
+    (?: pass(?:word|wd|phrase)? | pwd | secret | token | [_-]key | apikey | authorization ) ["'\]]* \s* [=:\s] \s*
+    | bearer \s
+    | (?:mysql|mariadb) .*? \s-p
+    | redis-cli .*? \s-a\s
+    | curl .*? \s(?:-u|--user)\s
+    /#
   }
 
   /// A name that ends in `FILE` or `PATH` only says where the credential is.
   private static func isSecret(name: Substring) -> Bool {
     let name = name.lowercased()
-    return name.contains(/pass|pwd|secret|token|key$|key_|credential|salt|webhook|auth$|auth\.users/)
+    return name.contains(
+      /pass|pwd|_pw$|secret|token|key$|key_|credential|salt|webhook|dsn|jwt|auth$|auth\.users|authorization/)
       && !name.contains(/(file|path)$/)
   }
 
-  private static func isRandom(_ text: String) -> Bool {
-    !text.hasPrefix("/") && text.count(where: \.isNumber) >= 3 && text.count(where: \.isLetter) >= 6
+  private static func isRandom(_ text: Substring) -> Bool {
+    text.count(where: \.isLetter) >= 6
+      && (text.count(where: \.isNumber) >= 3
+        || text.count(where: \.isUppercase) >= 6 && text.count(where: \.isLowercase) >= 6)
   }
 }

@@ -21,7 +21,7 @@ package enum SpecFields {
   /// counts, and stands for all fields below it.
   private static let composeKeys: KeyValuePairs = [
     "args": "command", "working_directory": "working_dir", "stop_grace": "stop_grace_period", "groups": "group_add",
-    "shm_bytes": "shm_size", "dns_options": "dns_opt", "security_options": "security_opt", "network": "network_mode",
+    "dns_options": "dns_opt", "security_options": "security_opt", "network": "network_mode",
     "network_of": "network_mode.service", "exposed_ports": "expose", "memory_swap_bytes": "memswap_limit",
     "oom_score_adjust": "oom_score_adj", "log_driver": "logging.driver", "log_max_bytes": "logging.options.max-size",
     "log_max_files": "logging.options.max-file", "log_tag": "logging.options.tag", "readiness": "healthcheck",
@@ -30,7 +30,8 @@ package enum SpecFields {
     "starts_after_start": "depends_on.service_started",
     "starts_after_completion": "depends_on.service_completed_successfully", "backups": "x-warren.backup",
     "standbys": "x-warren.standby", "image_updates": "x-warren.update", "schedule": "x-warren.schedule",
-    "https": "x-warren.https", "http": "x-warren.http", "mounts": "volumes",
+    "https": "x-warren.https", "http": "x-warren.http", "mounts": "volumes", "restart": "deploy.restart_policy",
+    "ignore_image_health": "healthcheck.disable",
   ]
 
   package static func differences(_ old: ServiceSpec, _ new: ServiceSpec) throws -> [Difference] {
@@ -65,6 +66,8 @@ package enum SpecFields {
     for level in ["task", "container", "options"] {
       tree.merge(tree.removeValue(forKey: level) as? [String: Any] ?? [:]) { $1 }
     }
+    tree["entrypoint_set"] = nil
+    if rest.task.container.entrypoint == [] { found["entrypoint"] = "[]" }
     for (name, value) in tree { add(value, as: composeKeys.first { $0.key == name }?.value ?? name, to: &found) }
     return found
   }
@@ -78,17 +81,29 @@ package enum SpecFields {
         // By its target or name, because one item more would otherwise move all that follow.
         let names = ["target", "name", "source"].compactMap { item.removeValue(forKey: $0) as? String }
         let itemKey = "\(key)[\(names.first ?? "\(index)")]"
-        if !names.isEmpty { found[itemKey] = names.last }
+        if !names.isEmpty { found[itemKey] = summary(of: &item, named: names) }
         item["secret_id"] = nil
         if let mode = item["mode"] as? Int { item["mode"] = "0" + String(mode, radix: 8) }
         add(item, as: itemKey, to: &found)
       }
-    case let list as [Any]: found[key] = list.map { "\($0)" }.joined(separator: " ")
+    case let list as [Any]:
+      let items = list.map { "\($0)" }.map { $0.isEmpty || $0.contains(" ") ? "'\($0)'" : $0 }
+      found[key == "healthcheck.exec.command" ? "healthcheck.test" : key] = items.joined(separator: " ")
+    case let number as NSNumber where String(cString: number.objCType) == "c": found[key] = "\(number.boolValue)"
     case let text as String where text.contains(/^[A-Z]+(_[A-Z]+){2,}$/) && !key.hasSuffix("command"):
       // The case of an enumeration begins with the two words of its type.
       found[key] = text.split(separator: "_").dropFirst(2).joined(separator: "-").lowercased()
     default: found[key] = "\(value)"
     }
+  }
+
+  /// The short form of a mount, a file or a limit. It takes what it shows out of the item.
+  private static func summary(of item: inout [String: Any], named names: [String]) -> String {
+    let limits = ["soft", "hard"].compactMap { item.removeValue(forKey: $0).map { "\($0)" } }
+    if !limits.isEmpty { return limits.joined(separator: ":") }
+    let isTmpfs = (item["kind"] as? String)?.hasSuffix("TMPFS") == true
+    let source = isTmpfs ? "tmpfs" : item["kind"] != nil && names.count == 1 ? "anonymous" : names[names.count - 1]
+    return source + (item.removeValue(forKey: "read_only") == nil ? "" : ":ro")
   }
 
   /// Removes from the spec what the API has in another shape than a Compose file.
@@ -112,6 +127,8 @@ package enum SpecFields {
       if amount.nanoCPUs > 0 { found["deploy.resources.\(name).cpus"] = "\(Double(amount.nanoCPUs) / 1e9)" }
       if amount.memoryBytes > 0 { found["deploy.resources.\(name).memory"] = size(amount.memoryBytes) }
     }
+    let shared = exchange(&spec.task.container.options.shmBytes, with: 0)
+    if shared > 0 { found["shm_size"] = size(shared) }
     // A Compose file's one health check is stored as two.
     var liveness = spec.task.liveness
     liveness?.waitsForFirstSuccess = spec.task.readiness?.waitsForFirstSuccess ?? false

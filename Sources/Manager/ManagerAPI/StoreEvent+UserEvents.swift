@@ -233,6 +233,7 @@ extension Warren_V1_Event {
   fileprivate static func make(_ task: ClusterTask, _ action: String, message: String = "", index: UInt64 = 0) -> Self {
     var event = make(
       .task, action, id: task.id.rawValue, name: task.displayName, message: message, node: task.nodeID, index: index)
+    event.services = [task.serviceName]
     event.stack = task.spec.container.labels[ServiceSpec.stackLabel] ?? ""
     return event
   }
@@ -240,9 +241,10 @@ extension Warren_V1_Event {
   /// The end of a one-off command, of a drill's copy or of a task that is being stopped is no crash.
   fileprivate static func make(_ task: ClusterTask, _ exit: ExitStatus) -> Self {
     let isCrash =
-      exit.isCrash && task.isMeantToRun && !task.isOneOff && task.spec.container.labels[Drill.label] == nil
+      exit.isCrash && exit.cause != .couldNotStart && task.isMeantToRun && !task.isOneOff
+      && task.spec.container.labels[Drill.label] == nil
     var event = make(task, isCrash ? crashAction : "exited", message: exit.reason)
-    guard isCrash, exit.cause != .couldNotStart else { return event }
+    guard isCrash else { return event }
     let span = [-600, 2].map { Timestamp(seconds: exit.at.seconds + $0).wire.rfc3339 }
     event.nextStep = "warren service logs \(task.serviceName) --since \(span[0]) --until \(span[1])"
     return event

@@ -26,7 +26,7 @@ import Testing
     let found = try differences {
       $0.task.container.mounts.insert(Mount(kind: .bind, source: "/srv", target: "/files", readOnly: true), at: 0)
     }
-    #expect(found == ["+ volumes[/files]: /srv"])
+    #expect(found == ["+ volumes[/files]: /srv:ro"])
   }
 
   @Test func keysAreThoseOfAComposeFile() throws {
@@ -40,10 +40,13 @@ import Testing
 
   @Test(arguments: [
     ("environment.API_KEY", "abc", "***"), ("environment.DB_PASSWORD_FILE", "/run/secrets/db", "/run/secrets/db"),
-    ("environment.URL", "postgres://app:p@ss@db/shop", "postgres://app:***@db/shop"),
-    ("environment.CONNECTION", "User=a;Password=b;Port=1", "User=a;Password=***;Port=1"),
+    ("environment.URL", "postgres://app:p@ss@db/shop", "postgres://***@db/shop"),
+    ("environment.CONNECTION", "User=a;Password=b;Port=1", "User=a;Password=***"),
     ("environment.SEED", "9f86d081884c7d659a2feaa0c55ad015", "***"),
-    ("command", "redis-server --requirepass abc --port 1", "redis-server --requirepass *** --port 1"),
+    ("command", "redis-server --requirepass abc --port 1", "redis-server --requirepass ***"),
+    ("healthcheck.test", "mysqladmin ping -pabc", "mysqladmin ping -p***"),
+    ("environment.SOURCE", "exporter:abc@(db:3306)/", "***@(db:3306)/"),
+    ("environment.SLACK_URL", "https://a.example/T1/x9Kq2mZ7pLw4Rt8Yb3Nc5Vd1", "https://a.example/T1/***"),
     ("command", "run --token=abc", "run --token=***"), ("image", "vault/password:1", "vault/password:1"),
   ])
   func credentialsAreMasked(key: String, value: String, shown: String) {

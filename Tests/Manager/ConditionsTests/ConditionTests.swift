@@ -27,8 +27,15 @@ import Testing
     #expect(site.kinds.isEmpty)
   }
 
+  @Test mutating func aCrashEveryQuarterOfAnHourIsALoop() throws {
+    try site.crash(times: 3, after: 900)
+    #expect(site.kinds == ["crash-loop"])
+    try site.pass(1900)
+    #expect(site.kinds.isEmpty)
+  }
+
   @Test mutating func rareCrashesAndFinishedWorkAreNoLoop() throws {
-    try site.crash(times: 6, after: 602)
+    try site.crash(times: 2, after: 602)
     #expect(site.kinds.isEmpty)
     try site.crash(times: 6, after: 30, code: 0, cause: .exited)
     #expect(site.kinds.isEmpty && site.messages.isEmpty)

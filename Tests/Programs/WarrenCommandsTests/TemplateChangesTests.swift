@@ -144,8 +144,8 @@ struct TemplateChangesTests {
     let text = try RolloutPlan(of: service, to: changed, force: false).text(tasks: [task])
     #expect(
       text == """
-        replicated.replicas: 2 → 3
-        task.container.image: web:1 → web:2
+        deploy.replicas: 2 → 3
+        image: web:1 → web:2
         1 task would be replaced, 1 at a time, stop-first because two tasks of a slot would write to /data at once:
           web.1  n1  revision 1 → 2
         1 would be added.

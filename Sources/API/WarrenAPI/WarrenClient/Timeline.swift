@@ -43,14 +43,18 @@ package struct Timeline: Sendable {
 }
 
 extension Warren_V1_Event {
-  /// Of the event of a service or a task.
-  package var serviceName: String { String(name.prefix { $0 != "." }) }
+  /// Of the event of a service or a task. The tasks' events of releases before 0.6.0 have only `SERVICE.SLOT`.
+  package var serviceName: String {
+    kind == .service ? name : services.first ?? String(name[..<(name.lastIndex(of: ".") ?? name.endIndex)])
+  }
 }
 
 extension WarrenClient {
   /// A service or a stack that was deleted still has its past, so an unknown name is no error.
   package func timeline(ofService service: String?, stack: String?, _ options: CallOptions) async throws -> Timeline {
-    let found = try await allServices(options).filter { $0.spec.name == service || stack != nil && $0.stack == stack }
+    let found = try await allServices(options).filter {
+      [$0.spec.name, $0.id].contains(service) || stack != nil && $0.stack == stack
+    }
     let names = Set(found.map(\.spec.name) + [service].compactMap(\.self))
     let tasks = try await allTasks(service: "", currentOnly: false, options).filter { names.contains($0.serviceName) }
     return Timeline(services: names, stack: stack ?? found.first?.stack ?? "", isWholeStack: stack != nil, tasks: tasks)

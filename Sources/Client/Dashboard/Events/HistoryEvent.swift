@@ -25,7 +25,7 @@ struct HistoryEvent: Encodable {
   @Sendable static func isMark(_ event: Warren_V1_Event) -> Bool {
     switch event.kind {
     case .stack: ["deployed", "rolled-back"].contains(event.action)
-    case .service: event.stack.isEmpty && ["updated", "rolling-back"].contains(event.action)
+    case .service: ["updated", "rolling-back"].contains(event.action)
     default: ["crashed", "memory-kill"].contains(event.action)
     }
   }

@@ -14,12 +14,16 @@ enum GitCommit {
     // https://git-scm.com/docs/git-status#_porcelain_format_version_2
     let arguments = [
       "-C", directory, "-c", "core.fsmonitor=false", "--no-optional-locks", "status", "--porcelain=v2", "--branch",
-      "--untracked-files=no", ".",
+      "--untracked-files=normal", ".",
     ]
     guard let exit = try? await ChildCommand("git", arguments).text(timeout: .seconds(3), limit: 4 << 20),
       exit.succeeded, let commit = exit.output.firstMatch(of: /# branch\.oid ([0-9a-f]+)/)?.1
     else { return "" }
-    let isDirty = exit.output.split(separator: "\n").contains { !$0.hasPrefix("#") }
+    let isDirty = exit.output.split(separator: "\n").contains { line in
+      guard line.hasPrefix("? ") else { return !line.hasPrefix("#") }
+      // Data directories are often untracked. A Compose file, or the whole project, is not in the commit then.
+      return line.contains(/\.ya?ml"?$/) || line == "? ./" || "\(directory)/".hasSuffix("/\(line.dropFirst(2))")
+    }
     return commit.prefix(length) + (isDirty ? "-dirty" : "")
   }
 }

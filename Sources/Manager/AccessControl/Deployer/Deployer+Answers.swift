@@ -1,6 +1,7 @@
 import ClusterModel
 package import ClusterStore
 import OCI
+import WarrenAPI
 import WarrenProto
 
 extension Deployer {
@@ -78,7 +79,7 @@ extension Deployer {
     case let status as Warren_V1_GetStatusResponse:
       return narrow(status: status, isOwn, in: view) as? Answer
     case let event as Warren_V1_Event:
-      let service = String(event.name.prefix { $0 != "." })
+      let service = event.serviceName
       let isShown =
         event.kind == .stack ? stacks.contains(event.id) : [.service, .task].contains(event.kind) && isOwn(service)
       return isShown || event.kind == .node ? answer : nil

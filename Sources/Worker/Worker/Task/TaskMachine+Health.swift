@@ -69,6 +69,7 @@ extension TaskMachine {
   /// Handles the end of a container that the worker stopped while its task was still wanted, as after a failed health
   /// check. That counts as a failure, whatever the exit code.
   mutating func wasUnwell(_ exit: ExitStatus?, now: Timestamp) -> [Action] {
+    let exit = exit.map { stopped($0, now: now) }
     let reason = record.status.message
     let cause = record.stopCause ?? ExitStatus.Cause(legacyReason: reason)
     record.status.lastExit = ExitStatus(code: exit?.code ?? -1, cause: cause, reason: reason, at: exit?.at ?? now)

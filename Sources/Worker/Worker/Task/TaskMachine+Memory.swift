@@ -15,6 +15,12 @@ extension TaskMachine {
     return [.save, .report(record.status)]
   }
 
+  /// The exit of a container that the worker has stopped. Memory kills did not end it, but must not go unnoticed.
+  mutating func stopped(_ exit: ExitStatus, now: Timestamp) -> ExitStatus {
+    _ = noteMemoryKills(exit.memoryKills, now: now)
+    return exit.memoryKills > 0 ? exit.withoutMemoryKills : exit
+  }
+
   /// The kernel's counter also has the processes that the container has long survived.
   func withoutEarlierMemoryKills(_ exit: ExitStatus) -> ExitStatus {
     var exit = exit
@@ -22,8 +28,12 @@ extension TaskMachine {
     guard let known = knownMemoryKills, known.count == kills, exit.at - known.lastAt > Self.memoryKillEffect else {
       return exit
     }
-    exit.cause = .exited
-    exit.reason = Containers.reason(code: exit.code, outOfMemory: false)
-    return exit
+    return exit.withoutMemoryKills
+  }
+}
+
+extension ExitStatus {
+  fileprivate var withoutMemoryKills: ExitStatus {
+    ExitStatus(code: code, reason: Containers.reason(code: code, outOfMemory: false), at: at)
   }
 }

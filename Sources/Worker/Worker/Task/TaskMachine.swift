@@ -193,7 +193,7 @@ package struct TaskMachine: Sendable {
       return ports + reportNotReady(status, after: exit) + removal
     case (.stopped(let exit), .stopping):
       if isWanted { return wasUnwell(exit, now: now) }
-      record.status.lastExit = exit ?? record.status.lastExit
+      record.status.lastExit = exit.map { stopped($0, now: now) } ?? record.status.lastExit
       return remove(then: .shutdown)
     case (.removed(let lines), .removing):
       // Keep the log's end for any restart too: a program that prints its usage and exits with 0 may be in a crash

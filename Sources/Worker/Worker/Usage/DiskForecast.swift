@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Predicts from a machine's last hours when its fullest disk will be full. Pure.
+/// Predicts from a disk's last hours when it will be full. Pure.
 enum DiskForecast {
   static let window = Duration.seconds(12 * 3600)
   private static let leastHours = 6

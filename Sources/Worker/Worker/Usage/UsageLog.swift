@@ -10,6 +10,9 @@ struct UsageLog: Sendable {
   /// A later release may add fields at the end.
   private static let fields = 14
 
+  /// Ends a line. A torn one could otherwise end in a part of a number.
+  private static let end = "."
+
   let directory: String
 
   func append(_ periods: [String: UsagePeriod], at time: Timestamp) {
@@ -20,13 +23,13 @@ struct UsageLog: Sendable {
     var log = OutputLog(directory: directory, limits: limits)
     defer { log.close() }
     let entries = periods.sorted(on: \.key).map { Self.text(of: $1, named: $0, at: time) }
-    log.append([Array(entries.joined(separator: " ").utf8)], at: time)
+    log.append([Array((entries + [Self.end]).joined(separator: " ").utf8)], at: time)
   }
 
   /// Passes on the periods of each line, oldest first.
   /// - Parameter services: empty for all. The machine has the empty name.
   func read(_ query: LogQuery, of services: Set<String>, _ take: (String, UsagePeriod) -> Void) async throws {
-    for try await line in LogReader(directory: directory).lines(query) {
+    for try await line in LogReader(directory: directory).lines(query) where line.bytes.last == Self.end.utf8.last {
       for entry in line.bytes.split(separator: UInt8(ascii: " ")) {
         let name = String(decoding: entry.prefix { $0 != UInt8(ascii: ",") }, as: UTF8.self)
         guard services.isEmpty || services.contains(name), let period = Self.period(entry, at: line.at) else {

@@ -55,7 +55,7 @@ package final class UsageRecorder: Sendable {
     }
     var steps: [String: [Int64: UsagePeriod]] = [:]
     func take(_ name: String, _ period: UsagePeriod) {
-      guard period.to >= query.since else { return }
+      guard period.to >= query.since, !UsageSums.diskNames.contains(name) else { return }
       steps[name, default: [:]].merge([query.step(of: period): period]) { $0.followed(by: $1) }
     }
     try await log.read(LogQuery(since: query.since), of: query.services, take)
@@ -71,7 +71,7 @@ package final class UsageRecorder: Sendable {
 
   private func add(_ sample: [ResourceUsage], after elapsed: Duration, disks: [String]) {
     let now = now()
-    let free = disks.compactMap(DiskSpace.init(of:)).map { Int64(clamping: $0.freeBytes) }.min()
+    let free = disks.map { Int64(clamping: (DiskSpace(of: $0) ?? DiskSpace(of: disks[0]))?.freeBytes ?? 0) }
     // A drill's services have new names each time.
     let rows = sample.filter { $0.owner?.stack.hasPrefix(Drill.stackPrefix) != true }
     // A period never spans two steps of a query, nor a step of the clock.
@@ -87,9 +87,10 @@ package final class UsageRecorder: Sendable {
   }
 
   private func updateForecast() async {
-    var periods: [UsagePeriod] = []
+    var disks: [String: [UsagePeriod]] = [:]
     let lines = Int(DiskForecast.window / UsageQuery.resolution)
-    try? await log?.read(LogQuery(tail: lines), of: [""]) { periods.append($1) }
-    forecast.withLockedValue { $0 = DiskForecast.daysUntilFull(after: periods, now: now(), wasWarning: $0 > 0) }
+    try? await log?.read(LogQuery(tail: lines), of: Set(UsageSums.diskNames)) { disks[$0, default: []].append($1) }
+    let days = disks.values.map { DiskForecast.daysUntilFull(after: $0, now: now(), wasWarning: daysUntilFull > 0) }
+    forecast.withLockedValue { $0 = days.filter { $0 > 0 }.min() ?? 0 }
   }
 }

@@ -2,6 +2,9 @@ import ClusterModel
 
 /// Turns the kernel's counters into periods, by service. Pure.
 struct UsageSums {
+  /// The names of the periods of the disks: those of the data directory, the volumes and the images.
+  static let diskNames = ["/data", "/volumes", "/images"]
+
   /// By service; the machine has the empty name. They cover the samples since the last `take`.
   private(set) var periods: [String: UsagePeriod] = [:]
   /// By container; the machine has the empty id.
@@ -9,8 +12,8 @@ struct UsageSums {
 
   /// - Parameters:
   ///   - elapsed: since the last sample, by a clock that is never set.
-  ///   - freeBytes: of the machine's fullest disk.
-  mutating func add(_ sample: [ResourceUsage], at now: Timestamp, after elapsed: Duration, freeBytes: Int64?) {
+  ///   - freeBytes: of each of the machine's disks.
+  mutating func add(_ sample: [ResourceUsage], at now: Timestamp, after elapsed: Duration, freeBytes: [Int64]) {
     let rows = sample.indexed { $0.owner?.container ?? "" }
     // The first sample has only the counters of an unknown time.
     guard let before = exchange(&previous, with: rows), elapsed > .zero else { return }
@@ -18,8 +21,13 @@ struct UsageSums {
     for (id, row) in rows {
       // A container that is new has counted from zero.
       var part = Self.period(from: before[id] ?? ResourceUsage(), to: row, at: now, after: elapsed)
-      if row.owner == nil { part.diskFreeBytes = freeBytes }
+      if row.owner == nil { part.diskFreeBytes = freeBytes.min() }
       parts.merge([row.owner?.service ?? "": part]) { $0.beside($1) }
+    }
+    for (index, bytes) in freeBytes.enumerated() {
+      var disk = Self.period(from: ResourceUsage(), to: ResourceUsage(), at: now, after: elapsed)
+      disk.diskFreeBytes = bytes
+      parts[Self.diskNames[min(index, Self.diskNames.count - 1)]] = disk
     }
     periods.merge(parts) { $0.followed(by: $1) }
   }

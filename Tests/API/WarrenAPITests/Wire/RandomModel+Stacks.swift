@@ -52,7 +52,7 @@ extension RandomModel {
     value.secrets = list { $0.secret() }
     value.volumes = texts()
     value.checkpoint = optional {
-      let copy = DataLocation(node: "n1", dataID: $0.text(), volume: $0.text())
+      let copy = DataLocation(node: $0.pick(["n1", "n2"]), dataID: $0.text(), volume: $0.text())
       return DataCheckpoint(at: $0.time(), copies: [copy], uncovered: $0.texts())
     }
     value.unknown = unknown()

@@ -321,6 +321,7 @@ extension RandomModel {
     value.health = optional { $0.health() }
     value.imageCheck = optional { $0.healthCheck() }
     value.imageDigest = text()
+    value.isImageLoaded = !value.imageDigest.isEmpty && bool()
     value.hasMountedVolumes = bool()
     value.anonymousVolumes = texts()
     value.exposedPorts = texts()

@@ -39,13 +39,13 @@ import WarrenProto
     )
     #expect(
       text
-        == "web is new:\n  replicated.replicas: 2\n  startsAfter: db\n  task.container.env: A=b\n  task.container.image: web:1\n"
+        == "web is new:\n  depends_on: db\n  deploy.replicas: 2\n  environment.A: b\n  image: web:1\n"
     )
   }
 
   @Test func noTextDisturbsTheTerminal() throws {
     let text = try planText(to: spec { $0.task.container.env = ["A=\u{1B}[2Jx\ny"] }, from: spec())
-    #expect(text.contains("A= [2Jx y\n") && !text.contains("\u{1B}"))
+    #expect(text.contains("A:  [2Jx y\n") && !text.contains("\u{1B}"))
   }
 
   @Test func whatChangesIsToldWithTheTasks() throws {
@@ -55,7 +55,7 @@ import WarrenProto
       }, from: spec(), tasks: tasks)
     #expect(
       text.hasPrefix(
-        "web changes:\n  replicated.replicas: 2 → 3\n  task.container.image: web:1 → web:2\n  2 tasks would be replaced, 1 at a time, start-first:\n"
+        "web changes:\n  deploy.replicas: 2 → 3\n  image: web:1 → web:2\n  2 tasks would be replaced, 1 at a time, start-first:\n"
       )
     )
     #expect(text.hasSuffix("  1 would be added.\n"))

@@ -19,7 +19,7 @@ import Testing
 
   private mutating func sample(_ rows: ResourceUsage...) {
     now = now + .seconds(30)
-    sums.add(rows, at: now, after: .seconds(30), freeBytes: nil)
+    sums.add(rows, at: now, after: .seconds(30), freeBytes: [])
   }
 
   @Test mutating func aRestartGivesNoAbsurdRate() throws {
