@@ -58,6 +58,8 @@ package enum Daemon {
       metricsAddress = nil
     }
     let worker = configuration.runsContainers ? try await makeWorker(role, doubts, metrics, logger: logger) : nil
+    // `SupersededWriters` opens it next.
+    defer { if SupersededMark(configuration.dataDirectory).exists { worker?.journal.close() } }
     let parts = try role.parts(worker: worker, doubts: doubts)
 
     // Started in this order, stopped in the opposite one: the log outlives whatever writes to it.

@@ -1,6 +1,7 @@
 import ClusterModel
 import ClusterSecurity
 import Glibc
+import NIOConcurrencyHelpers
 import RaftStorage
 
 /// Says in a manager's data directory that its cluster was recovered or restored without it: it must not run any more,
@@ -9,10 +10,12 @@ struct SupersededMark {
   private let dataDirectory: String
   private var file: PrivateFile { PrivateFile("\(dataDirectory)/\(Self.name)") }
   static let name = "superseded"
+  /// The data directories that had no room for the mark. This process still stops their tasks with data.
+  private static let unwritten = NIOLockedValueBox<Set<String>>([])
 
   init(_ dataDirectory: String) { self.dataDirectory = dataDirectory }
 
-  var exists: Bool { (try? file.read()) != nil }
+  var exists: Bool { (try? file.read()) != nil || Self.unwritten.withLockedValue { $0.contains(dataDirectory) } }
 
   /// - Throws: `notFound` when it is there, as of a directory without a node: after that exit code the systemd unit
   ///   does not try again.
@@ -23,7 +26,12 @@ struct SupersededMark {
 
   /// Durable when this returns.
   /// - Parameter manager: where one of the new group is reached.
-  func write(by manager: String) throws(WarrenError) { try file.write(Array(manager.utf8)) }
+  func write(by manager: String) throws(WarrenError) {
+    do { try file.write(Array(manager.utf8)) } catch {
+      Self.unwritten.withLockedValue { _ = $0.insert(dataDirectory) }
+      throw error
+    }
+  }
 
   /// For a machine that joins anew: its log is kept aside, its identity is forgotten, and what it runs stays. Nothing
   /// is done when there is no mark; what was interrupted is done by the next attempt.

@@ -43,6 +43,12 @@ package struct NodeDeparture: Sendable {
     }
     let isServed = try directory.isInUse()
     let isSuperseded = SupersededMark(directory.path).exists
+    if isServed, isSuperseded {
+      throw WarrenError(
+        .failedPrecondition,
+        "this manager was replaced, and is still stopping its tasks with data; repeat the command when its daemon has ended"
+      )
+    }
     if !isServed { try await SupersededWriters.stop(in: directory, logger: .silent) }
     guard isServed || force else {
       throw WarrenError(

@@ -29,7 +29,10 @@ enum SupersededWriters {
     let lock = try DirectoryLock(path: "\(directory.path)/worker.lock", dataDirectory: directory.path)
     defer { lock.release() }
     let journal = try await WorkerNode.journal(configuration, logger: logger)
-    guard try await journal.load().contains(where: \.mountsData) else { return }
+    defer { journal.close() }
+    // An empty journal may have been lost, so containerd is asked then too.
+    let records = try await journal.load()
+    guard records.isEmpty || records.contains(where: \.mountsData) else { return }
     do {
       let node = try await WorkerNode.offline(configuration, credentials, bridge: nil, journal: journal, logger: logger)
       try await node.removeDataTasks(patience: patience)

@@ -214,8 +214,8 @@ package struct DataCopier: DataCopying {
       logger.info("copy.frozen", metadata: ["data": "\(names)", "containers": "\(writers.count)", "for": "\(took)"])
       return writers.isEmpty ? .zero : took
     } catch is DeadlineExceeded {
-      throw WarrenError(
-        .deadlineExceeded, "a consistent copy of \(names) needs a freeze of more than \(DurationText.format(limit))")
+      let time = limit < .seconds(1) ? "\(Int(limit / .milliseconds(1)))ms" : DurationText.format(limit)
+      throw WarrenError(.deadlineExceeded, "a consistent copy of \(names) needs a freeze of more than \(time)")
     }
   }
 

@@ -39,6 +39,8 @@ package final class Journal: Sendable {
       try Self.migrations.migrate(database)
     } catch let error as WarrenError {
       throw error
+    } catch let error as DatabaseError where error.resultCode == .SQLITE_BUSY {
+      throw WarrenError(.failedPrecondition, "The worker's journal \(path) is in use; wait until its daemon has ended")
     } catch {
       throw WarrenError(
         .dataLoss,
@@ -46,6 +48,9 @@ package final class Journal: Sendable {
         cause: error)
     }
   }
+
+  /// Lets it be opened again at once. On a full disk a connection locks out all others. Nothing may use it afterwards.
+  package func close() { try? database.close() }
 
   /// Keeps room on the disk for further writes (`DatabaseReserve`). Call it now and then.
   package func renewReserve() async throws {
