@@ -96,7 +96,6 @@ package struct DataRollback: Sendable {
     try DeployHistory.setCheckpoint(
       DataCheckpoint(at: now, copies: replaced, uncovered: used?.uncovered ?? []), ofDeploy: request.from,
       ofStack: stack, in: &transaction)
-    try forgetFailedUpdates(in: &transaction)
     var operation = try transaction.view.findOperation(id.rawValue)
     operation.garbage = (used?.copies ?? []) + operation.garbage
     operation.findings += outcome.findings.filter { $0.severity == .warning }
@@ -133,15 +132,6 @@ package struct DataRollback: Sendable {
       service.rollout?.isPausedByFailure = false
       try transaction.put(service)
       try VolumeRecords.stop(transaction.view.wantedTasks(of: service), now: now, in: &transaction)
-    }
-  }
-
-  /// Their conditions advise what has just been done. The schedule still remembers not to take those images again.
-  private func forgetFailedUpdates(in transaction: inout StoreTransaction) throws {
-    for service in ImageChecks.services(ofStack: stack, in: transaction.view) {
-      guard var check = ImageChecks.last(of: service, in: transaction.view), check.failure != nil else { continue }
-      check.failure = nil
-      try ImageChecks.store(check, of: service, in: &transaction)
     }
   }
 

@@ -157,6 +157,9 @@ package enum StackUpdates {
   /// Notes the result with the services' checks, in the transaction that finishes the update.
   package static func end(_ operation: ClusterOperation, now: Timestamp, in transaction: inout StoreTransaction) throws
   {
+    if let restore = operation.restore, restore.rollback != nil, operation.state == .succeeded {
+      try forgetFailures(ofStack: restore.name, in: &transaction)
+    }
     guard let update = operation.update, update.source == .tags, operation.state != .cancelled else { return }
     let wasDeployed = update.stage != .preparing
     for change in update.changes {
@@ -175,6 +178,16 @@ package enum StackUpdates {
           .init(at: earlier?.at ?? now, reason: $0.message.clipped(toBytes: 650), wasDeployed: wasDeployed)
         }
       }
+      try ImageChecks.store(check, of: service, in: &transaction)
+    }
+  }
+
+  /// After a rollback with data, their conditions would advise what has just been done. The schedule still remembers
+  /// not to take those images again.
+  private static func forgetFailures(ofStack stack: String, in transaction: inout StoreTransaction) throws {
+    for service in ImageChecks.services(ofStack: stack, in: transaction.view) {
+      guard var check = ImageChecks.last(of: service, in: transaction.view), check.failure != nil else { continue }
+      check.failure = nil
       try ImageChecks.store(check, of: service, in: &transaction)
     }
   }

@@ -19,25 +19,6 @@ package struct DeployVerdict {
     package var isOwnWords = false
   }
 
-  /// See `DeployWatch` in the API. Clients before 0.4.0 send none, and judge these things themselves.
-  package struct Watch {
-    package var rollouts: [ServiceID: Rollout] = [:]
-    package var jobs: [String] = []
-    package var wayBack: String?
-    package var isLenient = false
-    /// Narrows a lenient watch to whether each replica is up, which is what `service create` and `scale` ask.
-    package var awaitsOnlyReplicas = false
-    /// For an update: the services that served before it and have to serve again, also if it does not change them. Each
-    /// has the ports on which a task without a check has to listen.
-    package var servers: [ServiceID: Set<UInt16>] = [:]
-    /// The ports on which tasks listen, as far as their nodes have been asked.
-    package var listening: [TaskID: Set<UInt16>] = [:]
-    /// For how long after its start a task may be unhealthy, or lack a port. Nil for no limit.
-    package var patience: Duration?
-
-    package init() {}
-  }
-
   /// How long a task may have no node. A node may be restarting its daemon, or joining the cluster network.
   static let placementGrace = Duration.seconds(5)
   /// How long a dependency without a check may take to serve. MySQL's first start takes half a minute.
@@ -358,14 +339,6 @@ package struct DeployVerdict {
         $0.status.health?.state != .unhealthy && settledAt($0, of: other).map { $0 > task.meta.updatedAt } ?? true
       }
     }
-  }
-}
-
-extension DeployVerdict.Watch {
-  /// The ports that a running task without a check is not known to listen on, although its service did.
-  package func closedPorts(of task: ClusterTask) -> Set<UInt16> {
-    guard task.status.state == .running, task.readinessCheck == nil else { return [] }
-    return servers[task.serviceID, default: []].subtracting(listening[task.id] ?? [])
   }
 }
 
