@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2016,SC2154
+# shellcheck shell=bash disable=SC2034,SC2016,SC2154
 # suite: test-all
 # A container without limits takes all memory of its machine, and another forks without end. Looking, stopping and
 # deleting work.
