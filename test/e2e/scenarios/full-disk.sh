@@ -22,6 +22,9 @@ volumes: {data: {}}
 END
 check "a site" project site up -d --wait
 check "with data" project site exec -T web busybox dd if=/dev/zero of=/data/blob bs=1M count=3
+check "and a deleted file that it holds open" project site exec -d web \
+  sh -c 'exec 3>/tmp/log; busybox dd if=/dev/zero bs=1M count=1 >&3; busybox rm /tmp/log; sleep 600'
+check "which df finds" eventually 20 says 'site_web.1 (deleted, but open)' api df
 check "and a container that will leak" project app up -d
 has_reserve() {
   on h1 test "$(on h1 stat -c %b /var/lib/warren/containerd/root/io.containerd.metadata.v1.bolt/meta.db)" -gt 4000

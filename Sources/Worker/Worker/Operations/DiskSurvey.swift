@@ -7,6 +7,8 @@ struct DiskSurvey {
   let runtime: ContainerdRuntime
   let volumes: VolumeDirectories
   let tasks: [ClusterTask]
+  /// Those that run, with their latest status.
+  let running: [ClusterTask]
   let imagesInUse: @Sendable () async throws -> Set<String>
 
   /// Bounds the size of the answer. The smallest items beyond it count as `other`.
@@ -59,8 +61,8 @@ struct DiskSurvey {
 
   /// Deleting a log that a program still writes frees nothing, and hides the file from every walk.
   private func deletedOpenFiles(on disks: [UInt64: String]) async -> [DiskItem] {
-    let found = try? await onOwnThread { [tasks, containers = runtime.containerStore] in
-      tasks.flatMap { task in
+    let found = try? await onOwnThread { [running, containers = runtime.containerStore] in
+      running.flatMap { task in
         containers.deletedOpenBytes(of: task.status.containerID).compactMap { device, bytes -> DiskItem? in
           guard let disk = disks[device], bytes > 0 else { return nil }
           var item = DiskItem(.container, name: "\(task.displayName) (deleted, but open)", id: task.id.rawValue)

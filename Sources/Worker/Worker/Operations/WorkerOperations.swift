@@ -150,7 +150,9 @@ package struct WorkerOperations: NodeOperations {
   }
 
   package func measureDisks(_ query: DiskQuery) async -> DiskReport {
-    await DiskSurvey(runtime: runtime, volumes: volumes.directories, tasks: await agent.tasks) {
+    await DiskSurvey(
+      runtime: runtime, volumes: volumes.directories, tasks: await agent.tasks, running: await agent.runningTasks
+    ) {
       try await imagesInUse()
     }.report(query)
   }
