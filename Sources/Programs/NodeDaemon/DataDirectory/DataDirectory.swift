@@ -33,7 +33,8 @@ struct DataDirectory: Sendable {
   private static let harmless = [
     "settings.json", "managers.json", "superseded", "drained", "departed", "raft", "security", "worker.sqlite",
     "worker.lock", "containerd",
-    "network", "logs", "tasks", "volumes", "paths", "backup-cache", "leases", "takeovers", "events", "lost+found",
+    "network", "logs", "tasks", "volumes", "paths", "backup-cache", "leases", "takeovers", "events", "usage",
+    "lost+found",
   ]
 
   /// What is in it, sorted.
