@@ -16,7 +16,7 @@ enum Credentials {
     }
     // Where a credential ends depends on a syntax that is unknown here, so all that follows its name is hidden.
     guard let end = text.firstMatch(of: start)?.range.upperBound, end < text.endIndex else {
-      return text.replacing(/(^|\s)[\w.-]+:\S+@/) { "\($0.1)\(mask)@" }
+      return text.replacing(/(^|\s)[\w.-]+:[^\s\/]\S*@/) { "\($0.1)\(mask)@" }
     }
     return text[..<end] + mask
   }

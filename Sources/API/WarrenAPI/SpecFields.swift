@@ -91,8 +91,10 @@ package enum SpecFields {
       found[key == "healthcheck.exec.command" ? "healthcheck.test" : key] = items.joined(separator: " ")
     case let number as NSNumber where String(cString: number.objCType) == "c": found[key] = "\(number.boolValue)"
     case let text as String where text.contains(/^[A-Z]+(_[A-Z]+){2,}$/) && !key.hasSuffix("command"):
-      // The case of an enumeration begins with the two words of its type.
-      found[key] = text.split(separator: "_").dropFirst(2).joined(separator: "-").lowercased()
+      // The case of an enumeration begins with the name of its type, which usually ends as the key does.
+      let words = text.lowercased().split(separator: "_")
+      let end = words.dropLast().firstIndex { key.hasSuffix($0) } ?? 1
+      found[key] = words.dropFirst(end + 1).joined(separator: "-")
     default: found[key] = "\(value)"
     }
   }

@@ -107,7 +107,7 @@ check "the other was waited for" has_replicas new 1/1
 check "and applying it again fails again" fails 1 'the update of web is paused' apply -f "$files/broken.yaml" --timeout 120s
 check "the good file brings it back" warren apply -f "$files/services" --timeout 120s
 check "all have it" colours COLOUR=green
-check "what left the file has its default" prints '^  replicated.replicas: 3 → 1$' apply -f - --dry-run <<<'{"name": web, "image": "web:demo"}'
+check "what left the file has its default" prints '^  deploy.replicas: 3 → 1$' apply -f - --dry-run <<<'{"name": web, "image": "web:demo"}'
 check "a service that is global now" fails 2 'the mode of service web cannot be changed' apply -f - <<<$'name: extra\nimage: web:demo\n---\nname: web\nimage: web:demo\nmode: global'
 check "holds all up" refuses 3 extra warren service inspect extra
 warren service delete web db one two new >/dev/null 2>&1

@@ -147,7 +147,7 @@ import Testing
     Case("floating address", .warning, "apt-get install keepalived") { $0.tools.remove("keepalived") },
     Case("port 9090", .warning, "--metrics-addr") { $0.ports[0].holder = "prometheus (pid 7)" },
     Case("port 9090", .ok, "") { $0.ports[0].holder = "warren (pid 7)" },
-    Case("disk", .failure, "image prune") { $0.disk?.freeBytes = 100 << 20 },
+    Case("disk", .failure, "warren df") { $0.disk?.freeBytes = 100 << 20 },
     Case("disk", .warning, "2 GiB") { $0.disk?.freeBytes = 1 << 30 },
     Case("disk", .failure, "remove files") { $0.disk?.freeFiles = 3 },
     Case("disk", .failure, "writable") { $0.disk?.isReadOnly = true },
