@@ -15,12 +15,17 @@ extension Containers {
 
   /// The space that the container holds in files that were deleted while it has them open, by device. It blocks while
   /// it reads /proc.
-  package func deletedOpenBytes(of id: String) -> [UInt64: Int64] {
+  /// - Parameter rootDevice: the one that holds the container's own files, whose overlay has a number of its own.
+  package func deletedOpenBytes(of id: String, rootDevice: UInt64) -> [UInt64: Int64] {
+    let pids = ContainerCgroups(namespace: client.namespace).members(of: id)
+    var root = stat()
+    guard let first = pids.min(), stat("/proc/\(first)/root", &root) == 0 else { return [:] }
     var sizes: [[UInt64]: Int64] = [:]
-    for link in ContainerCgroups(namespace: client.namespace).members(of: id).flatMap(Self.descriptors) {
+    for link in pids.flatMap(Self.descriptors) {
       var file = stat()
       guard Self.target(of: link)?.hasSuffix(" (deleted)") == true, stat(link, &file) == 0 else { continue }
-      sizes[[UInt64(file.st_dev), UInt64(file.st_ino)]] = Int64(file.st_blocks) * 512
+      let device = file.st_dev == root.st_dev ? rootDevice : UInt64(file.st_dev)
+      sizes[[device, UInt64(file.st_ino)]] = Int64(file.st_blocks) * 512
     }
     return Dictionary(sizes.map { ($0.key[0], $0.value) }, uniquingKeysWith: +)
   }

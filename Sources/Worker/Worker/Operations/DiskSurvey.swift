@@ -61,9 +61,11 @@ struct DiskSurvey {
 
   /// Deleting a log that a program still writes frees nothing, and hides the file from every walk.
   private func deletedOpenFiles(on disks: [UInt64: String]) async -> [DiskItem] {
+    let root = await runtime.directories().containerd.flatMap(VolumeDirectories.device) ?? 0
     let found = try? await onOwnThread { [running, containers = runtime.containerStore] in
       running.flatMap { task in
-        containers.deletedOpenBytes(of: task.status.containerID).compactMap { device, bytes -> DiskItem? in
+        containers.deletedOpenBytes(of: task.status.containerID, rootDevice: root).compactMap {
+          device, bytes -> DiskItem? in
           guard let disk = disks[device], bytes > 0 else { return nil }
           var item = DiskItem(.container, name: "\(task.displayName) (deleted, but open)", id: task.id.rawValue)
           item.disk = disk
