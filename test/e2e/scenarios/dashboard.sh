@@ -74,7 +74,7 @@ check "scaling is confirmed" confirms 'Scale shop_web' 4
 check "and happens" sees dl '4 of 4 running'
 api service update shop_web --env-add COLOUR=green --strategy canary --canary-weight 25 --detach >/dev/null
 check "a rollout shows its progress" sees .rollout '1 of 4 tasks updated · staged'
-check "and the revision's difference" sees pre COLOUR=green
+check "and the revision's difference" sees pre COLOUR: green
 screenshot service
 check "the canary is promoted" confirms 'Promote shop_web'
 rollout_is() { equal "$(api service inspect "$1" -o json | jq -r '.rollout | "\(.kind) \(.state)"')" "ROLLOUT_KIND_$2 ROLLOUT_STATE_COMPLETED"; }
