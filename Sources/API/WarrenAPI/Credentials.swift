@@ -21,7 +21,7 @@ enum Credentials {
     return text[..<end] + mask
   }
 
-  /// What stands before a credential within a text.
+  /// Matches the name or option that precedes a credential in a value.
   private static var start: Regex<Substring> {
     #/
     (?i)

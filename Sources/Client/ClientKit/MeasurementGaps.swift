@@ -2,7 +2,7 @@ import ClusterModel
 import CommandKit
 package import WarrenProto
 
-/// What the nodes could not measure of their disks.
+/// Reports the parts of their disks that the nodes could not measure.
 package enum MeasurementGaps {
   /// Prints a warning for each gap.
   /// - Throws: `unavailable` if no node measured anything.

@@ -7,7 +7,7 @@ package protocol DashboardBackend: Sendable {
   func perform(_ action: DashboardAction, on target: String) async throws
 }
 
-/// What a page subscribes to: always `cluster`, at most one more for its view, and one for its charts.
+/// A feed that a page subscribes to: always `cluster`, at most one more for its view, and one for its charts.
 package enum DashboardFeed: Sendable, Equatable {
   case cluster, peers, volumes, events, protection
   case service(String)

@@ -43,7 +43,7 @@ package struct Timeline: Sendable {
 }
 
 extension Warren_V1_Event {
-  /// Of the event of a service or a task. The tasks' events of releases before 0.6.0 have only `SERVICE.SLOT`.
+  /// The name of the event's service. Before 0.6.0 a task's event had it only in `SERVICE.SLOT`.
   package var serviceName: String {
     kind == .service ? name : services.first ?? String(name[..<(name.lastIndex(of: ".") ?? name.endIndex)])
   }

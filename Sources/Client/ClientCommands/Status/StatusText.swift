@@ -48,7 +48,8 @@ enum StatusText {
     }
     let more = incidents.count > texts.count ? ", and \(incidents.count - texts.count) more" : ""
     return
-      "Last day: \(texts.joined(separator: ", "))\(more); see 'warren events --since 24h' and 'warren stats --since 24h'"
+      "Last day: \(texts.joined(separator: ", "))\(more); "
+      + "see 'warren events --since 24h' and 'warren stats --since 24h'"
   }
 
   /// - Parameter inFull: false leaves the screen to the conditions.

@@ -36,7 +36,7 @@ package struct UpdateWait {
   private static func notes(on operation: ClusterOperation, withBackup: Bool) -> [String] {
     var notes: [String] = []
     if withBackup, let update = operation.update, let time = update.backupTime {
-      notes.append("✓ Backed up to \(update.backupDestination) as of \(Timestamp(seconds: time.seconds).wire.rfc3339)")
+      notes.append("✓ Backed up to \(update.backupDestination) as of \(TimeText.wholeSeconds(time.wire))")
     }
     return notes
       + operation.findings.map { finding in

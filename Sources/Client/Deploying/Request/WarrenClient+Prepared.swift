@@ -33,7 +33,7 @@ extension WarrenClient {
 }
 
 extension ServiceSpec {
-  /// What may surprise about the service on these nodes.
+  /// The warnings about running the service on these nodes.
   package func warnings(among nodes: [ClusterNode]) -> [String] {
     let workers = nodes.filter(\.isWorker)
     let skipped = workers.flatMap { $0.skippedDevices(of: task.container).distinct(by: \.self) }

@@ -51,8 +51,8 @@ struct ContainerIndex {
     return try await options.withClient { try await body(try await ContainerIndex($0, options)) }
   }
 
-  /// By its name, by its service's if that has one replica, by the name that Compose 1 gave it, or by the beginning of
-  /// its id.
+  /// Finds a container by its name, by its service's if that has one replica, by the name that Compose 1 gave it, or by
+  /// the beginning of its id.
   func lookUp(_ text: String) throws(WarrenError) -> ProjectContainer? {
     let name = String(text.trimmingPrefix("/"))
     let tests: [(ProjectContainer) -> Bool] = [

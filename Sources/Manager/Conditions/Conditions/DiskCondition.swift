@@ -45,7 +45,8 @@ enum DiskCondition {
       // Not through a container, which may have crashed on the full disk.
       let data = "\(view.node(node)?.description.dataDirectory ?? "")/volumes/\(item.id)/data"
       return
-        "empty or delete the files that are not needed; 'du -ah \(item.kind == .path ? item.name : data)' on \(node) lists them"
+        "empty or delete the files that are not needed; "
+        + "'du -ah \(item.kind == .path ? item.name : data)' on \(node) lists them"
     case .trash:
       return "to delete \(item.title) for good, run 'warren volume delete --now \(item.id)\(VolumeCopy.idSuffix)'"
     case .image: return item.isUnused ? "run 'warren image prune'" : nil

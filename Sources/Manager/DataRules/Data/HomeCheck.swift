@@ -78,8 +78,8 @@ struct HomeCheck {
     return nil
   }
 
-  /// Whether the slot existed, and had no node to run on with all its data. A command cannot make that worse, and it may
-  /// take several to end it.
+  /// Whether the slot existed, and had no node to run on with all its data. A command cannot make that worse, and it
+  /// may take several to end it.
   /// - Parameter isDeclared: the command may be removing the constraint that excluded the slot's node.
   private func wasHomeless(_ later: DataSlot, isDeclared: Bool) -> Bool {
     guard let service = view.service(later.serviceID), later.number <= service.spec.mode.replicas ?? 0 else {

@@ -5,7 +5,8 @@ import OCI
 /// Decides when a built or loaded image that nothing names is removed.
 ///
 /// No registry has such an image. So only one that has lost its tag, or that later versions have pushed out of the
-/// history, goes at once. Any other may be waiting for its first deploy, or for the `compose up` after a `compose down`.
+/// history, goes at once. Any other may be waiting for its first deploy, or for the `compose up` after a `compose
+/// down`.
 struct ImageRetention {
   static let period = Duration.seconds(7 * 86_400)
   /// On a node that is short of space. It leaves time for the other builds of a deploy.

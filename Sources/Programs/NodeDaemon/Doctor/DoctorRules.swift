@@ -5,7 +5,8 @@ enum DoctorRules {
     return facts.guest.map { checks(general, inGuest: $0, facts) } ?? general
   }
 
-  /// For a manager that runs no containers. It uses the mesh only to relay between workers, and has no peers of its own.
+  /// For a manager that runs no containers. It uses the mesh only to relay between workers, and has no peers of its
+  /// own.
   static func managerOnlyChecks(_ facts: DoctorFacts) -> [DoctorCheck] {
     let relay = [wireGuard(facts)] + (facts.meshFilters.isEmpty ? [] : [mesh(facts)])
     return [clusterPorts(facts)] + relay + [backups(facts), lego(facts)] + facts.ports.map(port)

@@ -46,7 +46,8 @@ package struct NodeDeparture: Sendable {
     if isServed, isSuperseded {
       throw WarrenError(
         .failedPrecondition,
-        "this manager was replaced, and is still stopping its tasks with data; repeat the command when its daemon has ended"
+        "this manager was replaced, and is still stopping its tasks with data; "
+          + "repeat the command when its daemon has ended"
       )
     }
     if !isServed { try await SupersededWriters.stop(in: directory, logger: .silent) }

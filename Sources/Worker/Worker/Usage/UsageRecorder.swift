@@ -30,7 +30,7 @@ package final class UsageRecorder: Sendable {
     var sampledAt = clock.now
     var forecastAt: ContinuousClock.Instant?
     defer { save() }
-    // Until then the agent knows no containers, and all would count as new in the next sample.
+    // Until it has recovered, the agent knows no containers, and all would count as new in the next sample.
     while await !node.agent.hasRecovered { try await clock.sleep(for: .seconds(1)) }
     while true {
       let sample = await node.usage()

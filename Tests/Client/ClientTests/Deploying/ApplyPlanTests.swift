@@ -55,7 +55,8 @@ import WarrenProto
       }, from: spec(), tasks: tasks)
     #expect(
       text.hasPrefix(
-        "web changes:\n  deploy.replicas: 2 → 3\n  image: web:1 → web:2\n  2 tasks would be replaced, 1 at a time, start-first:\n"
+        "web changes:\n  deploy.replicas: 2 → 3\n  image: web:1 → web:2\n"
+          + "  2 tasks would be replaced, 1 at a time, start-first:\n"
       )
     )
     #expect(text.hasSuffix("  1 would be added.\n"))
