@@ -14,18 +14,17 @@ import NIOPosix
 import ServiceLifecycle
 import WarrenAPI
 
-/// Serves the API: to this machine's administrators on a unix socket, where who may open it (root and the group
-/// `warren`) may do everything; and to nodes, and people elsewhere, on a TCP port, where the certificate says who
-/// calls.
+/// Serves the API on a unix socket and on a TCP port. Anyone who can open the socket (root and the group `warren`) has
+/// full access. On the TCP port, which nodes and remote users connect to, the certificate identifies the caller.
 package struct APIServer: Service {
-  /// Those may use the socket beside root, if there is such a group.
+  /// Members of this group, if it exists, may use the socket as well as root.
   package static let socketGroup = "warren"
 
-  /// The port that others reach.
+  /// The TCP side of the server, for nodes and remote clients.
   package struct Network: Sendable {
     package let listener: TCPListener
     package let gate: ConnectionGate
-    /// Set when `listener` is the second port.
+    /// The listener on the usual API port, if `listener` is on the second port.
     package let firstPort: YieldingListener?
 
     package init(listener: TCPListener, firstPort: YieldingListener? = nil, gate: ConnectionGate) {
@@ -35,19 +34,17 @@ package struct APIServer: Service {
     }
   }
 
-  /// More than a connection needs from the kernel to the server, on a busy machine, too.
+  /// An upper bound on the time for an accepted connection to reach its server, even on a busy machine.
   private static let timeToBeTaken = Duration.milliseconds(300)
 
-  /// Where connections are looked after: what is read goes on in the same thread, where another would have to be woken
-  /// for each part of a call. Calls that may take long run elsewhere (`CallObserver`), so that none holds up the
-  /// others.
+  /// The one event loop for all connections, which saves a thread wake-up for each part of a call. `CallObserver` moves
+  /// calls that may take long off this loop, so that they do not delay the others.
   private static let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
-  /// A worker's connection never runs out of streams: there is one for each operation that it may have, and more for
-  /// its session.
+  /// The stream limit of a connection: enough for all the operations that a worker may run at once, and its session.
   static let mostStreams = OperationKind.allCases.map(\.limit).reduce(16, +)
 
-  /// For a call that was cancelled to end.
+  /// How long a shutdown waits for cancelled calls to end.
   private static let timeToEnd = Duration.seconds(2)
 
   private let services: [any RegistrableRPCService]
@@ -62,16 +59,16 @@ package struct APIServer: Service {
   private let now: @Sendable () -> Timestamp
   private let uptime: @Sendable () -> ContinuousClock.Instant
   private let logger: Logger
-  /// How long calls under way may take to end after a shutdown was asked for.
+  /// How long running calls may continue after a shutdown is requested, before they are cancelled.
   private let shutdownGrace: Duration
 
-  /// Takes the socket. Who connects from now on is served when `run()` begins.
+  /// Binds the socket. Clients that connect from now on are served once `run()` starts.
   /// - Parameters:
-  ///   - services: served beside `api`, under the same rules.
-  ///   - interceptors: stand between the access check (`AuthorizedCall.current` is there for them) and the services.
-  ///   - now: for the lives of certificates.
-  ///   - uptime: for how long strangers that fail have to wait.
-  /// - Throws: `failedPrecondition` when another daemon serves there, `permissionDenied`, …
+  ///   - services: further services, served under the same rules as `api`.
+  ///   - interceptors: run between the access check and the services, so they can read `AuthorizedCall.current`.
+  ///   - now: the wall clock, for checking that certificates are valid.
+  ///   - uptime: the monotonic clock, for throttling unauthenticated callers whose calls fail.
+  /// - Throws: `failedPrecondition` if another daemon serves the socket, or another error of binding it.
   package init(
     api: ManagerAPI, services: [any RegistrableRPCService] = [], interceptors: [any ServerInterceptor] = [],
     socketPath: String, network: Network? = nil, shutdownGrace: Duration = .seconds(5),
@@ -110,21 +107,21 @@ package struct APIServer: Service {
     let address = network?.firstPort?.name ?? network?.listener.name ?? "none"
     logger.info("api.serving", metadata: ["socket": "\(listener.path)", "address": "\(address)"])
     let (stops, stop) = AsyncStream.makeStream(of: Void.self)
-    // In tasks of their own: a server that stops drops the connection that it is just taking, and NIO ends the process
-    // over that (swift-nio 3481). So first no more are taken, then the servers stop, and only what does not mind that
-    // is cancelled.
+    // The servers run in unstructured tasks, because a server that stops drops the connection that it is accepting, and
+    // NIO then crashes (swift-nio 3481). So a shutdown first refuses new connections, then stops the servers, and
+    // cancels them only after that.
     let executor = EventLoopExecutor(Self.loop.next())
     let serving = servers.map { server in Task(executorPreference: executor) { try await server.serve() } }
-    // Nil when the calls that are left are given up.
+    // Yields each server's result, or nil when the shutdown gives up on the remaining calls.
     let (ends, end) = AsyncStream.makeStream(of: Result<Void, any Error>?.self)
     for server in serving { Task { end.yield(await server.result) } }
     let stopping = Task { [shutdownGrace] in
       for await _ in stops {}
       isStopping.withLockedValue { $0 = true }
-      // Nothing tells when the last connection that the kernel had taken has reached its server.
+      // No event signals that the last accepted connection has reached its server, so wait a fixed time.
       try await Task.sleep(for: Self.timeToBeTaken)
       for server in servers { server.beginGracefulShutdown() }
-      // That cancels all calls; one that does not mind must not keep the process.
+      // After the grace, cancel all calls. A call that ignores cancellation must not keep the process alive.
       try await Task.sleep(for: shutdownGrace)
       for server in serving { server.cancel() }
       try await Task.sleep(for: Self.timeToEnd)
@@ -132,7 +129,7 @@ package struct APIServer: Service {
     }
     defer { stopping.cancel() }
     try await withTaskCancellationOrGracefulShutdownHandler {
-      // In a task of its own, which is not cancelled with its caller: what is under way has its time.
+      // An unstructured task is not cancelled with its caller, so running calls get their grace period.
       let waiting = Task { [left = serving.count] in
         var left = left
         for await result in ends {
@@ -171,10 +168,10 @@ package struct APIServer: Service {
     HTTP2ServerTransport.Posix(
       listeningSocketDescriptor: Int(descriptor), transportSecurity: .plaintext,
       config: .defaults { config in
-        // The stream of a larger one is closed without a status: our clients do not send any.
+        // gRPC closes the stream of a larger request without a status, so our clients check the size first.
         config.rpc.maxRequestPayloadSize = RequestLimit.mostBytes
         config.http2.maxConcurrentStreams = mostStreams
-        // Only authenticated peers can fill it: `ConnectionGate` limits the bytes that others may send.
+        // Only authenticated peers can fill this window: `ConnectionGate` limits the bytes that others may send.
         config.http2.targetWindowSize = ManagerReach.windowSize
         config.connection.flushCoalescing = nil
         config.channelDebuggingCallbacks.onAcceptHTTP2Stream = { stream in

@@ -5,8 +5,8 @@ import Metrics
 import NIOConcurrencyHelpers
 import WarrenAPI
 
-/// Stands around every call: takes it off the event loop of its connection unless it is brief, turns errors into
-/// statuses, in this one place, and counts.
+/// The outermost interceptor. It moves all but brief calls off the connection's event loop, converts errors to gRPC
+/// statuses, and records metrics.
 struct CallObserver: ServerInterceptor {
   let logger: Logger
   /// Whether calls are being ended because the server stops.
@@ -21,7 +21,7 @@ struct CallObserver: ServerInterceptor {
     do {
       var response = try await call.run { try await next(request, context) }
       switch response.accepted {
-      // What an interceptor behind this one lets through, gRPC has wrapped.
+      // gRPC wraps an error that a later interceptor throws, so unwrap it.
       case .failure(let error): throw error.code == .unknown && error.message.isEmpty ? error.cause ?? error : error
       case .success(var contents):
         contents.producer = { [producer = contents.producer] writer in
@@ -78,8 +78,7 @@ struct CallObserver: ServerInterceptor {
       }
     }
 
-    /// What such an error says, or what caused it, may not be meant for the caller: the log gets it all, the caller
-    /// what finds it there.
+    /// Logs an internal error in full, since its details may be confidential, and returns a reference to the log line.
     private func logged(_ error: any Error) -> String {
       let reference = Identifier<Call>.random().rawValue
       observer.logger.error(
@@ -89,7 +88,7 @@ struct CallObserver: ServerInterceptor {
   }
 }
 
-/// Kept once they were needed: the registry would look for them by their names and dimensions at each call.
+/// Caches the counters and timers, which the registry would otherwise look up by name and dimensions for each call.
 private final class CallMetrics: Sendable {
   private struct Outcome: Hashable {
     var method: String

@@ -2,7 +2,7 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// What should be the same on all managers, and is told to a worker that becomes one.
+/// The settings that should be the same on all managers. A worker receives them when it is promoted.
 package struct CommonSettings: Sendable {
   /// How long a node may be silent before it counts as down.
   package var nodeDown: Duration

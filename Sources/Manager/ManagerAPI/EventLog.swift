@@ -9,8 +9,8 @@ import WarrenProto
 
 /// A manager's record of the cluster's last events, as lines of JSON in rotating files.
 ///
-/// Each manager derives them from the entries that it applies, so they add nothing to the Raft log. The files are not
-/// synced: what a power cut loses is recorded again when that log is replayed.
+/// Each manager derives the events from the entries that it applies, so they add nothing to the Raft log. The files are
+/// not synced: what a power cut loses is recorded again when that log is replayed.
 package struct EventLog: Service {
   static let gapAction = "events-missed"
   private static let files = 8
@@ -19,25 +19,25 @@ package struct EventLog: Service {
   private let directory: String
   private let now: @Sendable () -> Timestamp
   private let updates = AsyncStream<ClusterStore.Update>.makeStream()
-  /// The numbers of updates that were taken, and that were written.
+  /// How many updates `take` has accepted, and how many of those have been written.
   private let counts = NIOLockedValueBox((taken: 0, written: 0))
   private let incidents = NIOLockedValueBox(RecentIncidents())
-  /// The last entry that was recorded before this process started, and how many of its events.
+  /// The last Raft entry that was recorded before this process started, and how many of its events were written.
   private var last: (index: UInt64, at: Timestamp, count: Int)?
 
   package init(directory: String, now: @escaping @Sendable () -> Timestamp) async {
     self.directory = directory
     self.now = now
-    // More than one line, because a power cut may have torn the last ones.
+    // Read more than one line, because a power cut may have torn the last ones.
     let tail = (try? await events(LogQuery(tail: 200)).reduce(into: [Warren_V1_Event]()) { $0.append($1) }) ?? []
     guard let newest = tail.last(where: { $0.action != Self.gapAction }) else { return }
     let count = tail.count { $0.index == newest.index && $0.at == newest.at }
     last = (newest.index, Timestamp(wire: newest.at), count < tail.count ? count : .max)
   }
 
-  /// The store's observer.
+  /// Queues a store update for writing. The store calls this as its observer.
   @Sendable package func take(_ update: ClusterStore.Update) {
-    // After a restore the indexes start lower, so the time counts too. It may be another manager's.
+    // Skip replayed entries. Indexes restart lower after a restore, so compare times too, allowing for clock skew.
     if case .applied(let event) = update, let last, event.index < last.index, event.at - last.at < .seconds(5) {
       return
     }
@@ -65,10 +65,10 @@ package struct EventLog: Service {
     }
   }
 
-  /// Waits until what was taken so far can be read, so that a command sees the events of the one before it.
+  /// Waits until all queued updates are written, so that a command sees the events of the previous command.
   func catchUp() async throws {
     let taken = counts.withLockedValue(\.taken)
-    // It gives up, since a disk may hang.
+    // Give up after five seconds, since a disk may hang.
     for _ in 0..<500 where counts.withLockedValue(\.written) < taken { try await Task.sleep(for: .milliseconds(10)) }
   }
 
@@ -87,7 +87,7 @@ package struct EventLog: Service {
     }
   }
 
-  /// Ends `run` after what was taken.
+  /// Ends `run` once the queued updates are written.
   func finish() { updates.continuation.finish() }
 
   private func userEvents(of update: ClusterStore.Update) -> [Warren_V1_Event] {
@@ -103,12 +103,12 @@ package struct EventLog: Service {
     return [gap]
   }
 
-  /// Oldest first. A damaged line is left out.
+  /// The recorded events that match the query, oldest first. Damaged lines are skipped.
   func events(_ query: LogQuery) -> some AsyncSequence<Warren_V1_Event, any Error> {
     LogReader(directory: directory).lines(query).compactMap { try? Warren_V1_Event(jsonUTF8Bytes: $0.bytes) }
   }
 
-  /// Nil while it is empty.
+  /// The time of the first recorded event; nil while the log is empty.
   func oldestTime() async throws -> Timestamp? {
     try await LogReader(directory: directory).lines(LogQuery()).first { _ in true }?.at
   }

@@ -1,7 +1,7 @@
 import ClusterModel
 import ImageArchives
 
-/// Copies a loaded image to a node from the first source that offers the recorded one.
+/// Copies a loaded image to a node, from the first source whose copy matches the image's record.
 struct ImageCopy: Sendable {
   private struct Offer: Sendable {
     let node: NodeID
@@ -16,7 +16,7 @@ struct ImageCopy: Sendable {
   private static let mostAttempts = 3
 
   /// A copy that fails is repeated from another source, so that one node cannot withhold an image.
-  /// - Returns: false when no source offers it.
+  /// - Returns: false when no source offers the image.
   func run(to destination: any NodeOperations, onStart: (NodeID) async throws -> Void) async throws -> Bool {
     var failed: Set<NodeID> = []
     var failure: WarrenError?
@@ -34,7 +34,7 @@ struct ImageCopy: Sendable {
     return false
   }
 
-  /// - Returns: nil when no source offers it.
+  /// The image's archive from the first source that offers it; nil if none does.
   func archive() async -> AsyncThrowingStream<[UInt8], any Error>? { await firstOffer(except: [])?.archive }
 
   private func firstOffer(except failed: Set<NodeID>) async -> Offer? {

@@ -3,9 +3,8 @@ import ClusterSecurity
 import WarrenAPI
 import WarrenProto
 
-/// What a machine that wants to join could not live with afterwards, seen before anything is stored of it.
+/// Refuses a joining machine whose API version or clock does not fit the cluster, before anything is stored about it.
 enum JoinerCheck {
-  /// - Throws: `failedPrecondition`.
   static func check(
     _ request: Warren_V1_JoinClusterRequest, of node: ClusterNode, by manager: ManagerAPI.Identity, now: Timestamp
   ) throws(WarrenError) {

@@ -12,8 +12,8 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Passes on to the leader what only it can answer: calls that need the sessions of workers, and what it alone knows of
-/// the other managers. Other changes and reads are not among them: Raft carries those to the leader.
+/// Forwards to the leader the calls that only it can answer: those that need the workers' sessions or the leader's view
+/// of the other managers. Other reads and writes are served locally, since Raft carries them to the leader.
 package struct LeaderForwarding: ServerInterceptor {
   private let store: ClusterStore
   private let log: RaftMember
@@ -66,7 +66,7 @@ package struct LeaderForwarding: ServerInterceptor {
     }
   }
 
-  /// A leader that was cut off says nothing, and its caller would wait until the connection is given up.
+  /// Cancels `body` when the leadership changes. Otherwise a call to a partitioned leader would hang until a timeout.
   private func whileLeading(in term: UInt64, _ body: @Sendable @escaping () async throws -> Metadata) async throws
     -> Metadata
   {
@@ -79,11 +79,11 @@ package struct LeaderForwarding: ServerInterceptor {
       }, { try await withCancellation(when: { try await log.leaderless() }, body) })
   }
 
-  /// With its term. Nil when it is this manager.
-  /// - Throws: `unavailable` when there is none within the time that a read waits for one.
+  /// The leader and its term; nil if this manager leads.
+  /// - Throws: `unavailable` if no leader is elected within the timeout of a read.
   private func leader(for call: AuthorizedCall) async throws -> (PeerBook.Entry, term: UInt64)? {
     if duties.activeDispatcher != nil { return nil }
-    // Waits for a leader if there is none.
+    // The read barrier waits for a leader if there is none.
     _ = try await log.readBarrier()
     let overview = log.overview
     if overview.leader == overview.own {
@@ -101,7 +101,7 @@ package struct LeaderForwarding: ServerInterceptor {
     _ request: StreamingServerRequest<Input>, _ method: MethodDescriptor, _ writer: RPCWriter<Output>,
     _ dial: ManagerDial
   ) async throws -> Metadata {
-    // A result, whatever it is: what was read from the caller is gone, so nothing is tried twice.
+    // Errors are returned as a result, so that `dial` does not retry: the caller's messages are already consumed.
     let outcome: Swift.Result<Metadata, any Error>
     do {
       outcome = try await dial.call { client, options in
@@ -127,14 +127,14 @@ package struct LeaderForwarding: ServerInterceptor {
         throw WarrenError(
           .unavailable, "the connection to the leader was lost in the middle; it may have ended; try again")
       }
-      // Only its words: the headers that came with it are of that connection, and would break the caller's.
+      // Rebuild the error without its metadata: the headers of the leader's connection would break the caller's.
       throw RPCError(WarrenError(error))
     }
   }
 }
 
 extension StoreView {
-  /// Whether the handler of this request asks the nodes. It does for a service that this view lacks.
+  /// Whether this request's handler must query the nodes. True if the request names a service that this view lacks.
   fileprivate func concernsData(_ message: some Sendable) -> Bool {
     func asks(_ specs: [Warren_V1_ServiceSpec]) -> Bool {
       let specs = specs.compactMap { try? ServiceSpec(wire: $0) }
@@ -153,7 +153,7 @@ extension StoreView {
   }
 }
 
-/// A message of a type that is not known here, which the interceptors of gRPC see as any value.
+/// Serializes a protobuf message whose type is known only at run time, as in a gRPC interceptor.
 private struct AnyMessage<Value: Sendable>: MessageSerializer, MessageDeserializer {
   func serialize<Bytes: GRPCContiguousBytes>(_ value: Value) throws -> Bytes {
     guard let message = value as? any SwiftProtobuf.Message else { throw Self.foreign }

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Merges the logs of several tasks, each in the order of time, into one in the order of time.
+/// Merges the chronological logs of several tasks into one chronological log.
 struct LogMerge {
   private struct Source {
     var task: ClusterTask
@@ -15,7 +15,7 @@ struct LogMerge {
     if let head = try await iterator.next() { sources.append(Source(task: task, iterator: iterator, head: head)) }
   }
 
-  /// The oldest line not yet given out; of equals, the one of the task that was added first.
+  /// The oldest remaining line. On a tie, the task that was added first wins.
   mutating func next() async throws -> (task: ClusterTask, line: LogLine)? {
     guard let oldest = sources.indices.min(by: { sources[$0].head.at < sources[$1].head.at }) else { return nil }
     let (task, line) = (sources[oldest].task, sources[oldest].head)

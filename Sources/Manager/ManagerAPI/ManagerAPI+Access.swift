@@ -9,7 +9,6 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// Contexts, and the audit log.
 extension ManagerAPI {
   package func issueAdminCertificate(
     request: Warren_V1_IssueAdminCertificateRequest, context: ServerContext
@@ -43,7 +42,7 @@ extension ManagerAPI {
         try ContextRules.add(record, issuedWith: call?.serial, now: store.now(), in: &transaction)
       }
     } catch  where role == .admin && call?.caller == .local && request.stacks.isEmpty {
-      // Root on a manager needs a context most when the store cannot be written. It is listed at its first use.
+      // Root on a manager needs a context most when the store cannot be written. Its first use records it.
     }
     return try .with {
       $0.issued = try issued.wire

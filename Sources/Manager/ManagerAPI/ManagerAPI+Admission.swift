@@ -9,9 +9,9 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// How nodes come into the cluster, and stay in it.
+/// Joining the cluster, renewing certificates, and rotating the authority.
 extension ManagerAPI {
-  /// The whole of a request to join. Ours have under 2 KiB.
+  /// The size limit of a join request. Ordinary ones have under 2 KiB.
   private static let largestJoinRequest = 64 << 10
 
   package func generateJoinToken(
@@ -48,7 +48,7 @@ extension ManagerAPI {
     return try .with {
       $0.issued = try issued.wire
       $0.sealingKeys = issued.sealingKeys?.text ?? ""
-      // With the new one among them.
+      // The list includes the joining node, if it is a manager.
       $0.managers = joinManagers
       $0.clusterID = view.cluster?.id.rawValue ?? ""
       $0.version = identity.version
@@ -93,7 +93,7 @@ extension ManagerAPI {
   }
 
   private var joinManagers: [Warren_V1_JoinManager] {
-    // Who is to go may lead until it has gone.
+    // Managers that are leaving are included, since one of them may lead until it is gone.
     store.view.nodes.filter(\.holdsLog).sorted(on: \.id).map { manager in
       .with {
         $0.nodeID = manager.id.rawValue

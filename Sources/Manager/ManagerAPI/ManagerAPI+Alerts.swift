@@ -16,7 +16,7 @@ extension ManagerAPI {
     request: Warren_V1_GetStatusRequest, context: ServerContext
   ) async throws -> Warren_V1_GetStatusResponse {
     var draft = StoreTransaction(base: try await currentView())
-    // The caller's context has no record if an older version exported it. This one is not stored.
+    // A context that an older version exported has no record, so add one to this draft, which is never stored.
     if let caller = AuthorizedCall.current?.certificate, !caller.identity.role.isNode {
       try NodeReports.record(context: caller.identity.node.rawValue, caller.certificate, in: &draft)
     }

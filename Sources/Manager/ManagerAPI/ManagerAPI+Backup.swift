@@ -7,7 +7,7 @@ package import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  /// All that was acknowledged before the call is in it, unless the caller does not ask for that.
+  /// Streams a backup with every write that was acknowledged before the call, unless the caller allows stale reads.
   package func backupCluster(
     request: Warren_V1_BackupClusterRequest, response: RPCWriter<Warren_V1_BackupClusterResponse>,
     context: ServerContext

@@ -67,7 +67,7 @@ extension ManagerAPI {
           guard let other = destinations.first(where: { $0.id != destination.id }) else { throw error }
           throw WarrenError(error.code, "\(error.message), or list another with --destination \(other.name)")
         }
-        // Whose they are is not known, so every selection has them.
+        // The volume and stack of an unreadable snapshot are unknown, so every selection lists it.
         for id in listing.unreadable {
           try await response.write(
             .with {

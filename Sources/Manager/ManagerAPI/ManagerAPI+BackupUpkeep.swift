@@ -63,7 +63,7 @@ extension ManagerAPI {
     return .with { $0.operations = operations }
   }
 
-  /// - Throws: while a restore or a drill may need what is about to be removed.
+  /// The current view. Throws while a restore or a drill is running, since it may need the data to be removed.
   private func viewWithoutReaders() async throws -> StoreView {
     let view = try await currentView()
     if let reader = view.operationReadingBackups { throw reader.busyError }

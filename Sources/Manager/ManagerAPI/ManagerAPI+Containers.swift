@@ -57,8 +57,8 @@ extension ManagerAPI {
     return Warren_V1_SignalTaskResponse()
   }
 
-  /// The node checks the task's state, which it knows before the managers do.
-  /// - Parameter text: what the node is sent over its session, which too large a message would end.
+  /// Runs `body` against the task's node. The node checks the task's state, which it knows before the managers do.
+  /// - Parameter text: the request's free text. Its size is limited, because a large message would end the session.
   private func onNode<Result: Sendable>(
     of id: String, naming text: String = "", _ context: ServerContext,
     _ body: @escaping @Sendable (any NodeOperations, TaskID) async throws -> Result

@@ -4,7 +4,7 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  /// The past, then, with `follow`, every change from there on.
+  /// Streams past events and then, with `follow`, each new one.
   package func streamEvents(
     request: Warren_V1_StreamEventsRequest, response: RPCWriter<Warren_V1_Event>, context: ServerContext
   ) async throws {

@@ -18,7 +18,7 @@ extension ManagerAPI {
       let command = try Self.command(start)
       let task = try target(of: start, in: try await currentView())
       if command.isDetached, let node = task.nodeID { try requireCurrentVersion(of: node, to: "detach a command") }
-      // A client that breaks the rules in the middle is taken to have closed its end.
+      // A misplaced `start` message ends the input, as if the client had closed it.
       let input = AsyncStream<ExecInput> {
         while let message = try? await requests.next() {
           if let input = try? ExecInput(wire: message) { return input }
@@ -33,7 +33,7 @@ extension ManagerAPI {
     }
   }
 
-  /// An older worker would ignore the request's new field, and do something else.
+  /// Refuses a node whose worker is too old: it would ignore the request's new field, and do something else.
   func requireCurrentVersion(of node: NodeID, to action: String) throws(WarrenError) {
     if store.view.featureLevel(of: node) >= .verification { return }
     throw WarrenError(.failedPrecondition, "node \(node) is too old to \(action); upgrade Warren there")

@@ -15,7 +15,7 @@ extension ManagerAPI {
     let first = try await requests.next() ?? .init()
     let sync = try FileSync(wire: first.sync)
     try sync.validate()
-    // All of it first, so that a slow client cannot keep the volume's users stopped.
+    // Receive everything first, so that a slow client cannot keep the volume's users stopped.
     let contents = try await sync.receive { write in
       while let message = try await requests.next() { try await write(Array(message.chunk)) }
     }

@@ -18,7 +18,7 @@ extension ManagerAPI {
     return try AddressChoice(ip, candidates: candidates, probes: probes, in: store.view)
   }
 
-  /// A holder that lost power cannot withdraw its report, so several reports are checked with their nodes.
+  /// The nodes that hold the floating address. If several claim it, they are probed: a dead node's report goes stale.
   func addressHolders(in view: StoreView) async -> [NodeID] {
     let reported = AddressProjection.addressNodes(.holding, in: view)
     guard reported.count > 1, let ip = view.cluster?.ingress?.address?.ip else { return reported.map(\.id) }

@@ -66,7 +66,7 @@ extension ManagerAPI {
     return answer
   }
 
-  /// Those that a record puts on a node, and that the node confirms now.
+  /// The recorded images that another node confirms it still has.
   private func recordedImages(onNodesOtherThan pruned: NodeID) async -> Set<String> {
     let records = store.view.images
     var confirmed: Set<String> = []

@@ -34,7 +34,7 @@ extension ManagerAPI {
     }
   }
 
-  /// Those of the named services that have this image.
+  /// The named services that use this image.
   private func users(of image: String, among names: [String]) -> [ClusterService] {
     let reference = try? ImageReference(image)
     return names.compactMap(store.view.service(named:)).filter {
@@ -42,7 +42,7 @@ extension ManagerAPI {
     }
   }
 
-  /// Anybody may own the name of a local image in a registry, so a project's pull replaces only what came from there.
+  /// Refuses to pull over a built or loaded image, since a stranger may own its name in the registry.
   private func requireRegistryOrigin(
     of image: String, for services: [String], asking node: any NodeOperations, login: RegistryLogin?
   ) async throws {

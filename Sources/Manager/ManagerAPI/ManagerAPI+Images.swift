@@ -14,11 +14,11 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// Images are loaded, pulled and listed on a node.
 extension ManagerAPI {
   static let largestChunk = 1 << 20
 
-  /// - Parameter text: its id; empty for the manager that was asked, which may have passed the call on to this one.
+  /// The node that an image call is about.
+  /// - Parameter text: the node's id. Empty means the manager that the client called, even if it forwarded the call.
   func imageNode(_ text: String) async throws -> (id: NodeID, operations: any NodeOperations) {
     let view = try await currentView()
     let node = text.isEmpty ? asked : try view.findNode(text).id
@@ -75,7 +75,7 @@ extension ManagerAPI {
     return .with { $0.found = found }
   }
 
-  /// The records come from the archive as it passes, because a worker could report any name and digest.
+  /// Loads an archive on a node. The records come from the archive itself, since a worker could report any digest.
   private func load(
     _ archive: AsyncThrowingStream<[UInt8], any Error>, on node: NodeID, _ operations: any NodeOperations
   ) async throws -> [NodeImage] {
@@ -100,7 +100,7 @@ extension ManagerAPI {
     return images
   }
 
-  /// See `ImageRecords.noteMove`.
+  /// Lists the node's images, and passes them to `ImageRecords.noteMove`.
   func noteMove(of known: [ImageRecord], on node: NodeID, _ operations: any NodeOperations) async throws {
     if known.isEmpty { return }
     let images = try await operations.listImages()
@@ -137,7 +137,7 @@ extension ManagerAPI {
     if supply == .own { try await response.write(.init()) }
     guard case .copy(let source) = supply else { return }
     let copy = imageCopy(of: source, to: id, in: view)
-    // A node turns to the registry after five seconds of silence, and a source may be on a slow link.
+    // Answer at once: a node falls back to the registry after five seconds of silence, and a source may be slow.
     let backups = copy.record.map { ImageBackups.sources(of: $0, in: view) } ?? []
     if copy.record != nil, !copy.sources.isEmpty || !backups.isEmpty { try await response.write(.init()) }
     let isCopied = try await context.whileConnected {

@@ -7,9 +7,9 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  /// One task's lines as its node has them; or those of all tasks of a service: what is there in the order of time,
-  /// then, with `follow`, what comes, also from tasks that start later. Who follows gets a note for each node that is
-  /// away, and an error when one is back.
+  /// Streams the log of one task, or the merged logs of a service's tasks. With `follow`, new lines come next, also
+  /// from tasks that start later. A following client gets a note for each unreachable node, and an error when one
+  /// returns.
   package func serviceLogs(
     request: Warren_V1_ServiceLogsRequest, response: RPCWriter<Warren_V1_LogEntry>, context: ServerContext
   ) async throws {
@@ -32,7 +32,7 @@ extension ManagerAPI {
       let tasks = Self.readable(view.tasksAndRuns(ofService: service.id)).sorted(on: \.listingKey)
       _ = consume view
       let history = try await sendHistory(of: tasks, query, to: response)
-      // That the log of one that is to run is missing is said after what there is.
+      // Report the unreachable nodes of current tasks only after the available lines.
       for (_, absence) in history.absences.sorted(on: \.key) {
         if !query.follow { throw absence }
         try await response.write(LogLine(at: .epoch, stream: .stderr, bytes: Array(absence.description.utf8)).wire)
@@ -46,8 +46,8 @@ extension ManagerAPI {
     }
   }
 
-  /// All logs are read side by side, and a node limits how many. Beyond that limit, the logs of the tasks that ended
-  /// there longest ago are left out.
+  /// The tasks whose logs to read. A node limits how many logs are open at once, so beyond that limit its oldest ended
+  /// tasks are left out.
   private static func readable(_ tasks: [ClusterTask]) -> [ClusterTask] {
     var places: [NodeID: Int] = [:]
     return tasks.filter(\.mayHaveLogs).sorted { left, right in
@@ -84,9 +84,9 @@ extension ManagerAPI {
   private struct History {
     /// How far each task's log was read.
     var last: [TaskID: LogMark] = [:]
-    /// Those whose node is away.
+    /// The tasks whose node is unreachable.
     var unread: Set<TaskID> = []
-    /// The nodes of those that are to run.
+    /// The error for each unreachable node that has a task which should run.
     var absences: [NodeID: WarrenError] = [:]
   }
 
@@ -116,9 +116,9 @@ extension ManagerAPI {
     return history
   }
 
-  /// Waits until one of these nodes can be asked again, by looking into the own memory: a short absence changes nothing
+  /// Waits until one of these nodes is reachable again. It polls the sessions, because a short absence changes nothing
   /// in the store.
-  /// - Returns: what has the caller ask once more.
+  /// - Returns: the error that makes the client repeat its request.
   private func comeback(of nodes: Set<NodeID>) async throws -> any Error {
     while true {
       try await Task.sleep(for: .milliseconds(500))
@@ -130,7 +130,7 @@ extension ManagerAPI {
     }
   }
 
-  /// Until the service and its tasks are gone.
+  /// Streams new lines until the service and its tasks are gone.
   private func follow(
     _ service: ClusterService, _ tasks: [ClusterTask], after history: History, _ query: LogQuery, _ changes: StoreWatch,
     to response: RPCWriter<Warren_V1_LogEntry>
@@ -141,14 +141,14 @@ extension ManagerAPI {
         let query = LogQuery(follow: true, tail: tail, since: last?.at ?? query.since)
         group.addTask {
           do { _ = try await unlessMissing { try await send(task, query, after: last, to: response) } } catch {
-            // Ends the loop below too, and with it the call: one task's lines must not stay away without a word.
+            // Fail the loop below, and so the call, so that one task's lines never go missing silently.
             changes.finish(throwing: error)
             throw error
           }
         }
       }
       var started = Set(tasks.map(\.id))
-      // Without a last line to go on from, all of the log would come.
+      // A task that sent no history has no line to resume from, so `tail: 0` keeps its whole log from being sent.
       for task in tasks where !task.status.state.isTerminal && !history.unread.contains(task.id) {
         start(task, tail: query.tail == 0 ? 0 : nil)
       }
@@ -168,6 +168,6 @@ extension ManagerAPI {
 }
 
 extension ClusterTask {
-  /// Whether its container has been started at least once. The output of a one-off command is not its service's.
+  /// Whether the task's container has ever started. One-off commands are excluded from their service's log.
   fileprivate var mayHaveLogs: Bool { !isOneOff && nodeID != nil && (status.state >= .running || status.attempt > 0) }
 }

@@ -9,7 +9,7 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// Which nodes there are, and which of them are managers. Served by the leader, who knows who is there.
+/// Removing nodes and changing their roles. The leader serves these calls, since it knows which managers respond.
 extension ManagerAPI {
   private static let removeMethod = "RemoveNode"
 
@@ -35,7 +35,7 @@ extension ManagerAPI {
       if node.memberID == 0 {
         try NodeRemoval.removeNode(node, in: &transaction)
       } else if !node.leaving || node.forced != request.force {
-        // First it ceases to be a member of Raft, for which its own vote may be needed.
+        // A manager must first leave Raft, and that change may need its own vote.
         (node.leaving, node.forced) = (true, node.forced || request.force)
         try transaction.put(node)
       }
@@ -47,7 +47,7 @@ extension ManagerAPI {
     }
   }
 
-  /// Of two managers that go at the same time each would count on the other to stay.
+  /// Makes concurrent departures of managers conflict. Otherwise each would count on the other for the quorum.
   private static func countOnOthers(than node: ClusterNode, _ transaction: inout StoreTransaction) throws {
     guard node.memberID != 0 else { return }
     for other in transaction.view.nodes where other.memberID != 0 && other.id != node.id {
@@ -55,17 +55,17 @@ extension ManagerAPI {
     }
   }
 
-  /// How the managers stand with one another. Only a manager costs votes, and so the time that it takes to know who has
-  /// one.
+  /// The Raft overview for a change of this node. Only a manager's change affects the quorum, so only that waits for a
+  /// roll call.
   private func attendance(for node: String) async throws(WarrenError) -> RaftOverview {
     if (try? store.view.findNode(node))?.memberID == 0 { return overview() }
     let overview = await rollCall()
-    // Nobody answers one who leads no more: it would take them for lost.
+    // A deposed leader gets no answers, and would wrongly count the other managers as lost.
     guard overview.isLeader else { throw LeaderForwarding.moved }
     return overview
   }
 
-  /// Needs no request id: done twice, it is the same.
+  /// This call is idempotent, so it needs no request id.
   package func changeNodeRole(
     request: Warren_V1_ChangeNodeRoleRequest, context: ServerContext
   ) async throws -> Warren_V1_ChangeNodeRoleResponse {
@@ -90,13 +90,13 @@ extension ManagerAPI {
         if !node.isManager {
           node.roles.insert(.manager)
           node.memberID = try NodeAdmission.nextMemberID(for: node, &transaction)
-          // Where managers are, unless they say otherwise, which it does as soon as it connects.
+          // Assume the default Raft address. The node reports its real one as soon as it connects.
           node.raftAddress = "\(node.description.hostname):7946"
         }
       } else {
         notes = try rules.demotion(of: node, force: request.force)
         try Self.countOnOthers(than: node, &transaction)
-        // A manager drains itself as this machine's administrator, and activates itself as the worker that it becomes.
+        // A manager drains itself as a local administrator. Clearing that flag lets it activate itself as a worker.
         if node.isManager {
           node.roles = [.worker]
           node.forced = request.force

@@ -55,7 +55,7 @@ extension ManagerAPI {
   {
     let view = try await currentView()
     let nodes = request.nodeID.isEmpty ? view.nodes.filter(\.isWorker) : [try view.findNode(request.nodeID)]
-    // Every pair is a row.
+    // The answer has a row for every pair of nodes, so it grows quadratically.
     guard nodes.count <= 100 else {
       throw WarrenError(.invalidArgument, "the cluster has more than 100 workers; name one with --node")
     }

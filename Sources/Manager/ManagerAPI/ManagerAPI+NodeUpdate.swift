@@ -8,7 +8,7 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  /// For so long tasks of a draining node stay until others run in their place, when nobody says how long.
+  /// The default for how long a draining node's tasks keep running while they wait for their replacements.
   static let defaultDrainGrace = Duration.seconds(300)
   static let longestDrainGrace = Duration.seconds(7 * 86_400)
 
@@ -20,7 +20,7 @@ extension ManagerAPI {
       "the grace of a drain cannot be \(grace); tasks may stay from 0 seconds to 7 days; leave it out for 5 minutes")
   }
 
-  /// Needs no request id: done twice, it is the same.
+  /// This call is idempotent, so it needs no request id.
   package func updateNode(request: Warren_V1_UpdateNodeRequest, context: ServerContext) async throws
     -> Warren_V1_UpdateNodeResponse
   {
@@ -72,7 +72,7 @@ extension ManagerAPI {
 }
 
 extension ClusterNode {
-  /// - Throws: `permissionDenied` when the node wants to take tasks that an administrator has drained.
+  /// - Throws: `permissionDenied` if a node that an administrator drained tries to activate itself.
   fileprivate mutating func change(to wanted: Availability, deadline: Timestamp, byItself: Bool) throws(WarrenError) {
     if byItself, availability == .drain, drainedByAdministrator {
       if wanted == .drain { return }
@@ -87,7 +87,7 @@ extension ClusterNode {
 }
 
 extension ClusterNode.Availability {
-  /// Nil: as it is.
+  /// Returns nil if the request leaves the availability unchanged.
   fileprivate init?(requested: Warren_V1_Availability) throws(WarrenError) {
     switch requested {
     case .unspecified: return nil

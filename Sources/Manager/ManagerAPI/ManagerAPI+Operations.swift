@@ -9,7 +9,7 @@ import Stacks
 import WarrenAPI
 package import WarrenProto
 
-/// These calls only store what is to be done. The leader's `OperationRunner` does it.
+/// These calls only store an operation. The leader's `OperationRunner` performs it.
 extension ManagerAPI {
   package func deleteStacks(
     request: Warren_V1_DeleteStacksRequest, context: ServerContext
@@ -59,7 +59,7 @@ extension ManagerAPI {
   package func listOperations(
     request: Warren_V1_ListOperationsRequest, context: ServerContext
   ) async throws -> Warren_V1_ListOperationsResponse {
-    // A client fails on a kind that it does not know. Those of 0.3.0 send no level.
+    // A client fails on an unknown kind of operation, so filter by its level. Clients of 0.3.0 send none.
     let level = max(FeatureLevel(rawValue: request.featureLevel), .availability)
     let operations = try await currentView().operations.filter { $0.requiredFeatureLevel <= level }
     let (page, next) = try Pager(request.page).page(operations, by: \.id.rawValue) { answer($0) }
@@ -69,7 +69,7 @@ extension ManagerAPI {
     }
   }
 
-  /// Needs no request id: done twice, it is the same.
+  /// This call is idempotent, so it needs no request id.
   package func cancelOperation(
     request: Warren_V1_CancelOperationRequest, context: ServerContext
   ) async throws -> Warren_V1_CancelOperationResponse {
@@ -89,7 +89,7 @@ extension ManagerAPI {
     OperationContext(store: store, term: overview().term, nodes: copier, activity: activity, sealer: sealer)
   }
 
-  /// For a call that waits for an operation. A leader that is cut off would never see its end.
+  /// Runs `body` until the leadership changes: a partitioned leader would never see the awaited operation end.
   func whileLeading<Result: Sendable>(
     _ context: ServerContext, _ body: @escaping @Sendable () async throws -> Result
   ) async throws -> Result {

@@ -10,7 +10,7 @@ package import WarrenProto
 
 /// The checks before a node yields one of Warren's ports.
 extension ManagerAPI {
-  /// How managers try second ports. One that runs no containers has no worker session to be asked over.
+  /// The means to probe second ports. A manager without a worker has no session, so it is asked over the API.
   package struct PortProbing: Sendable {
     let tls: ManagerTLS
     let local: @Sendable ([PortProbe]) async -> [PortProbe]
@@ -46,10 +46,10 @@ extension ManagerAPI {
   }
 
   /// Asks the nodes what placing these services depends on: the platforms of their images, and Warren's own ports.
-  /// - Returns: what to tell the user about the ports that are yielded to these services.
-  /// - Throws: `failedPrecondition` when a second port is not seen to work.
+  /// - Returns: findings about the ports that Warren yields to these services.
+  /// - Throws: `failedPrecondition` if a probe of a second port fails.
   func checkNodes(for specs: [ServiceSpec]) async throws -> [Finding] {
-    // A follower forwards the changes that involve data, and the leader's loop sees to the others.
+    // Followers skip this survey: they forward changes that involve data, and the leader's loop surveys the rest.
     if log.leadership.isLeader { try await PlatformSurvey(operationContext).ask(about: specs) }
     let view = store.view
     let plan = YieldPlan(for: specs, in: view, now: store.now())
@@ -65,7 +65,7 @@ extension ManagerAPI {
 
   private func ask(_ node: ClusterNode, toTry probes: [PortProbe]) async throws -> [PortProbe] {
     guard !node.isWorker, let portProbing else {
-      // Its session may be on the way to a new leader.
+      // The node may still be reconnecting to a new leader.
       while node.state == .ready, !canReach(node.id) {
         try await Task.sleep(for: .milliseconds(100))
       }

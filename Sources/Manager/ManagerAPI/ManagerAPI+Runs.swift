@@ -9,7 +9,7 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  /// A client whose machine or network is gone closes no connection.
+  /// How long an attached client may be silent. A client that lost power or its network never closes the connection.
   private static let clientSilenceLimit = Duration.seconds(60)
 
   package func startRun(
@@ -63,7 +63,7 @@ extension ManagerAPI {
         throw WarrenError(
           .failedPrecondition, "\(task.displayName) does not wait for a client; see: warren task inspect \(task.id)")
       }
-      // Nil while the command does not take its input, when the client cannot be heard.
+      // When the wait for the client's next message began; nil while the command is not reading its input.
       let waitingSince = NIOLockedValueBox<ContinuousClock.Instant?>(nil)
       let input = AsyncStream<ExecInput> {
         defer { waitingSince.withLockedValue { $0 = nil } }
@@ -74,7 +74,7 @@ extension ManagerAPI {
         }
       }
       try await withCancellation(when: { try await Self.silence(since: waitingSince) }) {
-        // Without arguments it means the container's own process.
+        // A command without arguments attaches to the container's main process.
         var command = ExecCommand(arguments: [])
         if start.hasSize { command.size = TerminalSize(wire: start.size) }
         let node = try operations(on: nodeID, for: "the container of \(task.displayName)")

@@ -141,7 +141,7 @@ extension ManagerAPI {
     -> Warren_V1_ListServicesResponse
   {
     let view = try await currentView()
-    // By id: a name may change hands during the listing.
+    // Page by id, because a name may pass to another service during the listing.
     let (page, next) = try Pager(request.page).page(
       view.services, by: \.id.rawValue, wire: { Self.answer($0, in: view, isListed: true) })
     return .with {
@@ -151,7 +151,7 @@ extension ManagerAPI {
     }
   }
 
-  /// The node on which its paths hold each slot. Clients read that as a pin, although none is stored.
+  /// The node to which each slot is tied by its paths. Clients show these as pins, although none is stored.
   private static func pathNodes(of service: ClusterService, in view: StoreView) -> [UInt32: String] {
     guard let path = service.spec.task.createdPaths.first, service.spec.mode != .global else { return [:] }
     let bindings = DataBindings(view.volumes.filter { $0.isPath && path.isWithin($0.path) }, nodes: view.nodes)
@@ -160,11 +160,11 @@ extension ManagerAPI {
     }
   }
 
-  /// The service with what is counted of it.
+  /// The service as the API shows it, with its task counts and other derived fields.
   static func answer(_ service: ClusterService, in view: StoreView, isListed: Bool = false) -> Warren_V1_Service {
     let (running, desired) = view.tally(of: service)
     var answer = service.wire
-    // Ten templates each would make a list of services ten times as large.
+    // A list omits the revisions, whose ten templates would make it ten times as large.
     if isListed { answer.revisions = [] }
     answer.pins.merge(pathNodes(of: service, in: view)) { pin, _ in pin }
     answer.waitingFor = StartGate.blockers(of: service, in: view)

@@ -127,14 +127,14 @@ extension ManagerAPI {
     var report: Warren_V1_ApplyServicesResponse
   }
 
-  /// Its request record holds the ids of the services, and after a semicolon that of the operation.
-  /// - Parameter reportsInFull: the report has all that a dry run's would, also for a repeated request, so that the
-  ///   client needs no dry run. Otherwise it has only the findings, and only the first time.
+  /// Commits a deploy once. The request record holds the services' ids, then a semicolon and the operation's id.
+  /// - Parameter reportsInFull: whether to report all that a dry run would, even for a repeated request, so that the
+  ///   client needs no dry run. Otherwise the report has only the findings, and only the first time.
   private func commit(
     _ method: String, requestID: String, reportsInFull: Bool = false, rehearsal: String = "",
     _ makeDeploy: (StoreView) throws -> Deploy
   ) async throws -> Committed {
-    // A refusal comes from the transaction, which first looks whether the request is a repeated one.
+    // Errors are left to the transaction, which first checks whether the request is a repeat.
     let view = try await currentView()
     let expected = try? makeDeploy(view)
     let yields = try await checkNodes(for: expected?.specs ?? [])
@@ -169,7 +169,7 @@ extension ManagerAPI {
     }
   }
 
-  /// Only the keys, since viewers may not read all values. Comparing is costly, so it ends after a few services.
+  /// The changed keys of up to ten services, since comparing is costly. Values are omitted: viewers may not see all.
   private static func changedKeys(of deploy: StackDeploy, in view: StoreView) -> [String: String] {
     let before = view.stackDeploys[StackDeploy.id(of: deploy.stack, number: deploy.number - 1)]?.services ?? []
     var keys: [String: String] = [:]
@@ -183,7 +183,7 @@ extension ManagerAPI {
     return keys
   }
 
-  /// Without what only a rollback needs: ten whole deploys would not fit one message.
+  /// The deploy without the objects that only a rollback needs, since ten whole deploys would not fit in one message.
   private static func answer(_ deploy: StackDeploy) -> Warren_V1_StackDeploy {
     var deploy = deploy
     deploy.services = []

@@ -53,13 +53,13 @@ extension ManagerAPI {
     }
   }
 
-  /// Copies or pulls the service's image to a standby's node, unless that has it.
+  /// Copies or pulls the service's image to a standby's node, unless the node already has it.
   package func provideImage(of service: ClusterService, on node: NodeID) async throws {
     let view = store.view
     let container = service.spec.task.container
     let name = try ImageReference(container.image).description
     let digest = service.imageDigests[service.revision] ?? ""
-    // A task looks for this name, which has the tag also where the service leaves it out.
+    // A task looks for this exact name, which includes the tag even if the service omits it.
     let pinned = digest.isEmpty || name.contains("@") ? name : "\(name)@\(digest)"
     let record = view.imageRecord(of: service)
     // An image that was imported into containerd has no record.
@@ -75,7 +75,7 @@ extension ManagerAPI {
       return image.digest == digest || (digest.isEmpty || isLoaded) && record?.matches(image) ?? true
     }
     if isPresent { return }
-    // The node would remove it again to make room.
+    // A node under disk pressure would remove the image again.
     if view.node(node)?.diskPressure.isEmpty == false {
       throw WarrenError(.resourceExhausted, "the disk of node \(node) is nearly full; free some space")
     }

@@ -23,7 +23,7 @@ extension ManagerAPI {
       tasks.removeAll { $0.nodeID != node.id }
     }
     if request.currentOnly {
-      // The last runs of a job are its present state.
+      // A scheduled job's last runs count as current, although they have ended.
       let isJobs = { (task: ClusterTask) in
         task.run?.isJob == true && view.service(task.serviceID)?.spec.schedule != nil
       }
@@ -45,14 +45,14 @@ extension ManagerAPI {
       let task = try view.findTask(request.id)
       return .with { $0.task = task.answer(in: view) }
     }
-    // The same answer for one that is another's and for one that is not.
+    // Another node's task and a missing task get the same error, so that a node cannot probe for ids.
     guard let task = view.task(TaskID(request.id)), task.nodeID == own else {
       throw Self.notOwn("task \(request.id.quoted)", own)
     }
     return .with { $0.task = task.answer(in: view) }
   }
 
-  /// Ends without an error only when the one service that was asked for is gone.
+  /// Streams the tasks and then their changes. The stream ends cleanly only when the requested service is gone.
   package func watchTasks(
     request: Warren_V1_WatchTasksRequest, response: RPCWriter<Warren_V1_WatchTasksResponse>, context: ServerContext
   ) async throws {
@@ -83,7 +83,7 @@ extension ManagerAPI {
           default: continue
           }
         }
-        // Together: each write wakes the connection's thread, and the caller.
+        // Write in one batch, because each write wakes the connection's thread and the caller.
         if !news.isEmpty { try await response.write(contentsOf: news) }
         if isGone { return }
       }
@@ -109,7 +109,7 @@ extension Warren_V1_WatchTasksResponse {
 }
 
 extension ClusterTask {
-  /// By service, then slot, then id; no part of it ever changes.
+  /// The sort key for listings: service, then slot, then id. It never changes for a task.
   var listingKey: String {
     let digits = String(slot)
     return "\(serviceName) \(serviceID) \(String(repeating: "0", count: max(0, 10 - digits.count)))\(digits) \(id)"

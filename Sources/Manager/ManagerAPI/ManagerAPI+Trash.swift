@@ -5,7 +5,6 @@ package import GRPCCore
 import WarrenAPI
 package import WarrenProto
 
-/// Deletes volumes, and brings them back.
 extension ManagerAPI {
   package func deleteVolume(
     request: Warren_V1_DeleteVolumeRequest, context: ServerContext

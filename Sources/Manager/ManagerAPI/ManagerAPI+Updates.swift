@@ -47,7 +47,7 @@ extension ManagerAPI {
       update.services = request.services
       update.rehearses = !request.noRehearsal
     }
-    // The request may be refused, or repeat an earlier one.
+    // Withdraw the offer if no operation was stored, because the request was refused or was a repeat.
     defer { if store.view.operation(id) == nil { activity.offer(nil, for: id) } }
     let operations = try await start("StartUpdate", requestID: request.requestID) { transaction in
       let stack = request.hasDeploy ? request.deploy.stack : request.stack
@@ -57,7 +57,7 @@ extension ManagerAPI {
     return .with { $0.operation = operations.first ?? .init() }
   }
 
-  /// The planned deploy stays in the leader's memory, so that a failed rehearsal stores nothing of the file.
+  /// Prepares a deploy's rehearsal. The plan stays in the leader's memory, so a failed rehearsal stores nothing.
   private func rehearsal(
     of request: Warren_V1_ApplyServicesRequest, as id: OperationID
   ) async throws -> OperationActivity.Upload {

@@ -7,7 +7,7 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  /// They fit one message.
+  /// The number of usage periods that fit in one message.
   private static let mostPeriods = 20_000
 
   package func listUsage(request: Warren_V1_ListUsageRequest, context: ServerContext) async throws

@@ -11,7 +11,7 @@ package import WarrenProto
 
 /// Moves, imports and exports that live as long as the client's call.
 extension ManagerAPI {
-  /// For clients of 0.2.0, and while a manager is too old for `startVolumeMove`.
+  /// Moves a volume within the call, for clients of 0.2.0 and while a manager is too old for `startVolumeMove`.
   package func moveVolume(
     request: Warren_V1_MoveVolumeRequest, response: RPCWriter<Warren_V1_MoveVolumeProgress>, context: ServerContext
   ) async throws {

@@ -127,7 +127,7 @@ extension ManagerAPI {
     let view = try await currentView()
     guard view.cluster?.restoration != nil else { return nil }
     let named = try view.volumeIfAny(text).flatMap { view.isOpen($0) ? $0 : nil }
-    // The id of a volume is also that of its first directory, which the operator may want back.
+    // A volume's id is also the id of its first directory, and the operator may mean that directory.
     if let named, named.isPath || named.id.rawValue != text { return named }
     return view.volumes.first { $0.dataID == text && !$0.isRetired && view.isReady($0.nodeID) }
   }
@@ -166,7 +166,7 @@ extension ManagerAPI {
     answer(try await VolumeInventory.findUnknown(id, withSizes: withSizes, copier, in: currentView), isUnknown: true)
   }
 
-  /// The id of an unknown or deleted directory must not be that of a volume.
+  /// Describes an unknown or deleted directory. Its id gets a suffix if a volume has the same id.
   private func answer(_ entry: VolumeInventory.Entry, isUnknown: Bool) -> Warren_V1_Volume {
     var answer = entry.copy.wire
     answer.id = entry.copy.dataID + (store.view.volume(VolumeID(entry.copy.dataID)) == nil ? "" : VolumeCopy.idSuffix)
@@ -208,14 +208,14 @@ extension Warren_V1_Volume {
 }
 
 extension ClusterTask {
-  /// As the API shows it.
+  /// The task as the API shows it, without the passwords in its volumes' options.
   func answer(in view: StoreView) -> Warren_V1_Task {
     var task = self
     func sharedData() -> VolumeBinding? {
       guard sharesNetwork(among: view.services) else { return nil }
       return DataGraph(view).dataInNetwork(of: self).map { VolumeBinding($0, at: "", pins: true) }
     }
-    // Clients of every release wait until a draining node has no task without a pinned binding.
+    // Clients of every release wait for all unpinned tasks to leave a draining node, so show one with data as pinned.
     if nodeID.flatMap(view.node)?.availability == .drain, !isPinned, var data = unpinnedData.first ?? sharedData() {
       data.pins = true
       let list = data.path.isEmpty ? \ClusterTask.volumes : \.paths

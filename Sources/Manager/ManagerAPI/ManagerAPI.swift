@@ -14,10 +14,10 @@ import WarrenProto
 
 /// `warren.v1.WarrenAPI` as a manager serves it. One file per noun holds the calls.
 package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
-  /// Who serves.
+  /// The identity of the serving manager.
   package struct Identity: Sendable {
     package var node: NodeID
-    /// `host:port` as others dial it.
+    /// The `host:port` that other managers dial.
     package var raftAddress: String
     package var version: String
 
@@ -31,20 +31,20 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   let store: ClusterStore
   let log: any ReplicatedLog
   let identity: Identity
-  /// How the managers stand with one another.
+  /// This manager's current view of the Raft members.
   let overview: @Sendable () -> RaftOverview
-  /// The same, for changes that could cost the quorum.
+  /// A fresh overview that polls the other managers first, for changes that could cost the quorum.
   let rollCall: @Sendable () async -> RaftOverview
-  /// The worker in this process; nil on a machine that is manager only.
+  /// The worker in this process; nil on a machine that is only a manager.
   let localNode: (any NodeOperations)?
-  /// The workers with a session here.
+  /// The workers that have a session with this manager.
   let workers: ConnectedWorkers
-  /// Nil for a manager that takes in no nodes.
+  /// Issues certificates and admits nodes; nil if this manager started without keys.
   let nodes: NodeAdmission?
   let common: CommonSettings?
-  /// Shared with the operations that this manager carries out while it leads.
+  /// The in-memory progress of operations, shared with the code that runs them while this manager leads.
   let activity: OperationActivity
-  /// Reaches the volumes of the local node and of `workers`, unless another is given.
+  /// Reaches the volumes on nodes: by default through `localNode` and `workers`.
   package let copier: VolumeCopier
   /// Nil for a manager that has no data directory.
   package var backups: BackupContext?
@@ -56,7 +56,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   package var conditionReader: ConditionReader
   /// Whether the disk of this manager's log is full now.
   package var isDiskFull: @Sendable () -> Bool = { false }
-  /// Two prunes at once could each rely on the copy that the other removes.
+  /// Serializes image prunes. Two at once could each rely on the copy that the other removes.
   let prunes = TurnQueue()
 
   package init(
@@ -80,18 +80,18 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     conditionReader = ConditionReader(store: store, overview: overview)
   }
 
-  /// Everything that was acknowledged anywhere before the call is in it, unless the caller does not ask for that.
+  /// A view with every write that was acknowledged before the call, unless the caller allows stale reads.
   func currentView() async throws -> StoreView {
     if !ReadConsistency.mayBeStale { _ = try await log.readBarrier() }
     return store.view
   }
 
-  /// Asks the nodes, which only the leader can.
-  /// - Parameter paths: nil asks nothing.
+  /// Asks the nodes what data they have at these paths. Only the leader can reach them.
+  /// - Parameter paths: nil skips the survey.
   func survey(_ paths: Set<String>?) async -> DataSurvey {
     guard let paths else { return DataSurvey() }
     let view = store.view
-    // The answers end up in errors and findings.
+    // A deployer may ask only about its own paths, because the answers appear in errors and findings.
     let asked = AuthorizedCall.current?.deployer?.ownPaths(among: paths, in: view) ?? paths
     return await copier.survey(paths: asked, in: view)
   }
@@ -100,7 +100,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     DataPlan(survey: survey, localNode: localNode.isEmpty ? nil : NodeID(localNode), now: store.now())
   }
 
-  /// The node that a task's logs or shell are asked of.
+  /// The operations of the local worker or of a connected one. `purpose` names what is needed there, for the error.
   package func operations(on node: NodeID, for purpose: String) throws(WarrenError) -> any NodeOperations {
     if node == identity.node, let localNode { return localNode }
     if let remote = workers.operations(on: node) { return remote }
@@ -110,7 +110,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
 
   func canReach(_ node: NodeID) -> Bool { (try? operations(on: node, for: "")) != nil }
 
-  /// The manager that the caller is connected with.
+  /// The manager that the client called, which may have forwarded the call to this one.
   var asked: NodeID {
     if case .forwarded(_, by: let manager) = AuthorizedCall.current?.caller { manager.node } else { identity.node }
   }
@@ -119,7 +119,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
 extension SerialIterator {
   convenience init(over source: Source) { self.init(source.makeAsyncIterator()) }
 
-  /// The rest of the elements, after one that was read ahead; nil if that was the end.
+  /// The sequence of `first`, which was read ahead, and the remaining elements. A nil `first` gives an empty sequence.
   func resumed(with first: Source.Element?) -> RPCAsyncSequence<Source.Element, any Error>
   where Source: SendableMetatype {
     let unread = NIOLockedValueBox(first)

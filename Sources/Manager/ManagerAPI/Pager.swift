@@ -6,8 +6,8 @@ import WarrenProto
 
 /// Cuts a list into pages.
 ///
-/// Objects are ordered by a key that never changes for one object, and a token names the last key that was given out:
-/// what is there during the whole listing is in it exactly once, whatever comes and goes meanwhile.
+/// Objects are ordered by an immutable key, and a page token holds the last key returned. So an object that exists
+/// throughout the listing appears exactly once, whatever else is added or removed.
 struct Pager {
   static let mostItems = 1000
   /// Keeps an answer below the 4 MiB that gRPC clients take by default.

@@ -4,33 +4,33 @@ import ClusterSecurity
 /// How a manager treats one RPC before its handler runs. A test checks the table against the proto files.
 struct RPCPolicy: Sendable {
   enum Trait: Hashable, Sendable {
-    /// Needs worker sessions or the leader's view of its peers, so a follower forwards it. Other calls are served
-    /// where they arrive: Raft carries their reads and writes to the leader.
+    /// A follower forwards the call, which needs worker sessions or the leader's view. Other calls are served where
+    /// they arrive: Raft carries their reads and writes to the leader.
     case forwardedToLeader
-    /// Forwarded only if it concerns data or a port of Warren, about which the leader asks the nodes.
+    /// A follower forwards the call only if the leader must ask the nodes about data or one of Warren's ports.
     case forwardedForData
-    /// Runs on its connection's event loop, because a thread hop would take as long as its work.
+    /// The call runs on its connection's event loop, because a thread hop would take as long as its work.
     case runsInline
     /// Open to a node whose certificate still has its previous role.
     case allowsChangedRole
     /// Open to an administrator whose certificate is signed by the authority that is being replaced.
     case allowsOldAuthority
-    /// Makes something with a lifetime, so it needs a correct clock.
+    /// The call issues a credential with an expiry time, so it needs a correct clock.
     case issuesCredentials
-    /// Its audit record is part of its first transaction. A call that changes nothing leaves none.
+    /// The call's audit record is part of its first transaction, so a call that changes nothing leaves none.
     case changes(String)
-    /// Reads data or keys, or has an effect outside the store. Its audit record is written before it starts.
+    /// The call reads data or keys, or acts outside the store, so its audit record is written before it starts.
     case acts(String)
     /// Open to viewers, who get the fields of `FieldAccess`.
     case viewers
     /// Open to deployers, within the limits of `Deployer`.
     case deployers
-    /// Gives a caller what a container's programs have.
+    /// The call gives its caller the same access as a container's programs have.
     case entersContainers
   }
 
   let access: AccessRule
-  /// Its name in the audit log; nil for a call that is recorded only when it is refused.
+  /// The call's name in the audit log; nil for a call that is recorded only when it is refused.
   private(set) var action: String?
   private let traits: Set<Trait>
 
@@ -52,7 +52,7 @@ struct RPCPolicy: Sendable {
 
   func has(_ trait: Trait) -> Bool { traits.contains(trait) }
 
-  /// The name of a method for people: its action, or else its words, such as `list alerts`.
+  /// A method's name for users: its audit action, or else its name as words, such as `list alerts`.
   static func action(of method: String) -> String {
     table[method]?.action ?? method.replacing(/([a-z])([A-Z])/) { "\($0.1) \($0.2)" }.lowercased()
   }
@@ -63,7 +63,7 @@ struct RPCPolicy: Sendable {
     throw WarrenError(.permissionDenied, "\(method) has no access policy; this is a bug in warren; report it")
   }
 
-  /// By method name, for `warren.v1.WarrenAPI` and `warren.v1.WorkerSessions`.
+  /// The policy of each method of `warren.v1.WarrenAPI` and `warren.v1.WorkerSessions`, by name.
   static let table: [String: RPCPolicy] = [
     "Session": RPCPolicy(.nodes, .forwardedToLeader),
     "Operate": RPCPolicy(.nodes, .forwardedToLeader),
@@ -104,7 +104,7 @@ struct RPCPolicy: Sendable {
     // The leader is the manager that has to reach the repository.
     "StartRestore": RPCPolicy(.admins, .forwardedToLeader, .changes("backup restore")),
     "CancelOperation": RPCPolicy(.admins, .changes("operation cancel")),
-    // Only the leader knows how far a copy is.
+    // Only the leader knows the progress of a copy.
     "GetOperation": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
     "ListOperations": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
 
@@ -139,7 +139,7 @@ struct RPCPolicy: Sendable {
     "DeleteCertificate": RPCPolicy(.admins, .changes("certificate delete")),
     "AddAlert": RPCPolicy(.admins, .changes("alert add")),
     "ListAlerts": RPCPolicy(.admins, .viewers),
-    // It must take the route of real alerts.
+    // A test alert must be sent by the leader, like real alerts.
     "TestAlert": RPCPolicy(.admins, .forwardedToLeader, .acts("alert test")),
     "DeleteAlert": RPCPolicy(.admins, .changes("alert delete")),
     "SilenceAlerts": RPCPolicy(.admins, .changes("alert silence")),
@@ -195,7 +195,7 @@ struct RPCPolicy: Sendable {
     // The administrator who began a rotation may watch it.
     "RotateAuthority": RPCPolicy(.admins, .issuesCredentials, .allowsOldAuthority, .changes("cluster rotate-ca")),
     "BackupCluster": RPCPolicy(.admins, .acts("cluster backup")),
-    // Also how a worker learns of the other managers.
+    // Workers call this too, to learn of the other managers.
     "GetClusterInfo": RPCPolicy(.allRoles, .forwardedToLeader, .viewers, .deployers),
     "StreamEvents": RPCPolicy(.adminsAndManagers, .viewers, .deployers),
   ]

@@ -1,8 +1,7 @@
 package import GRPCCore
 import WarrenAPI
 
-/// Reads are linearizable on every manager, which takes a quorum. A caller that would rather have what this manager
-/// knows says so.
+/// Lets a caller opt out of linearizable reads, which need a quorum, and read this manager's possibly stale state.
 package struct ReadConsistency: ServerInterceptor {
   @TaskLocal static var mayBeStale = false
 

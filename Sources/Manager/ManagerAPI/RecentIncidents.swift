@@ -17,7 +17,7 @@ struct RecentIncidents {
     events.removeFirst(max(events.prefix { time - $0.at > Self.period }.count, events.count - Self.mostEvents))
   }
 
-  /// The latest first.
+  /// The incidents grouped by service and action, most recent first.
   func summary(at now: Timestamp) -> [Warren_V1_Incident] {
     let groups = Dictionary(grouping: events.filter { now - $0.at < Self.period }, by: \.key)
     let all = groups.map { key, events in

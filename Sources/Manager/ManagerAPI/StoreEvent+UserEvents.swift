@@ -5,7 +5,7 @@ import WarrenAPI
 import WarrenProto
 
 extension StoreEvent {
-  /// What people are told of these changes.
+  /// The events that `warren events` shows for these changes.
   var userEvents: [Warren_V1_Event] {
     var caller = ""
     for case .auditRecord(nil, let record?) in changes { caller = record.caller }
@@ -93,7 +93,7 @@ extension StoreEvent {
     ]
   }
 
-  /// They are apart from the changes of state, which a quick restart may hide.
+  /// Warnings, memory kills and exits. They are reported apart from state changes, which a quick restart may hide.
   private static func incidents(of old: ClusterTask?, _ new: ClusterTask?) -> [Warren_V1_Event] {
     guard let old, let new else { return [] }
     var events: [Warren_V1_Event] = new.status.warnings.filter { !old.status.warnings.contains($0) }.map {
@@ -133,7 +133,7 @@ extension StoreEvent {
     guard let old else {
       let problem = new.runtimeProblem
       let degraded: [Warren_V1_Event] = problem.isEmpty ? [] : [.make(new, "degraded", message: problem)]
-      // One that has not reported yet has not gone down.
+      // A node that has not reported yet gets no "down" event.
       return [.make(new, "joined")] + (new.state == .ready ? [.make(new, "up", message: new.message)] : []) + degraded
     }
     var events: [Warren_V1_Event] = []
@@ -158,7 +158,7 @@ extension StoreEvent {
 }
 
 extension StoreView {
-  /// The past as far as the objects still tell, oldest first: when they were made, and how they came to be as they are.
+  /// Past events reconstructed from the stored objects, oldest first: each object's creation and its latest change.
   var rememberedEvents: [Warren_V1_Event] {
     var events: [(at: Timestamp, event: Warren_V1_Event)] = []
     for service in services {
@@ -200,7 +200,7 @@ extension StoreView {
       events.append(
         (node.meta.updatedAt, .make(node, node.stateAction, message: node.message, index: node.meta.version)))
     }
-    // A record has the time of the transaction that it was part of.
+    // An audit record has the same time as its transaction, which links it to the events.
     let callers = Dictionary(auditRecords.map { ($0.meta.createdAt, $0.caller) }) { $1 }
     return events.sorted { ($0.at, $0.event.id) < ($1.at, $1.event.id) }.map { entry in
       var event = entry.event
@@ -238,7 +238,7 @@ extension Warren_V1_Event {
     return event
   }
 
-  /// The end of a one-off command, of a drill's copy or of a task that is being stopped is no crash.
+  /// The event for an exit. A one-off command, a drill's copy and a task that is being stopped never count as crashed.
   fileprivate static func make(_ task: ClusterTask, _ exit: ExitStatus) -> Self {
     let isCrash =
       exit.isCrash && exit.cause != .couldNotStart && task.isMeantToRun && !task.isOneOff

@@ -10,12 +10,12 @@ import WarrenProto
 /// The report has a request record of its own, because a manager of 0.4.0 would misread more text in the deploy's.
 extension StoreTransaction {
   private static let reportMethod = "DeployReport"
-  /// Every manager holds thousands of request records in memory.
+  /// The report's size is limited because every manager holds thousands of request records in memory.
   private static let largestReport = 8 * 1024
 
   private static func reportID(_ requestID: String) -> String { "\(requestID)/report" }
 
-  /// Of a report that is too large it keeps only the effects, which tell the client what to wait for.
+  /// Stores the report. If it is too large, only its effects are kept, which tell the client what to wait for.
   mutating func remember(deployReport report: Warren_V1_ApplyServicesResponse, requestID: String) throws {
     if requestID.isEmpty { return }
     var bytes: [UInt8] = try report.serializedBytes()
@@ -25,7 +25,7 @@ extension StoreTransaction {
     try remember(Self.reportMethod, requestID: Self.reportID(requestID), object: Data(bytes).base64EncodedString())
   }
 
-  /// Returns nil if the deploy had no intent, or an older leader has committed it.
+  /// The stored report; nil if the deploy had no intent, or an older leader committed it.
   func deployReport(requestID: String) -> Warren_V1_ApplyServicesResponse? {
     guard let record = view.request(Identifier(Self.reportID(requestID))), record.method == Self.reportMethod,
       let data = Data(base64Encoded: record.objectID)

@@ -4,7 +4,7 @@ import ClusterStore
 extension StoreTransaction {
   static let longestRequestID = 128
 
-  /// The object an earlier call with this request id made or changed; nil when there was none.
+  /// The record of an earlier call with this request id; nil if there was none.
   func outcome(of method: String, requestID: String) throws(WarrenError) -> RequestRecord? {
     if requestID.utf8.count > Self.longestRequestID {
       throw WarrenError(
@@ -21,8 +21,8 @@ extension StoreTransaction {
     return record
   }
 
-  /// The service that the earlier call made or changed.
-  /// - Throws: when it has been deleted since; that it does not exist would deny that the call was executed.
+  /// The service that the earlier call created or changed.
+  /// - Throws: `deletedSince` if the service is gone. A plain "not found" would suggest that the call never ran.
   func service(of record: RequestRecord, id: some StringProtocol) throws(WarrenError) -> ClusterService {
     if let service = view.service(ServiceID(String(id))) { return service }
     throw WarrenError(
@@ -31,7 +31,7 @@ extension StoreTransaction {
       reason: .deletedSince)
   }
 
-  /// Remembers the outcome with the change itself, so that either both are stored or neither.
+  /// Records the request's outcome in the same transaction as its change, so that both are stored or neither.
   mutating func remember(_ method: String, requestID: String, object: String, previousReplicas: Int? = nil) throws {
     if requestID.isEmpty { return }
     var record = RequestRecord(id: Identifier(requestID), method: method, objectID: object)
@@ -41,8 +41,7 @@ extension StoreTransaction {
 }
 
 extension ManagerAPI {
-  /// A transaction that a repeated request does not run again.
-  /// - Returns: the id that `change` returned, now or the first time.
+  /// Runs `change` in a transaction, unless this request id has already done so.
   @discardableResult
   func once(
     _ method: String, _ requestID: String, _ change: (inout StoreTransaction) throws -> String

@@ -16,7 +16,7 @@ extension StoreView {
     return (Set(running.map { Place(slot: $0.slot, node: $0.slot == 0 ? $0.nodeID : nil) }).count, desired)
   }
 
-  /// How many of its slots have come to the revision of the last rollout, or of the service when there was none.
+  /// How many tasks have the service's current revision. If there was a rollout, only proven tasks count.
   func updated(of service: ClusterService) -> Int {
     let wanted = wantedTasks(of: service).filter { $0.revision == service.revision }
     return wanted.count { service.rollout == nil || $0.provenAt != nil }
@@ -25,6 +25,6 @@ extension StoreView {
 
 private struct Place: Hashable {
   var slot: Int
-  /// Of a global service's task.
+  /// The node, for a global service's task, which has no slot number.
   var node: NodeID?
 }

@@ -1,12 +1,12 @@
 import GRPCCore
 
 extension TaskLocal {
-  /// Binds the value for a whole call.
+  /// Binds the value for a whole call, including its streamed response.
   func serve<Output>(
     with value: Value, _ handler: () async throws -> StreamingServerResponse<Output>
   ) async throws -> StreamingServerResponse<Output> {
     var response = try await withValue(value, operation: handler)
-    // What a stream answers is made after this returns.
+    // The producer of a streamed response runs after this function returns, so it needs its own binding.
     if case .success(var contents) = response.accepted {
       contents.producer = { [producer = contents.producer] writer in
         try await self.withValue(value) { try await producer(writer) }

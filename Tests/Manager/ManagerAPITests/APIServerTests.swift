@@ -13,7 +13,7 @@ import WarrenAPI
 @testable import ManagerAPI
 @testable import ManagerTestKit
 
-/// Needs root: the socket is given to a group.
+/// These tests need root, because the server gives its socket to a group.
 @Suite(.timeLimit(.minutes(10))) struct APIServerTests {
   private static func server(at path: String) throws -> APIServer {
     let store = ClusterStore(now: { .epoch })
@@ -29,7 +29,7 @@ import WarrenAPI
     }
   }
 
-  @Test func aSecondDaemonIsRefusedAndTheFirstServesOn() async throws {
+  @Test func aSecondDaemonOnTheSameSocketIsRefusedAndTheFirstKeepsServing() async throws {
     try await APIFixture.run { fixture in
       let refusal = await failure { _ = try Self.server(at: fixture.socketPath) }
       #expect(refusal?.code == .failedPrecondition)
@@ -38,11 +38,11 @@ import WarrenAPI
     }
   }
 
-  @Test func aSocketLeftBehindIsReplacedAndOneOfOursIsRemovedAtTheEnd() async throws {
+  @Test func theServerReplacesAStaleSocketAndRemovesItsOwnWhenItStops() async throws {
     let directory = try APIFixture.temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let path = "\(directory)/deep/er/warren.sock"
-    // As after kill -9: the file is there, nobody listens.
+    // Leave the socket as `kill -9` would: the file exists, and nothing listens.
     let dead = try UnixListener(path: path, group: "warren")
     close(dead.descriptor)
     #expect(FileManager.default.fileExists(atPath: path))
@@ -57,7 +57,7 @@ import WarrenAPI
     #expect(!FileManager.default.fileExists(atPath: path))
   }
 
-  @Test func aFileThatIsNoSocketIsLeftAlone() async throws {
+  @Test func theServerRefusesASocketPathThatIsARegularFileOrTooLong() async throws {
     let directory = try APIFixture.temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let path = "\(directory)/precious"
@@ -70,7 +70,7 @@ import WarrenAPI
         == .invalidArgument)
   }
 
-  @Test func whenNobodyListensTheClientSaysWhatToDo() async throws {
+  @Test func theClientDistinguishesAMissingSocketFromOneWithoutAListener() async throws {
     let directory = try APIFixture.temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let path = "\(directory)/warren.sock"
@@ -101,7 +101,7 @@ import WarrenAPI
           #expect(info.version == "1.2.3")
         }
       }
-      // Long enough for the first attempt to fail; the test holds either way.
+      // Wait long enough for the first attempt to fail. The test passes either way.
       try await Task.sleep(for: .milliseconds(100))
       let server = try Self.server(at: path)
       group.addTask { try await server.run() }
@@ -140,13 +140,13 @@ import WarrenAPI
     }
   }
 
-  @Test func aChangeOfOneServiceStaysOnTheLoopOfItsConnection() async throws {
+  @Test func creatingAServiceRunsOnTheConnectionsEventLoop() async throws {
     let lookout = LoopLookout()
     try await APIFixture.run(interceptors: [lookout]) { _ = try await $0.client.createService(APIFixture.spec("web")) }
     #expect(lookout.isOnLoop.withLockedValue { $0 } == [true, true])
   }
 
-  @Test func aCallThatMayTakeLongDoesNotRunOnTheLoopOfItsConnection() async throws {
+  @Test func aCallThatMayTakeLongRunsOffTheConnectionsEventLoop() async throws {
     let lookout = LoopLookout()
     try await APIFixture.run(interceptors: [lookout]) { fixture in
       _ = try await fixture.client.call { try await $0.listServices(.init()) }
@@ -154,7 +154,7 @@ import WarrenAPI
     #expect(lookout.isOnLoop.withLockedValue { $0 } == [false, false], "it would hold up all other calls")
   }
 
-  @Test func storeErrorsAreToldAndUnforeseenOnesAreNot() async throws {
+  @Test func storeErrorsReachTheCallerAndUnexpectedErrorsOnlyTheLog() async throws {
     try await APIFixture.run { fixture in
       fixture.log.fail(with: WarrenError(.resourceExhausted, "the disk is full; nothing was stored; make room"))
       let refusal = await failure { _ = try await fixture.client.createService(APIFixture.spec("web")) }
@@ -180,7 +180,7 @@ import WarrenAPI
     }
   }
 
-  @Test func followedStreamsEndWithTheServerAtOnce() async throws {
+  @Test func openStreamsEndAtOnceWhenTheServerShutsDown() async throws {
     try await APIFixture.run { fixture in
       let path = "\(fixture.directory)/other.sock"
       let server = try APIServer(
@@ -229,7 +229,7 @@ import WarrenAPI
   }
 }
 
-/// Notes whether calls, and the making of their answers, run on an event loop.
+/// Records whether each call's handler and response producer run on an event loop.
 private struct LoopLookout: ServerInterceptor {
   let isOnLoop = NIOLockedValueBox<[Bool]>([])
 

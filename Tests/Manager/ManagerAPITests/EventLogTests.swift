@@ -15,7 +15,7 @@ import WarrenProto
       StoreEvent(index: index, at: Timestamp(seconds: second), changes: [.service(old: nil, new: service)]))
   }
 
-  /// One life of a manager. Returns what is recorded afterwards.
+  /// Runs an event log from start to shutdown, and returns all events that it then holds.
   private func record(_ updates: [ClusterStore.Update], in directory: String) async throws -> [String] {
     let log = await EventLog(directory: directory, now: { Timestamp(seconds: 5000) })
     updates.forEach(log.take)
@@ -24,7 +24,7 @@ import WarrenProto
     return try await log.events(LogQuery()).reduce(into: []) { $0.append($1.name.isEmpty ? $1.action : $1.name) }
   }
 
-  @Test func `A replay adds only what is missing, and a restored cluster goes on`() async throws {
+  @Test func `The event log skips replayed entries, and continues after a restore`() async throws {
     let directory = try APIFixture.temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let entries = [creation("a", index: 7, second: 101), creation("b", index: 8, second: 100)]

@@ -13,7 +13,7 @@ import WarrenProto
 
   private func name(_ short: String) -> String { "docker.io/library/\(short)" }
 
-  /// A node that has these loaded images.
+  /// Runs `body` with a node that has these loaded images.
   private func run(_ images: [String], _ body: @Sendable (APIFixture) async throws -> Void) async throws {
     try await APIFixture.run { fixture in
       try await fixture.addNode(APIFixture.nodeID)
@@ -37,7 +37,7 @@ import WarrenProto
     }
   }
 
-  /// Makes the service web have these revisions, the current one last, and collects. None deletes it.
+  /// Gives the service `web` these revisions, the current one last, and collects images. An empty list deletes `web`.
   private func deploy(_ images: [String], revision: UInt64 = 20, _ fixture: APIFixture) async throws {
     try await fixture.store.update { transaction in
       let old = transaction.view.service(named: "web")
@@ -62,7 +62,7 @@ import WarrenProto
     ImageRetention(now: Self.start + time).expired(in: fixture.store.view)[APIFixture.nodeID] ?? []
   }
 
-  @Test func `A version goes when it leaves the history`() async throws {
+  @Test func `An image is removed when its revision leaves the history`() async throws {
     try await run(["app:1", "app:2", "app:3"]) { fixture in
       try await deploy(["app:1", "app:2"], fixture)
       #expect(present(fixture).count == 3)
@@ -72,7 +72,7 @@ import WarrenProto
     }
   }
 
-  @Test func `Other unused images stay for a week, or until space is short`() async throws {
+  @Test func `Unused images stay for a week, or until space is short`() async throws {
     try await run(["app:1", "new:1"]) { fixture in
       try await deploy(["app:1"], fixture)
       try await deploy([], fixture)
@@ -85,7 +85,7 @@ import WarrenProto
     }
   }
 
-  @Test func `An older node is not asked`() async throws {
+  @Test func `Images are not collected on an older node`() async throws {
     try await run(["app:1", "app:2"]) { fixture in
       try await changeNode(fixture) { $0.description.featureLevel = .availability }
       try await deploy(["app:1"], fixture)

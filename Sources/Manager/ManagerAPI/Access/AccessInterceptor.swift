@@ -7,11 +7,10 @@ import GRPCNIOTransportHTTP2Posix
 import NIOConcurrencyHelpers
 import X509
 
-/// Finds out whose call it is, and lets it through when they may make it.
+/// Identifies the caller, and lets the call through only if its `RPCPolicy` allows that caller.
 struct AccessInterceptor: ServerInterceptor {
-  /// Where the calls come from.
   enum Origin: Sendable {
-    /// The unix socket, whose mode says who may use it.
+    /// The unix socket. Its file mode controls access.
     case local
     case network(ConnectionGate)
   }
@@ -22,10 +21,10 @@ struct AccessInterceptor: ServerInterceptor {
   let audit: AuditInterceptor
   let uses: ContextUses
   let now: @Sendable () -> Timestamp
-  /// For how long who failed has to wait: `now` may be set back.
+  /// The monotonic clock for throttling failed callers. `now` will not do, because it can be set back.
   let uptime: @Sendable () -> ContinuousClock.Instant
-  /// Brings the store to where the cluster is: asked for before somebody is turned away for what the store says, who
-  /// may have joined through another manager a moment ago.
+  /// Brings the local store up to date with the cluster. It runs before a caller is refused on the store's evidence,
+  /// because the caller may have just joined through another manager.
   let refresh: @Sendable () async throws -> Void
   private let throttle = NIOLockedValueBox(JoinThrottle())
   private let recordedContexts = NIOLockedValueBox<[String: ContinuousClock.Instant]>([:])
@@ -105,8 +104,8 @@ struct AccessInterceptor: ServerInterceptor {
       try await checkStanding(peer, mayChangeRole: policy.has(.allowsChangedRole) && forwarded.isEmpty)
       if !forwarded.isEmpty { certificate = try await forwardedCertificate(metadata, of: caller) }
     }
-    // Whoever has a copy of the authority's key can make himself an administrator, and would have a certificate of the
-    // next one, or a token, before this one is replaced. Who began the replacement may watch it.
+    // During a rotation, users with a certificate from the old authority are refused. Otherwise anyone who stole its
+    // key could pose as an administrator and get a new certificate or a token. They may still watch the rotation.
     if let certificate, !certificate.identity.role.isNode, !policy.has(.allowsOldAuthority),
       trust.isOutdated(certificate)
     {
@@ -114,7 +113,7 @@ struct AccessInterceptor: ServerInterceptor {
     }
     var call = AuthorizedCall(method: method, caller: caller, scope: .own, certificate: certificate, source: source)
     try await identify(&call, metadata)
-    // A person knows the command, and a node's log is read beside the protocol.
+    // Errors name the command for a viewer or a deployer, and the RPC for other callers.
     let name = call.context == nil ? method : RPCPolicy.action(of: method).quoted
     do { call.scope = try policy.access.check(name, by: caller, now: now()) } catch {
       if error.code == .permissionDenied { try await audit.record(error, of: call, request) }
@@ -123,7 +122,7 @@ struct AccessInterceptor: ServerInterceptor {
     return call
   }
 
-  /// Gives the call its caller's name, and the serial and the limits of its context.
+  /// Fills in the caller's name, and the serial and the stored record of the caller's context.
   private func identify(_ call: inout AuthorizedCall, _ metadata: Metadata) async throws {
     switch call.caller {
     case .stranger: call.name = { [source = call.source] in source }
@@ -164,7 +163,7 @@ struct AccessInterceptor: ServerInterceptor {
     try await trust.keepKey(of: peer)
   }
 
-  /// The certificate of who made a call that was passed on, where the call came with it.
+  /// The verified certificate of the original caller, if the forwarded call carries one.
   private func forwardedCertificate(_ metadata: Metadata, of caller: Caller) async throws -> VerifiedCertificate? {
     let chain = metadata[binaryValues: AuthorizedCall.forwardedCertificateKey].map { Array($0) }
     guard !chain.isEmpty, let verifier = trust.verifier else { return nil }
@@ -174,7 +173,7 @@ struct AccessInterceptor: ServerInterceptor {
     } catch { throw error.error }
   }
 
-  /// Slows strangers from an address from which many failed calls came.
+  /// Runs an unauthenticated call, and throttles addresses from which many calls have failed.
   private func throttled<Output: Sendable>(
     _ source: String, _ body: () async throws -> StreamingServerResponse<Output>
   ) async throws -> StreamingServerResponse<Output> {
@@ -186,8 +185,8 @@ struct AccessInterceptor: ServerInterceptor {
     return response
   }
 
-  /// `ipv4:10.0.0.1:4711` without its port. Not `IPAddressText.source`: a node that is refused for good must not slow
-  /// its neighbours down.
+  /// The peer's address, such as `ipv4:10.0.0.1:4711`, without the port. `IPAddressText.source` would group addresses,
+  /// and a node that is always refused would then get its neighbours throttled.
   private static func source(_ context: ServerContext) -> String {
     let peer = context.remotePeer
     return peer.lastIndex(of: ":").map { String(peer[..<$0]) } ?? peer

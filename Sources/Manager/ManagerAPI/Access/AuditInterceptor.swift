@@ -7,7 +7,7 @@ import GRPCCore
 import Logging
 import WarrenAPI
 
-/// On the manager that serves a call: writes its audit record, and holds a viewer or a deployer to its limits.
+/// Writes a call's audit record, and enforces the limits of viewers and deployers, on the manager that serves the call.
 struct AuditInterceptor: ServerInterceptor {
   let store: ClusterStore
   let log: any ReplicatedLog
@@ -28,7 +28,7 @@ struct AuditInterceptor: ServerInterceptor {
     let subject = CallSubject(of: first)
     if call.deployer != nil, !ReadConsistency.mayBeStale { _ = try await log.readBarrier() }
     let audit = auditedCall(call, subject, policy)
-    // Until then, an error quotes only the caller's own request.
+    // Until the request is admitted, an error quotes only the caller's own request, and needs no filtering.
     var isAdmitted = false
     do {
       if let role = call.context?.role, var message = first {
@@ -39,7 +39,7 @@ struct AuditInterceptor: ServerInterceptor {
         first = message
       }
       isAdmitted = true
-      // A viewer is sent no content.
+      // A viewer's answers are masked, so its reads need no record.
       if policy.actsOutsideStore, !subject.isHarmless, call.context?.role != .viewer { await audit.begin() }
       let admitted = StreamingServerRequest(metadata: request.metadata, messages: messages.resumed(with: first))
       var response = try await ClusterStore.$reviewer.serve(with: audit) { try await next(admitted, context) }
@@ -51,7 +51,7 @@ struct AuditInterceptor: ServerInterceptor {
           await audit.end(nil)
           return trailers
         } catch {
-          // A client ends such a session by closing it, usually as soon as it has the exit code.
+          // A client ends an interactive session by closing it, usually as soon as it has the exit code.
           let isSession = ["Exec", "AttachRun"].contains(call.method)
           let wasClosed = error.original is CancellationError || (error.original as? WarrenError)?.code == .cancelled
           await audit.end(isSession && wasClosed ? nil : error.original)
@@ -67,7 +67,7 @@ struct AuditInterceptor: ServerInterceptor {
     }
   }
 
-  /// For a call that `AccessInterceptor` has refused.
+  /// Audits a call that `AccessInterceptor` has refused.
   func record<Input: Sendable>(
     _ refusal: WarrenError, of call: AuthorizedCall, _ request: StreamingServerRequest<Input>
   ) async throws {
@@ -75,7 +75,7 @@ struct AuditInterceptor: ServerInterceptor {
     await auditedCall(call, CallSubject(of: first), try RPCPolicy.of(call.method)).end(refusal)
   }
 
-  /// For a call with a context that is no longer valid. Its request is not read.
+  /// Audits a call whose context is no longer valid, without reading the request.
   func record(_ refusal: WarrenError, of method: String, by caller: String, serial: String) async {
     var record = AuditRecord(id: .random(), caller: caller, action: RPCPolicy.action(of: method))
     record.serial = serial
@@ -110,7 +110,7 @@ private struct FilteringWriter<Element: Sendable>: RPCWriterProtocol {
 }
 
 extension Error {
-  /// gRPC wraps what a handler or a later interceptor throws.
+  /// The error that a handler or a later interceptor threw, without the `RPCError` in which gRPC wraps it.
   fileprivate var original: any Error {
     guard let status = self as? RPCError, status.code == .unknown, status.message.isEmpty else { return self }
     return status.cause ?? status

@@ -4,35 +4,35 @@ package import ClusterSecurity
 package import GRPCCore
 package import GRPCSupport
 
-/// Whose call is being served, and how much of it they may have: made by `AccessInterceptor`, there for whatever comes
-/// after it.
+/// The caller of the current call and its access scope. `AccessInterceptor` sets this for later interceptors and
+/// handlers.
 package struct AuthorizedCall: Sendable {
-  /// Of the task that serves the call, from the interceptors behind the access check to the end of the response.
+  /// The call that this task serves. It is set from the access check to the end of the response.
   @TaskLocal package static var current: AuthorizedCall?
 
   package let method: String
   package let caller: Caller
   package internal(set) var scope: AccessRule.Scope
-  /// The caller's own, also of one whose call another manager passed on. Nil for root and strangers, and for calls that
-  /// were passed on in which it is of no use.
+  /// The original caller's certificate. Nil for local and unauthenticated callers, and for a forwarded call that does
+  /// not need the certificate.
   package let certificate: VerifiedCertificate?
   /// The address that the call came from, without its port.
   package let source: String
-  /// Of the connection that the call came over, if that has a certificate.
+  /// The traffic of the call's connection; nil if the connection has no certificate.
   package var traffic: ConnectionTraffic?
-  /// Of the caller's context, if it has one.
+  /// The serial number of the caller's context; nil if the caller uses no context.
   var serial: String?
   /// The record of a viewer's or a deployer's context.
   var context: IssuedContext?
-  /// Finds out `callerName`, which for a socket reads files. Most calls do not need it.
+  /// Computes `callerName` on demand: for a local caller that reads files, and most calls do not need the name.
   var name: @Sendable () -> String = { "" }
 
-  /// As `AuditRecord.caller`.
+  /// The caller's name, in the form of `AuditRecord.caller`.
   var callerName: String { name() }
   var deployer: Deployer? { context.flatMap { $0.role == .deployer ? Deployer($0) : nil } }
 
-  /// For handlers: nil when the caller may have everything, else the node whose own the caller may have.
-  /// - Throws: for a call that nobody checked.
+  /// The node to whose objects the caller is restricted; nil if no such restriction applies.
+  /// - Throws: `permissionDenied` if the call has not passed the access check.
   package static func ownNode() throws(WarrenError) -> NodeID? {
     guard let call = current else {
       throw WarrenError(.permissionDenied, "the caller was not authenticated; this is a bug in warren; report it")
@@ -45,8 +45,8 @@ package struct AuthorizedCall: Sendable {
     return identity.node
   }
 
-  /// The node whose worker calls.
-  /// - Throws: `permissionDenied` when nobody checked whose call it is, or the caller is no node.
+  /// The node whose worker makes this call.
+  /// - Throws: `permissionDenied` if the call has not passed the access check, or the caller is not a node.
   package static func callingNode() throws(WarrenError) -> NodeID {
     if let identity = current?.caller.identity, identity.role.isNode { return identity.node }
     throw WarrenError(
@@ -54,17 +54,16 @@ package struct AuthorizedCall: Sendable {
   }
 }
 
-/// Passing calls on to the leader.
 extension AuthorizedCall {
-  /// What names the caller beside a call that this manager passes on. The leader believes it because a manager's
-  /// certificate says it.
-  /// - Parameter manager: this one.
+  /// The metadata that identifies the original caller when this manager forwards the call. The leader trusts the
+  /// metadata because it arrives with a manager's certificate.
+  /// - Parameter manager: this manager's identity.
   package func forwarding(by manager: NodeIdentity) throws -> Metadata {
     var metadata = Metadata()
     metadata.addString(try caller.forwardedValue(by: manager), forKey: Caller.forwardedKey)
     if caller.role?.isNode != true { metadata.addString(callerName, forKey: Self.forwardedNameKey) }
     if let serial { metadata.addString(serial, forKey: Self.forwardedSerialKey) }
-    // The leader looks at the certificate itself where it is the certificate that counts.
+    // A renewal depends on the certificate itself, so the leader gets the chain and verifies it again.
     if try RPCPolicy.of(method).access.allowsExpired, let certificate {
       for part in certificate.chain { metadata.addBinary(try part.der, forKey: Self.forwardedCertificateKey) }
     }

@@ -17,7 +17,7 @@ struct ContextUses: Sendable {
   func note(_ peer: VerifiedCertificate) {
     let now = store.now()
     let view = store.view
-    // Only an administrator can lack a record: `AccessInterceptor` has refused any other.
+    // Only an administrator's context can lack a record: `AccessInterceptor` refuses any other that has none.
     let context = IssuedContext(
       serial: peer.serial, name: peer.identity.node.rawValue, role: .admin, expiresAt: peer.expiresAt)
     if let last = view.contexts[context.id]?.lastUsedAt, now - last < ContextRules.usePrecision { return }

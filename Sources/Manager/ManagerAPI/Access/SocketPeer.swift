@@ -11,7 +11,7 @@ struct SocketPeer: Sendable {
   private let pid: Int32
   private let uid: UInt32
 
-  /// gRPC shows no connection to an interceptor, so each stream gets the peer as a header, in place of the client's.
+  /// Adds the peer to each stream as a header, replacing any that the client sent. Interceptors cannot see connections.
   private final class HeaderWriter: ChannelInboundHandler {
     typealias InboundIn = HTTP2Frame.FramePayload
     typealias InboundOut = HTTP2Frame.FramePayload
@@ -44,14 +44,14 @@ struct SocketPeer: Sendable {
     self.uid = uid
   }
 
-  /// Only for a call that came over the socket.
+  /// Reads the header of `HeaderWriter`. Use this only for calls over the socket: others could forge the header.
   init?(_ metadata: Metadata) {
     let parts = metadata[stringValues: Self.header].first { _ in true }?.split(separator: " ") ?? []
     guard parts.count == 2, let pid = Int32(parts[0]), let uid = UInt32(parts[1]) else { return nil }
     self.init(pid: pid, uid: uid)
   }
 
-  /// For root, the user who ran sudo. Root could forge that, as it could everything on this machine.
+  /// The peer's user name, or for root the user who ran sudo. Root can forge that name, like anything on this machine.
   var user: String {
     if uid == 0, pid > 0, let environment = FileManager.default.contents(atPath: "/proc/\(pid)/environ") {
       let prefix = Array("SUDO_USER=".utf8)
@@ -68,7 +68,7 @@ struct SocketPeer: Sendable {
     }
   }
 
-  /// The name goes into a header when the call is forwarded.
+  /// Restricts a user name to safe ASCII characters, because it goes into a header when the call is forwarded.
   private static func printable(_ name: some StringProtocol) -> String {
     String(name.prefix(64).map { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) ? $0 : "_" })
   }

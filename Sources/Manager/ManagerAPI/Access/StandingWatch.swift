@@ -5,8 +5,8 @@ package import ClusterTLS
 package import RaftTransport
 import ServiceLifecycle
 
-/// Cuts the connections of nodes that were removed or joined anew, and of certificates that were revoked or are of an
-/// authority that was replaced, when the store says so.
+/// Watches the store, and closes the connections of peers that are no longer trusted: nodes that were removed or have
+/// rejoined, and certificates that were revoked or whose authority was replaced.
 package struct StandingWatch: Service {
   private let store: ClusterStore
   private let gate: ConnectionGate
@@ -14,8 +14,8 @@ package struct StandingWatch: Service {
   private let trust: StoredTrust
 
   /// - Parameters:
-  ///   - gate: of the API.
-  ///   - transport: to the other managers.
+  ///   - gate: holds the API's connections.
+  ///   - transport: holds the Raft connections to the other managers.
   package init(store: ClusterStore, gate: ConnectionGate, transport: NetworkTransport?) {
     self.store = store
     self.gate = gate
@@ -36,7 +36,7 @@ package struct StandingWatch: Service {
   private func cutTheGone() {
     let standing = trust.standing
     gate.cut { peer in
-      // A node whose role has changed needs its connection to ask for a certificate that says so.
+      // A node whose role has changed keeps its connection, which it needs to request a certificate for the new role.
       do throws(CertificateRefusal) { try standing.check(peer, mayChangeRole: true) } catch { return true }
       return false
     }

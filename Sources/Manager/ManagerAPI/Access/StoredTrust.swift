@@ -3,15 +3,15 @@ package import ClusterSecurity
 package import ClusterStore
 import NIOConcurrencyHelpers
 
-/// Whom the cluster's state says to believe now.
+/// Reads the trusted authorities, and the standing of peers, from the store's current state.
 package final class StoredTrust: Sendable {
   private let store: ClusterStore
-  /// What was read last, with what it was read from.
+  /// A cache of the last parsed authority record.
   private let parsed = NIOLockedValueBox<(record: AuthorityRecord, trust: TrustBundle)?>(nil)
 
   package init(_ store: ClusterStore) { self.store = store }
 
-  /// Nil while the store has no authority, or one that cannot be read.
+  /// The trusted roots; nil while the store has no authority, or an unreadable one.
   package var trust: TrustBundle? {
     guard let record = store.view.cluster?.authority else { return nil }
     return parsed.withLockedValue { parsed in
@@ -27,16 +27,16 @@ package final class StoredTrust: Sendable {
     return CertificateVerifier(cluster: cluster, roots: trust.roots)
   }
 
-  /// Whether it was signed by an authority that is being replaced.
+  /// Whether the peer's certificate was signed by an authority that is being replaced.
   func isOutdated(_ peer: VerifiedCertificate) -> Bool {
     trust.map { $0.isRotating && !$0.hasSigned(peer.certificate) } ?? false
   }
 
   package var standing: Standing { store.view.standing }
 
-  /// Stores the key of a worker whose record is from a backup that is older than the key (`Standing`): from then on the
-  /// node has this one only.
-  /// - Throws: `unauthenticated` when it is another machine's node by now; what storing it throws.
+  /// Records a worker's key if its node was restored from a backup that predates the key (see `Standing`). From then on
+  /// the node accepts only this key.
+  /// - Throws: `unauthenticated` if another machine has claimed the node meanwhile, or the error of the write.
   func keepKey(of peer: VerifiedCertificate) async throws {
     guard peer.identity.role == .worker,
       store.view.node(peer.identity.node)?.keys.contains(peer.keyFingerprint) == false

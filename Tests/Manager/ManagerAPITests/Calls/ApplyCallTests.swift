@@ -29,7 +29,7 @@ import WarrenProto
     try await client.call { try await $0.applyServices(request(changes)) }.services.map { try ClusterService(wire: $0) }
   }
 
-  @Test func severalAreOneTransaction() async throws {
+  @Test func applyingSeveralServicesIsOneTransaction() async throws {
     try await APIFixture.run { fixture in
       let before = fixture.log.count
       let made = try await Self.apply(
@@ -50,7 +50,7 @@ import WarrenProto
     }
   }
 
-  @Test func allOrNothing() async throws {
+  @Test func anApplyWithOneInvalidServiceChangesNothing() async throws {
     try await APIFixture.run { fixture in
       let client = fixture.client
       let web = try await client.createService(APIFixture.spec("web"))
@@ -96,7 +96,7 @@ import WarrenProto
     }
   }
 
-  @Test func ringsAreRefusedByAllCalls() async throws {
+  @Test func aDependencyCycleIsRefusedByCreateAndByUpdate() async throws {
     try await APIFixture.run { fixture in
       var web = APIFixture.spec("web")
       web.startsAfter = ["db"]
@@ -113,7 +113,7 @@ import WarrenProto
     }
   }
 
-  @Test func aRetriedRequestIsAnsweredAndNotDoneAgain() async throws {
+  @Test func aRetriedApplyIsAnsweredWithoutRunningAgain() async throws {
     try await APIFixture.run { fixture in
       let request = Self.request([(APIFixture.spec("web"), 0), (APIFixture.spec("db"), 0)], id: "once")
       let stub = fixture.client.stub
@@ -126,7 +126,7 @@ import WarrenProto
     }
   }
 
-  @Test func aDryRunSaysWhatWouldBe() async throws {
+  @Test func aDryRunReportsTheResultAndStoresNothing() async throws {
     try await APIFixture.run { fixture in
       let web = try await fixture.client.createService(APIFixture.spec("web"))
       let before = (fixture.log.count, fixture.store.view)
@@ -142,7 +142,7 @@ import WarrenProto
     }
   }
 
-  @Test func itIsSaidWhatAServiceWaitsFor() async throws {
+  @Test func getServiceListsTheServicesThatItWaitsFor() async throws {
     try await APIFixture.run { fixture in
       let db = try await fixture.client.createService(APIFixture.spec("db"))
       var web = APIFixture.spec("web")

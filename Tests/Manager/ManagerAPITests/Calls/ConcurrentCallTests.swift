@@ -7,7 +7,7 @@ import WarrenProto
 
 @testable import ManagerTestKit
 
-/// Messages above a stream's watermark, on a connection that they keep unwritable.
+/// Concurrent calls whose messages exceed a stream's write watermark, which keeps their connection unwritable.
 @Suite(.timeLimit(.minutes(10))) struct ConcurrentCallTests {
   private static var options: CallOptions {
     var options = CallOptions.defaults
@@ -29,7 +29,7 @@ import WarrenProto
     }
   }
 
-  @Test func largeAnswersAllArrive() async throws {
+  @Test func largeAnswersToConcurrentCallsAllArrive() async throws {
     try await APIFixture.run { fixture in
       let stub = fixture.client.stub
       for name in ["a", "b", "c"] { _ = try await stub.createService(Self.creation(of: name)) }
@@ -42,7 +42,7 @@ import WarrenProto
     }
   }
 
-  @Test func largeRequestsAllArrive() async throws {
+  @Test func largeConcurrentRequestsAllArrive() async throws {
     try await APIFixture.run { fixture in
       try await Self.concurrently { number in
         let answer = try await fixture.client.stub.createService(Self.creation(of: "s\(number)"), options: Self.options)

@@ -8,9 +8,9 @@ import WarrenProto
 
 @testable import ManagerTestKit
 
-/// The answer to a committed intent has to replace that of a dry run.
+/// A committed deploy must report as much as its dry run, so that the client needs no dry run.
 @Suite(.timeLimit(.minutes(10))) struct DeployReportCallTests {
-  /// A service with a volume, and one that fits no node.
+  /// A deploy of a service with a volume, and of a service that fits no node.
   private static func request(volumes: [String], _ fixture: VolumeFixture) -> Warren_V1_ApplyServicesRequest {
     let db = StackFixture.service("db") {
       $0.task.container.mounts = [Mount(kind: .volume, source: "files", target: "/data")]
@@ -29,7 +29,7 @@ import WarrenProto
     try await fixture.client.call { try await $0.applyServices(request) }
   }
 
-  @Test func aCommitAndItsRetryReportWhatTheDryRunDid() async throws {
+  @Test func aDeployAndItsRetryReportTheSameAsItsDryRun() async throws {
     try await VolumeFixture.run { fixture in
       var request = Self.request(volumes: ["files"], fixture)
       request.dryRun = true
@@ -48,7 +48,7 @@ import WarrenProto
     }
   }
 
-  @Test func theRetryOfALargeDeployStillHasItsEffects() async throws {
+  @Test func theRetryOfALargeDeployStillReportsItsEffects() async throws {
     try await VolumeFixture.run { fixture in
       let request = Self.request(volumes: ["files"] + (1...200).map { "spare-volume-\($0)" }, fixture)
       let first = try await Self.send(request, fixture)

@@ -17,7 +17,7 @@ import WarrenProto
     }
   }
 
-  @Test func thePastIsWhatTheStateRemembers() async throws {
+  @Test func pastEventsAreReconstructedFromTheStoredObjects() async throws {
     try await APIFixture.run { fixture in
       let web = try await fixture.client.createService(APIFixture.spec("web"))
       try await fixture.addTask("t1", of: web, state: .failed)
@@ -28,7 +28,7 @@ import WarrenProto
     }
   }
 
-  @Test func changesAreToldAsTheyHappen() async throws {
+  @Test func aFollowedEventStreamReportsChangesInOrder() async throws {
     try await APIFixture.run { fixture in
       let client = fixture.client
       let events = NIOLockedValueBox<[Warren_V1_Event]>([])

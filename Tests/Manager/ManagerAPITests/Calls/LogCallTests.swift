@@ -23,7 +23,7 @@ import WarrenProto
 
   private static func text(_ entry: Warren_V1_LogEntry) -> String { String(decoding: entry.line, as: UTF8.self) }
 
-  @Test func historyIsInTheOrderOfTime() async throws {
+  @Test func theLogsOfAServicesTasksAreMergedByTime() async throws {
     try await APIFixture.run { fixture in
       let client = fixture.client
       let web = try await client.createService(APIFixture.spec("web"))
@@ -53,7 +53,7 @@ import WarrenProto
     }
   }
 
-  @Test func whatIsThereIsToldBeforeWhatIsMissing() async throws {
+  @Test func availableLogLinesAreSentBeforeTheErrorForAnUnreachableNode() async throws {
     try await APIFixture.run { fixture in
       let web = try await fixture.client.createService(APIFixture.spec("web"))
       try await fixture.addTask("far", of: web, node: "edge-2")
@@ -76,7 +76,7 @@ import WarrenProto
     }
   }
 
-  @Test func whoFollowsIsToldOfANodeThatIsAwayAndHearsTheOthers() async throws {
+  @Test func aFollowedLogNotesAnUnreachableNodeAndStreamsTheOtherTasks() async throws {
     try await APIFixture.run { fixture in
       let web = try await fixture.client.createService(APIFixture.spec("web"))
       try await fixture.addTask("far", of: web, node: "edge-2")
@@ -102,7 +102,7 @@ import WarrenProto
     }
   }
 
-  @Test func aLogThatBreaksEndsTheFollowingWithItsReason() async throws {
+  @Test func aFollowedServiceLogEndsWithTheErrorOfOneTasksLog() async throws {
     try await APIFixture.run { fixture in
       let web = try await fixture.client.createService(APIFixture.spec("web"))
       for (slot, id) in ["t1", "t2"].enumerated() {
@@ -124,7 +124,7 @@ import WarrenProto
     }
   }
 
-  @Test func followingGoesOnWithoutGapAndTakesInLaterTasks() async throws {
+  @Test func aFollowedLogHasNoGapAndIncludesTasksThatStartLater() async throws {
     try await APIFixture.run { fixture in
       let client = fixture.client
       let web = try await client.createService(APIFixture.spec("web"))
@@ -167,7 +167,7 @@ import WarrenProto
     }
   }
 
-  @Test func followingWithoutATailBeginsWithWhatComes() async throws {
+  @Test func aFollowedLogWithTailZeroSendsOnlyNewLines() async throws {
     try await APIFixture.run { fixture in
       let web = try await fixture.client.createService(APIFixture.spec("web"))
       try await fixture.addTask("t1", of: web)
@@ -189,7 +189,7 @@ import WarrenProto
     }
   }
 
-  @Test func whatWasPassedOverStaysAway() {
+  @Test func aLogMarkCoversTheLinesThatWereSkippedOrRead() {
     var tail = LogMark(at: Timestamp(seconds: 2), isTail: true)
     let passed = [1, 2, 2, 3].map { tail.covers(Timestamp(seconds: $0)) }
     #expect(passed == [true, true, true, false])
@@ -198,7 +198,7 @@ import WarrenProto
     #expect(read == [true, false], "all of that time were read")
   }
 
-  @Test func badRequestsAreRefused() async throws {
+  @Test func invalidLogRequestsAreRefused() async throws {
     try await APIFixture.run { fixture in
       let client = fixture.client
       let web = try await client.createService(APIFixture.spec("web"))

@@ -35,7 +35,7 @@ import WarrenProto
     }
   }
 
-  @Test func nothingOfAWorkerIsLeftButItsKeys() async throws {
+  @Test func removingAWorkerDeletesItsTasksAndRemembersItsKeys() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       let service = ClusterService(id: "s1", spec: APIFixture.spec("web"))
@@ -57,7 +57,7 @@ import WarrenProto
     }
   }
 
-  @Test func aManagerIsOutOnceRaftHasLetItGo() async throws {
+  @Test func aManagersRemovalIsUnderWayUntilItHasLeftRaft() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       var second = ClusterNode(id: "m2", roles: [.manager], description: NodeDescription(hostname: "m2"))
@@ -79,8 +79,8 @@ import WarrenProto
     }
   }
 
-  /// Each counts on the other.
-  @Test(arguments: [true, false]) func ofTwoManagersThatGoAtTheSameTimeOneStays(_ isRemoved: Bool) async throws {
+  /// Each departure is checked against a state in which the other manager stays.
+  @Test(arguments: [true, false]) func onlyOneOfTwoManagersCanLeaveAtTheSameTime(_ isRemoved: Bool) async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       var second = ClusterNode(id: "m2", roles: [.manager], description: NodeDescription(hostname: "m2"))
@@ -115,8 +115,8 @@ import WarrenProto
     }
   }
 
-  /// It would take the others for lost, who answer another leader now.
-  @Test func whoseLeaderChangesWhileTheRollIsCalledIsAskedAgain() async throws {
+  /// A deposed leader would count the other managers as lost, because they now answer the new leader.
+  @Test func aLeaderDeposedDuringTheRollCallRefusesToRemoveAManager() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       var overview = RaftOverview.alone
@@ -164,7 +164,7 @@ import WarrenProto
     }
   }
 
-  @Test func aRemovedNodeDoesNotComeBackByItsSession() async throws {
+  @Test func aRemovedNodeCannotReturnByOpeningASession() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       let worker = try #require(fixture.store.view.node("w1"))
@@ -172,7 +172,7 @@ import WarrenProto
       let dispatcher = Dispatcher(store: fixture.store, logger: APIFixture.logger)
       #expect(
         await failure { _ = try await dispatcher.openSession(node: worker) }?.message.contains("was removed") == true)
-      // Of a worker elsewhere the keys are not known here.
+      // The dispatcher does not know the keys of a remote worker.
       var keyless = worker
       keyless.keys = []
       let elsewhere = keyless
@@ -183,7 +183,7 @@ import WarrenProto
     }
   }
 
-  @Test func aManagersNumberIsNewAndAFormerOneGoesFirstFromRaft() async throws {
+  @Test func aPromotedNodeGetsANewMemberIDAndKeepsItUntilItHasLeftRaft() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       func change(_ id: String, _ role: Warren_V1_Role) async throws -> ClusterNode {

@@ -11,7 +11,7 @@ import WarrenProto
 
 @testable import ManagerTestKit
 
-/// Exec and images: what the manager asks of a node.
+/// The calls that a manager passes to a node: exec and images.
 @Suite(.timeLimit(.minutes(10))) struct NodeCallTests {
   private static func exec(_ client: WarrenClient, _ messages: [Warren_V1_ExecRequest]) async throws -> [ExecOutput] {
     try await client.stream { stub in
@@ -53,7 +53,7 @@ import WarrenProto
     }
   }
 
-  @Test func badExecIsRefused() async throws {
+  @Test func invalidExecRequestsAreRefused() async throws {
     try await APIFixture.run { fixture in
       let web = try await fixture.client.createService(APIFixture.spec("web"))
       let idle = try await fixture.client.createService(APIFixture.spec("idle"))
@@ -158,7 +158,7 @@ import WarrenProto
     }
   }
 
-  @Test func imagesOfANamedNode() async throws {
+  @Test func listingImagesNeedsAKnownAndReachableWorker() async throws {
     try await APIFixture.run { fixture in
       for node in ["edge-1", "edge-2"] as [NodeID] { try await fixture.addNode(node) }
       try await fixture.store.update { transaction in

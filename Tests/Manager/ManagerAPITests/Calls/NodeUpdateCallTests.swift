@@ -6,7 +6,7 @@ import WarrenProto
 
 @testable import ManagerTestKit
 
-/// Draining, activating and labelling.
+/// Draining, activating and labelling nodes.
 @Suite(.timeLimit(.minutes(10))) struct NodeUpdateCallTests {
   private static func put(_ fixture: APIFixture) async throws {
     var node = ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1"))
@@ -24,7 +24,7 @@ import WarrenProto
     return try ClusterNode(wire: try await fixture.client.call { [request] in try await $0.updateNode(request) }.node)
   }
 
-  @Test func aDrainHasADeadlineAndActivatingEndsIt() async throws {
+  @Test func aDrainHasADeadlineThatActivatingTheNodeClears() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       let usual = try await Self.update(fixture) { $0.availability = .drain }
@@ -43,7 +43,7 @@ import WarrenProto
     }
   }
 
-  @Test func labelsAreSetAndRemoved() async throws {
+  @Test func aNodeUpdateSetsAndRemovesLabels() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       let node = try await Self.update(fixture) {
@@ -54,7 +54,7 @@ import WarrenProto
     }
   }
 
-  @Test func badInputIsRefused() async throws {
+  @Test func invalidNodeUpdatesAreRefused() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       func refuses(_ code: WarrenError.Code, _ part: String, _ make: (inout Warren_V1_UpdateNodeRequest) -> Void) async

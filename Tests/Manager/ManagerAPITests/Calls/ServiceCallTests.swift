@@ -8,7 +8,7 @@ import WarrenProto
 @testable import ManagerTestKit
 
 @Suite(.timeLimit(.minutes(10))) struct ServiceCallTests {
-  @Test func createGetListScaleUpdateDelete() async throws {
+  @Test func aServiceCanBeCreatedReadScaledUpdatedAndDeleted() async throws {
     try await APIFixture.run { fixture in
       let client = fixture.client
       let made = try await client.createService(APIFixture.spec("web", replicas: 2))
@@ -47,7 +47,7 @@ import WarrenProto
     }
   }
 
-  @Test func aRolloutIsPausedResumedAndRolledBackOnce() async throws {
+  @Test func aRolloutCanBePausedResumedAndRolledBack() async throws {
     try await APIFixture.run { fixture in
       let client = fixture.client
       let made = try await client.createService(APIFixture.spec("web"))
@@ -80,13 +80,13 @@ import WarrenProto
         back.revision == 1 && back.rollout.kind == .rollback
           && back.spec.task.container.image == made.spec.task.container.image)
       #expect(back.rollout.message == "rolled back by hand")
-      // Its answer was lost, and it is asked again: it is not rolled back twice.
+      // A retry after a lost answer does not roll back a second time.
       #expect(try await change(.rollBackTo(0), "once").revision == 1)
       #expect(await failure { _ = try await change(.rollBackTo(9)) }?.code == .notFound)
 
       let list = try await client.call { try await $0.listServices(.init()) }
       #expect(list.services.allSatisfy { $0.revisions.isEmpty } && back.revisions.map(\.number) == [2])
-      // The template alone does not do it.
+      // With `force`, an unchanged template still makes a new revision.
       let forced = try await client.call { stub in
         try await stub.updateService(
           .with {
@@ -99,7 +99,7 @@ import WarrenProto
     }
   }
 
-  @Test func badInputIsRefusedPreciselyAndChangesNothing() async throws {
+  @Test func invalidServiceRequestsAreRefusedWithTheReasonAndChangeNothing() async throws {
     try await APIFixture.run { fixture in
       let client = fixture.client
       let web = try await client.createService(APIFixture.spec("web"))
@@ -200,7 +200,7 @@ import WarrenProto
     }
   }
 
-  @Test func aRetriedRequestIsAnsweredAndNotDoneAgain() async throws {
+  @Test func aRetriedServiceRequestIsAnsweredWithoutRunningAgain() async throws {
     try await APIFixture.run { fixture in
       let stub = fixture.client.stub
       let create = Warren_V1_CreateServiceRequest.with {
@@ -233,7 +233,7 @@ import WarrenProto
         if let service = transaction.view.service(ServiceID(id)) { try transaction.remove(service) }
       }
       #expect(try await stub.deleteService(delete).id == id)
-      // Both were executed: that there is no such service would say that they were not.
+      // Both requests were executed, and a plain "not found" would suggest that they were not.
       for late in [
         await #expect(throws: WarrenError.self) {
           try await fixture.client.call { _ = try await $0.createService(create) }
@@ -258,7 +258,7 @@ import WarrenProto
     }
   }
 
-  @Test func manyCallersOfOneRequestMakeOneService() async throws {
+  @Test func concurrentCallsWithOneRequestIDCreateOneService() async throws {
     try await APIFixture.run { fixture in
       let create = Warren_V1_CreateServiceRequest.with {
         $0.spec = APIFixture.spec("web").wire
@@ -272,7 +272,7 @@ import WarrenProto
     }
   }
 
-  @Test func ofManyCallersWithOneNameOneMakesTheService() async throws {
+  @Test func onlyOneOfManyConcurrentCreatesOfTheSameNameSucceeds() async throws {
     try await APIFixture.run { fixture in
       let refusals = await withTaskGroup(of: WarrenError.Code?.self) { group in
         for name in (0..<10).flatMap({ _ in ["web", "WEB"] }) {
@@ -286,7 +286,7 @@ import WarrenProto
     }
   }
 
-  @Test func aRetryIsKnownAfterARestart() async throws {
+  @Test func aRetriedRequestIsRecognizedAfterTheManagerRestarts() async throws {
     let scratch = ScratchStore()
     var ids: Set<String> = []
     for _ in 1...2 {
@@ -304,7 +304,7 @@ import WarrenProto
     #expect(ids.count == 1)
   }
 
-  @Test func pagesHoldEachServiceOnceWhileOthersComeAndGo() async throws {
+  @Test func aPagedListHasEachServiceOnceWhileOthersAreCreated() async throws {
     try await APIFixture.run { fixture in
       let client = fixture.client
       var kept: Set<String> = []

@@ -21,7 +21,7 @@ import WarrenProto
     return try await fixture.client.call { [request] in try await $0.applyServices(request) }
   }
 
-  @Test func anIntentIsAnsweredWithItsEffects() async throws {
+  @Test func aDeployIntentIsAnsweredWithItsEffectOnEachService() async throws {
     try await VolumeFixture.run { fixture in
       try await Self.deploy(["web", "db"], fixture)
       var services = ["WEB", "db", "new"].map { StackFixture.service($0) { $0.mode = .replicated(replicas: 0) } }
@@ -37,7 +37,7 @@ import WarrenProto
     }
   }
 
-  @Test func aRepeatedRequestIsAnsweredAndNotExecuted() async throws {
+  @Test func aRepeatedStackRollbackIsAnsweredWithoutRunningAgain() async throws {
     try await VolumeFixture.run { fixture in
       try await Self.deploy(["web"], fixture)
       try await Self.deploy(["web", "db"], image: "app:2", fixture)
@@ -56,7 +56,7 @@ import WarrenProto
     }
   }
 
-  @Test func oneWrongNameDeletesNothing() async throws {
+  @Test func deletingStacksWithOneUnknownNameDeletesNone() async throws {
     try await VolumeFixture.run { fixture in
       try await Self.deploy(["web"], fixture)
       let refusal = await failure {
@@ -66,7 +66,7 @@ import WarrenProto
     }
   }
 
-  @Test func theNextLeaderFinishesADeletionWithItsData() async throws {
+  @Test func theNextLeaderFinishesDeletingAStackAndItsVolumes() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("files", "photos", on: "n2")
       try await fixture.store.update { transaction in

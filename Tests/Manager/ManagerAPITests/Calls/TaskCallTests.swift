@@ -49,9 +49,8 @@ import WarrenProto
     }
   }
 
-  /// Whatever happens while the watch begins and goes on: a reader that follows it ends with what the store has, having
-  /// seen every step.
-  @Test func aWatchNeverMissesOrRepeats() async throws {
+  /// Tasks change while the watch starts and runs. The reader must see every step, and end with the store's state.
+  @Test func aTaskWatchNeverMissesOrRepeatsAChange() async throws {
     try await APIFixture.run { fixture in
       let client = fixture.client
       let web = try await client.createService(APIFixture.spec("web"))
@@ -123,7 +122,7 @@ import WarrenProto
     }
   }
 
-  @Test func nodesAndClusterAreShown() async throws {
+  @Test func theAPIShowsTheNodesAndTheClusterInfo() async throws {
     try await APIFixture.run { fixture in
       try await fixture.addNode("b", state: .down)
       try await fixture.addNode("a")

@@ -46,7 +46,7 @@ extension VolumeFixture {
 }
 
 @Suite(.timeLimit(.minutes(10))) struct VolumeCallTests {
-  @Test func createChecksNameAndNodeAndIsDoneOnce() async throws {
+  @Test func creatingAVolumeChecksItsNameAndNodeAndIsIdempotent() async throws {
     try await VolumeFixture.run { fixture in
       let id = try await fixture.create("new", on: "n2", request: "r1")
       #expect(try await fixture.create("new", on: "n2", request: "r1") == id)
@@ -58,7 +58,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theListShowsUsersSizesAndWhatTheDisksLack() async throws {
+  @Test func theVolumeListShowsUsersSizesAndMissingOrUnknownData() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addUser()
       try await fixture.addVolume("lost", "x", on: "n2")
@@ -73,7 +73,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func deleteRefusesAVolumeThatIsUsedOrOutOfReach() async throws {
+  @Test func aVolumeThatIsInUseOrUnreachableIsNotDeleted() async throws {
     try await VolumeFixture.runLeading { fixture in
       try await fixture.addUser()
       try await fixture.addVolume("near", "a", on: "n2")
@@ -88,7 +88,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func releasedDataStaysOnItsDiskAndIsAdoptedAgain() async throws {
+  @Test func aReleasedVolumesDataStaysOnDiskAndCanBeAdoptedAgain() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addUser()
       _ = try await fixture.client.call { try await $0.releaseVolume(.with { $0.id = "data" }) }
@@ -99,7 +99,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func importReplacesDataOnlyWhenAskedAndWhole() async throws {
+  @Test func anImportReplacesDataOnlyOnRequestAndWithACompleteArchive() async throws {
     try await VolumeFixture.runLeading { fixture in
       let unasked = await failure { try await fixture.importArchive("data", "new") }
       #expect(unasked?.code == .alreadyExists)
@@ -113,7 +113,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theReleasedMoveCallStoresNoOperation() async throws {
+  @Test func theLegacyMoveVolumeCallStoresNoOperation() async throws {
     try await VolumeFixture.run { fixture in
       let steps = try await fixture.move(to: "n2")
       #expect(steps == ["stopping", "copying data", "verifying data", "done"])
@@ -121,7 +121,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theReleasedMoveCallIsUndoneWhenItEndsEarly() async throws {
+  @Test func theLegacyMoveVolumeCallIsUndoneWhenItIsCancelled() async throws {
     try await VolumeFixture.run { fixture in
       fixture.disks.change { $0.held = "checksum" }
       let call = Task { try await fixture.move(to: "n2") }
@@ -133,7 +133,7 @@ extension VolumeFixture {
 }
 
 @Suite struct VolumeTrashCallTests {
-  @Test func theIdOfReplacedDataNeverNamesTheVolume() async throws {
+  @Test func deletingReplacedDataFromTheTrashLeavesTheVolumeAlone() async throws {
     try await VolumeFixture.runLeading { fixture in
       try await fixture.importArchive("data", "new", replace: true)
       let trashed = try #require(try await fixture.client.deletedVolumes(.defaults).volumes.first)

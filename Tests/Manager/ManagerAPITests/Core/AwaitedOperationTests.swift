@@ -45,7 +45,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theNextLeaderUndoesTheStopOfAnImport() async throws {
+  @Test func theNextLeaderUnlocksTheVolumeOfAnInterruptedImport() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addUser()
       async let error = failure { try await fixture.importArchive("data", "new", replace: true) }
@@ -57,7 +57,8 @@ extension VolumeFixture {
     }
   }
 
-  @Test(arguments: ["data", "other"]) func theNextLeaderDeletesWhatAnImportHasWritten(into name: String) async throws {
+  @Test(arguments: ["data", "other"])
+  func theNextLeaderDeletesTheDataOfAnInterruptedImport(into name: String) async throws {
     try await VolumeFixture.run { fixture in
       async let error = failure { try await fixture.importArchive(name, "new", replace: true) }
       _ = try await fixture.finish(fixture.started(), changingLeaderAt: "imported")
@@ -67,7 +68,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theNextLeaderFinishesAnImportThatHasSwitched() async throws {
+  @Test func theNextLeaderFinishesAnImportThatHasSwitchedToTheNewData() async throws {
     try await VolumeFixture.run { fixture in
       async let call = fixture.importArchive("data", "new", replace: true)
       _ = try await fixture.finish(fixture.started(), changingLeaderAt: "delete")
@@ -91,7 +92,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aCallEndsWhenItsManagerNoLongerLeads() async throws {
+  @Test func anImportCallEndsWhenItsManagerLosesTheLeadership() async throws {
     try await VolumeFixture.run { fixture in
       async let error = failure { try await fixture.importArchive("other", "new") }
       let id = try await fixture.started()
@@ -103,7 +104,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theNextLeaderFinishesADeletion() async throws {
+  @Test func theNextLeaderFinishesAVolumeDeletion() async throws {
     try await VolumeFixture.run { fixture in
       async let call = fixture.deleteData()
       _ = try await fixture.finish(fixture.started(), changingLeaderAt: "delete")
@@ -113,7 +114,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aForcedDeletionDoesNotWaitForItsNode() async throws {
+  @Test func aForcedVolumeDeletionDoesNotWaitForItsNode() async throws {
     try await VolumeFixture.runLeading { fixture in
       fixture.disks.change { $0.disconnected = ["n1"] }
       let answer = try await fixture.deleteData(force: true)
@@ -154,7 +155,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func besideAnOlderManagerOnlyADeletionWorks() async throws {
+  @Test func anOlderManagerAllowsDeletingAVolumeButNotUndeleteOrImport() async throws {
     try await VolumeFixture.runLeading { fixture in
       try await fixture.store.update { transaction in
         var manager = PlanFixture.node("m2")
@@ -170,7 +171,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theyNeitherReachOldClientsNorPushOutOtherResults() async throws {
+  @Test func importOperationsAreHiddenFromOldClientsAndEvictNoOtherResults() async throws {
     try await VolumeFixture.runLeading { fixture in
       let move = try await fixture.client.startMove(ofVolume: "data", to: "n1", .defaults).id
       for number in 0..<Operations.mostFinished + 3 { try await fixture.importArchive("v\(number)", "new") }

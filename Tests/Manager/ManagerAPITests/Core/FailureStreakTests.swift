@@ -20,13 +20,13 @@ import Testing
     #expect(streak.count == 3600)
   }
 
-  @Test func anotherErrorIsLoggedAtOnce() {
+  @Test func aDifferentErrorInAFailureStreakIsLoggedAtOnce() {
     var streak = FailureStreak(since: .epoch, clock: clock)
     let logged = [full, full, WarrenError(.unavailable, "no quorum")].map { streak.add($0) }
     #expect(logged == [true, false, true])
   }
 
-  @Test func twoInterruptionsOfLongWorkAreNotPersistent() {
+  @Test func twoFailuresAnHourApartAreNotAPersistentFailure() {
     var streak = FailureStreak(since: .epoch, clock: clock)
     for _ in 0..<2 {
       _ = streak.add(full)

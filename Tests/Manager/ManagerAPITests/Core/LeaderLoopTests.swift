@@ -37,8 +37,8 @@ import Testing
     }
   }
 
-  /// Ends so many sleeps, and waits for the next.
-  /// - Returns: their lengths in seconds.
+  /// Ends the loop's next `count` sleeps, and waits for the one after.
+  /// - Returns: the lengths of the ended sleeps, in seconds.
   @discardableResult
   private func skip(sleeps count: Int) async throws -> [Int64] {
     var lengths: [Int64] = []
@@ -51,7 +51,7 @@ import Testing
     }
   }
 
-  @Test func failuresBackOffAndBecomeAConditionUntilASuccess() async throws {
+  @Test func aFailingLeaderLoopBacksOffAndRaisesAConditionUntilItSucceeds() async throws {
     let began = clock.timestamp
     let task = start()
     defer { task.cancel() }
@@ -69,13 +69,13 @@ import Testing
     #expect(try await skip(sleeps: 2) == [7, 2])
   }
 
-  @Test func urgentWorkDoesNotBackOff() async throws {
+  @Test func aLeaderLoopWithAFixedRetryDelayDoesNotBackOff() async throws {
     let task = start(retryDelay: .seconds(1))
     defer { task.cancel() }
     #expect(try await skip(sleeps: 4) == [1, 1, 1, 1])
   }
 
-  @Test func aChangeDuringAPassCausesAnother() async {
+  @Test func aChangeDuringALeaderLoopsPassCausesAnotherPass() async {
     var passes = 0
     await LeaderLoop("test", in: loops).run(wakingOn: [.service]) {
       passes += 1

@@ -7,7 +7,7 @@ import Testing
 @testable import ManagerCore
 @testable import ManagerTestKit
 
-/// Addresses, networks and the view that nodes get, decided in one transaction without a log.
+/// Tests of addresses, networks and what nodes are sent about them, in one transaction without a Raft log.
 @Suite struct NetworkStoreTests {
   private var transaction: StoreTransaction
   private var view: StoreView { transaction.view }
@@ -46,7 +46,7 @@ import Testing
     return service
   }
 
-  @Test mutating func theNetworkWaitsForAllManagersAndThenAddressesWhatRuns() throws {
+  @Test mutating func theClusterNetworkStartsOnceAllManagersSupportItAndAddressesExistingTasks() throws {
     try addNode("m1", .manager, level: .base)
     try addNode("w1")
     try addService("web", replicas: 2)
@@ -73,7 +73,7 @@ import Testing
     #expect(view.node("w1")?.blocks.count == 1)
   }
 
-  @Test mutating func addressesAreUniqueAndAFullBlockIsFollowedByAnother() throws {
+  @Test mutating func taskAddressesAreUniqueAndANodeWithAFullBlockGetsAnother() throws {
     try addNode("m1", .manager)
     try addService("web", replicas: 300)
     try addService("agent") { $0.network = .host }
@@ -123,7 +123,7 @@ import Testing
     #expect(NetworkChange.filter([stale], for: ["back"]).removed == ["task/\(after.id)"], "the newest state counts")
   }
 
-  @Test mutating func networksAreInSnapshots() throws {
+  @Test mutating func networksSurviveAStoreSnapshot() throws {
     try addNode("m1", .manager)
     try NetworkRules.create(ClusterNetwork(id: "b", name: "back"), in: &transaction)
     try addService("db") { ($0.networks, $0.networkAliases) = ([.init(name: "back", aliases: ["sql"])], ["pg"]) }
@@ -147,7 +147,7 @@ import Testing
     #expect(error?.message.contains(words) == true)
   }
 
-  @Test mutating func theLargestRangeOfPortsIsValidAndKeptFromOthers() throws {
+  @Test mutating func theLargestPortRangeIsValidAndBlocksOtherServicesFromItsPorts() throws {
     try addNode("m1", .manager)
     let ports = (0..<UInt16(TaskSpec.mostPorts)).map {
       PublishedPort(hostIP: "127.0.0.1", hostPort: 10000 + $0, containerPort: 10000 + $0, transport: .udp)

@@ -14,7 +14,7 @@ import WarrenAPI
 
 @testable import ManagerTestKit
 
-/// Connections that are not what they should be: the port gets rid of them, and serves on.
+/// The API port must close misbehaving connections, and keep serving.
 @Suite(.timeLimit(.minutes(10))) struct HostileConnectionTests {
   private static func connect(
     _ fixture: NetworkFixture, _ prepare: @escaping @Sendable (any Channel) throws -> Void = { _ in }
@@ -33,14 +33,15 @@ import WarrenAPI
     try await eventually("the others are gone") { fixture.gate.counts.all <= count }
   }
 
-  @Test(arguments: [1, 2, 3, 4] as [UInt64]) func randomBytesInPlaceOfTLS(_ seed: UInt64) async throws {
+  @Test(arguments: [1, 2, 3, 4] as [UInt64])
+  func theServerKeepsServingAfterRandomBytesInPlaceOfTLS(_ seed: UInt64) async throws {
     try await NetworkFixture.run { fixture in
       var random = SeededGenerator(seed: seed)
       for _ in 0..<25 {
         let channel = try await Self.connect(fixture)
         var bytes = (0..<Int.random(in: 1...2000, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random)
         }
-        // Some begin as a handshake does.
+        // Some inputs start like a TLS handshake.
         if Bool.random(using: &random) { bytes = [0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3] + bytes }
         try? await channel.writeAndFlush(ByteBuffer(bytes: bytes))
         try? await channel.close()
@@ -50,7 +51,8 @@ import WarrenAPI
     }
   }
 
-  @Test(arguments: [5, 6, 7, 8] as [UInt64]) func randomBytesInPlaceOfHTTP(_ seed: UInt64) async throws {
+  @Test(arguments: [5, 6, 7, 8] as [UInt64])
+  func theServerKeepsServingAfterRandomBytesInPlaceOfHTTP(_ seed: UInt64) async throws {
     try await NetworkFixture.run { fixture in
       var random = SeededGenerator(seed: seed)
       let worker = try await fixture.member(.worker, "w2")
@@ -92,7 +94,7 @@ import WarrenAPI
     }
   }
 
-  @Test func whoDoesNotFinishTheHandshakeIsCutOff() async throws {
+  @Test func aConnectionThatDoesNotFinishItsHandshakeIsClosed() async throws {
     var limits = ConnectionGate.Limits()
     limits.handshake = .milliseconds(50)
     try await NetworkFixture.run(limits: limits) { fixture in
@@ -101,7 +103,7 @@ import WarrenAPI
     }
   }
 
-  @Test func aStrangerMayNotStay() async throws {
+  @Test func anUnauthenticatedConnectionIsClosedAfterItsTimeLimit() async throws {
     var limits = ConnectionGate.Limits()
     (limits.strangersStay, limits.handshake) = (.milliseconds(50), NetworkFixture.patience)
     try await NetworkFixture.run(limits: limits) { fixture in
@@ -111,7 +113,7 @@ import WarrenAPI
     }
   }
 
-  @Test func aStrangerMayNotSendWithoutEnd() async throws {
+  @Test func anUnauthenticatedConnectionThatSendsTooMuchIsClosed() async throws {
     try await NetworkFixture.run { fixture in
       let tls = try fixture.strangersTLS()
       let channel = try await Self.connect(fixture) { try tls.secure($0) }
@@ -124,14 +126,14 @@ import WarrenAPI
     }
   }
 
-  @Test func strangersAreFewAndThoseWhoAreKnownComeInBesideThem() async throws {
+  @Test func unauthenticatedConnectionsAreLimitedAndDoNotLockOutKnownPeers() async throws {
     var limits = ConnectionGate.Limits()
     (limits.mostStrangers, limits.mostStrangersOfOneSource, limits.handshake) = (4, 3, NetworkFixture.patience)
     try await NetworkFixture.run(limits: limits) { fixture in
       var open: [any Channel] = []
       for _ in 0..<2 { open.append(try await Self.connect(fixture)) }
       try await eventually("two strangers are there") { fixture.gate.counts.strangers >= 2 }
-      // A node is among the strangers until its handshake is over, and makes room then.
+      // A node counts as a stranger only until its handshake is complete.
       let worker = try await fixture.member(.worker, "w1")
       let admin = try await fixture.member(.admin, "alice")
       try await fixture.connected(worker) { one in
@@ -146,18 +148,18 @@ import WarrenAPI
       let first = open[0]
       open.append(try await Self.connect(fixture))
       try await eventually("the first makes room") { !first.isActive }
-      // Whoever holds the places of its source: a container, for example.
+      // The node gets in even if strangers from its own address, such as its containers, fill the limit.
       try await fixture.connected(worker) { _ = try await $0.getClusterInfo(.init()) }
       for channel in open { try? await channel.close() }
     }
   }
 
-  @Test func aMessageThatIsTooLargeEndsItsCallOnly() async throws {
+  @Test func anOversizedMessageEndsItsCallButNotItsConnection() async throws {
     try await NetworkFixture.run { fixture in
       let admin = try await fixture.member(.admin, "alice")
       try await fixture.connected(admin) { stub in
         let huge = String(repeating: "x", count: RequestLimit.mostBytes + 1)
-        // Where it is read, there is no such service.
+        // A handler that had read the message would answer `notFound`.
         #expect(
           await status { _ = try await stub.getService(.with { $0.id = huge }) }.map { $0.code != .notFound } == true)
         _ = try await stub.getClusterInfo(.init())

@@ -14,7 +14,7 @@ import Testing
 
 /// Joining over a real connection.
 @Suite(.timeLimit(.minutes(10))) struct JoinTests {
-  @Test func aWorkerJoinsAndThenIsKnown() async throws {
+  @Test func aWorkerThatJoinsIsStoredAndCanCallTheAPI() async throws {
     try await NetworkFixture.run { fixture in
       let member = try await fixture.join("w1", token: try await fixture.token()).run()
       #expect(
@@ -30,7 +30,7 @@ import Testing
     }
   }
 
-  @Test func aManagerGetsTheSealingKeysAndCanSign() async throws {
+  @Test func aJoiningManagerGetsTheSealingKeysThatOpenTheAuthority() async throws {
     try await NetworkFixture.run { fixture in
       let member = try await fixture.join("m2", .manager, token: try await fixture.token(.manager)).run()
       let keys = try #require(member.sealingKeys)
@@ -40,7 +40,7 @@ import Testing
     }
   }
 
-  @Test func anAnswerThatWasLostIsGivenAgainAndAnotherKeyGetsNothing() async throws {
+  @Test func aJoinCanBeRepeatedWithTheSameKeyButNotWithAnother() async throws {
     try await NetworkFixture.run { fixture in
       let token = try await fixture.token()
       let join = try fixture.join("w1", token: token)
@@ -52,7 +52,7 @@ import Testing
     }
   }
 
-  @Test func aManagerHasAddressesOfItsOwn() async throws {
+  @Test func aJoiningManagerIsRefusedIfItHasAnotherManagersAddress() async throws {
     try await NetworkFixture.run { fixture in
       let token = try await fixture.token(.manager)
       try await fixture.store.update { transaction in
@@ -74,7 +74,7 @@ import Testing
     }
   }
 
-  @Test func tokensOfAnotherKindAreRefusedWithTheReason() async throws {
+  @Test func invalidJoinTokensAreRefusedWithTheReason() async throws {
     try await NetworkFixture.run { fixture in
       let worker = try await fixture.token(.worker)
       let manager = try await fixture.token(.manager)
@@ -98,7 +98,7 @@ import Testing
   }
 
   /// The token is not shown to a manager of another cluster, which could use it.
-  @Test func nothingIsSentToAnotherCluster() async throws {
+  @Test func aJoinTokenIsNotSentToAnotherCluster() async throws {
     try await NetworkFixture.run { other in
       try await NetworkFixture.run { fixture in
         let token = try await fixture.token()
@@ -111,7 +111,7 @@ import Testing
     }
   }
 
-  @Test func eachAddressThatFailsIsNamedWithItsReasonAndTheNextIsTried() async throws {
+  @Test func aJoinTriesEachAddressAndReportsWhyEachFailed() async throws {
     try await NetworkFixture.run { fixture in
       let free = try TCPListener(host: "127.0.0.1", port: 0)
       close(free.descriptor)
@@ -129,11 +129,11 @@ import Testing
     }
   }
 
-  /// It then keeps its key, by which the cluster knows it again.
+  /// A node that may have been admitted keeps its key, by which the cluster recognizes its retry.
   @Test(
     arguments: [(.unavailable, nil), (.deadlineExceeded, nil), (.permissionDenied, .notTakenIn)]
       as [(WarrenError.Code, WarrenError.Reason?)])
-  func whoseQuestionFailedMayHaveBeenTakenIn(_ code: WarrenError.Code, _ reason: WarrenError.Reason?) async throws {
+  func onlyARefusedJoinIsReportedAsNotAdmitted(_ code: WarrenError.Code, _ reason: WarrenError.Reason?) async throws {
     try await NetworkFixture.run(interceptors: [Failing(code: code)]) { fixture in
       let token = try await fixture.token()
       let refusal = await failure { _ = try await fixture.join("w1", token: token).run() }
@@ -141,7 +141,7 @@ import Testing
     }
   }
 
-  @Test func whatIsNoManagerIsCalledSo() async throws {
+  @Test func joiningAServerThatIsNotAManagerSaysSo() async throws {
     try await NetworkFixture.run { fixture in
       let plain = try PlainServer("HTTP/1.1 400 Bad Request\r\n\r\n")
       defer { plain.close() }
@@ -152,7 +152,7 @@ import Testing
     }
   }
 
-  @Test func whoFailsAgainAndAgainHasToWait() async throws {
+  @Test func repeatedFailedJoinsAreThrottled() async throws {
     try await NetworkFixture.run { fixture in
       let good = try await fixture.token()
       let bad = String(good.prefix(32)) + String(repeating: "7", count: 32)
@@ -166,8 +166,8 @@ import Testing
     }
   }
 
-  /// By how much, and what to do; the cluster stays as it is.
-  @Test func aClockThatIsFarOffIsNamed() async throws {
+  /// The error gives the difference and the remedy, and nothing is stored.
+  @Test func aJoinWithAWrongClockIsRefusedWithTheDifference() async throws {
     let day = Duration.seconds(86_400)
     try await NetworkFixture.run { fixture in
       func refusal(_ lead: Duration) async throws -> WarrenError? {
@@ -179,12 +179,12 @@ import Testing
         #expect(refusal?.message.contains("\n") == false)
         return refusal
       }
-      // So far that it does not take the manager's certificate.
+      // These clocks are so far off that the node refuses the manager's certificate.
       #expect(
         try await refusal(day * -2)?.message.contains("this machine's clock is at least 47 h behind that of manager m1")
           == true)
       #expect(try await refusal(day * 100)?.message.contains("this machine's clock is at least 10 days ahead") == true)
-      // Less, but so far that others would not take the certificates of one another.
+      // These clocks are closer, but the nodes would still refuse one another's new certificates.
       let ahead = try await refusal(day * 3)
       #expect(
         ahead?.code == .failedPrecondition
@@ -198,7 +198,7 @@ import Testing
     }
   }
 
-  @Test func anotherVersionOfTheAPIIsNamed() async throws {
+  @Test func aJoinWithAnIncompatibleAPIVersionIsRefusedWithBothVersions() async throws {
     try await NetworkFixture.run { fixture in
       let token = try await fixture.token()
       let newer = APIVersion.spoken.upperBound + 1
@@ -213,7 +213,7 @@ import Testing
           + "\(newer - 1); install the same version here and there, then join again")
       #expect(fixture.store.view.index == index)
       _ = try await fixture.join("w1", token: token, apiVersions: 1...newer).run()
-      // Of before versions were told, and clocks compared.
+      // An older client sends neither its API versions nor its time, and is admitted.
       try await fixture.connected(fixture.strangersTLS()) { stub in
         let request = try CertificateRequest.make(for: "w2", key: P256.Signing.PrivateKey())
         let node = ClusterNode(id: "w2", roles: [.worker], description: NodeDescription(hostname: "w2"))

@@ -9,7 +9,7 @@ import WarrenProto
 
 @testable import ManagerTestKit
 
-/// Short calls to a manager, beside many that last.
+/// Short calls to a manager must get through while many long-lived streams are open.
 @Suite(.timeLimit(.minutes(10))) struct LastingCallsTests {
   private static let count = 120
 
@@ -18,7 +18,7 @@ import WarrenProto
     return ManagerTLS(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now })
   }
 
-  /// Watches the tasks until it is cancelled.
+  /// Watches the tasks until the call is cancelled.
   private static func watch(_ stub: WarrenClient.Stub, opened: @escaping @Sendable () -> Void) async throws {
     try await stub.watchTasks(.init()) { response in
       for try await _ in response.messages { opened() }
@@ -42,7 +42,7 @@ import WarrenProto
     }
   }
 
-  @Test func aClientIsAnsweredOnTheConnectionOfItsLastingCalls() async throws {
+  @Test func aShortCallIsAnsweredOnAConnectionWithManyOpenStreams() async throws {
     try await NetworkFixture.run { fixture in
       try await WarrenClient.connected(to: ManagerReach([fixture.address]), tls: Self.tls(fixture)) { client in
         try await Self.whileOpen {

@@ -7,8 +7,8 @@ import Testing
 @testable import ManagerTestKit
 
 struct ManagerReachTests {
-  /// A connection that is given up looks its names up once more, and is cancelled meanwhile.
-  @Test func aLookUpThatIsCancelledDoesNotReplaceTheReasonOfTheLast() async throws {
+  /// gRPC resolves the names once more for a connection that it is giving up, and then cancels that look-up.
+  @Test func aCancelledLookUpDoesNotOverwriteTheLastFailure() async throws {
     let reach = try ManagerReach(["nowhere.invalid:8080"])
     await #expect(throws: (any Error).self) { try await reach.resolve() }
     let reason = "the host name nowhere.invalid cannot be resolved"
@@ -20,15 +20,15 @@ struct ManagerReachTests {
     #expect(reach.report.first?.contains(reason) == true, "\(reach.report)")
   }
 
-  /// As a machine without power does.
-  @Test func whoSaysNothingIsTriedLast() async throws {
+  /// The silent listener behaves like a machine without power.
+  @Test func anUnresponsiveManagerIsTriedLast() async throws {
     let (silent, other) = (try SilentListener(backlog: 0), try SilentListener())
     defer { for listener in [silent, other] { listener.close() } }
-    // Its queue is full then, and the kernel answers nobody else.
+    // One connection fills the silent listener's backlog, so the kernel answers no others.
     let parts = silent.address.split(separator: ":")
     let waiting = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
       .connect(host: String(parts[0]), port: try #require(Int(parts[1]))).get()
-    // Who answers has two seconds for it, which are short where hundreds of tests run at a time.
+    // Retry, because the race's two seconds may be too short while hundreds of tests run at once.
     var order: [String] = []
     for _ in 1...20 where order.first != other.address {
       order = try await ManagerReach([silent.address, other.address]).resolve().map(\.dialText)
@@ -37,7 +37,8 @@ struct ManagerReachTests {
     try await waiting.close()
   }
 
-  @Test(arguments: ["10.0.0.1:8080", "[fd00::1]:8080"]) func anAddressIsLookedUpNowhere(text: String) async throws {
+  @Test(arguments: ["10.0.0.1:8080", "[fd00::1]:8080"])
+  func anIPAddressIsResolvedWithoutALookUp(text: String) async throws {
     let found = try await Task {
       withUnsafeCurrentTask { $0?.cancel() }
       return try await HostPort(manager: text).resolve()

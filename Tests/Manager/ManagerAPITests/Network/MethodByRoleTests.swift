@@ -20,7 +20,7 @@ import WarrenProto
     }
   }
 
-  /// What a call with an empty message ends with, as far as it is refused; nil when it was let through.
+  /// The access error of a call with an empty message; nil if the call was let through.
   private static func refusal(
     _ method: MethodDescriptor, _ client: GRPCClient<some ClientTransport>
   ) async -> (code: RPCError.Code, message: String)? {
@@ -61,7 +61,7 @@ import WarrenProto
   }
 
   @Test(arguments: [NodeIdentity.Role.admin, .manager, .worker, .viewer, .deployer, nil])
-  func holdsTheTable(_ role: NodeIdentity.Role?) async throws {
+  func everyMethodEnforcesItsAccessRuleOverTLS(_ role: NodeIdentity.Role?) async throws {
     try await NetworkFixture.run(services: Self.sessions) { fixture in
       let credentials = if let role { try await fixture.member(role, "x1") } else { nil as NodeCredentials? }
       let methods = Warren_V1_WarrenAPI.Method.descriptors + Warren_V1_WorkerSessions.Method.descriptors
@@ -79,7 +79,7 @@ import WarrenProto
               #expect(refusal?.message.contains("x1 has the role \(role.rawValue)") == true, "\(method.method)")
             }
           }
-          // So that a stranger's failures are forgotten.
+          // Let time pass, so that the throttle forgets the stranger's failures.
           fixture.pass(.seconds(10))
         }
       }

@@ -12,25 +12,25 @@ import WarrenAPI
 @testable import ManagerTestKit
 @testable import NodeMembership
 
-/// Who gets through to what, over TLS.
+/// Which callers may make which calls over TLS.
 @Suite(.timeLimit(.minutes(10))) struct NetworkAccessTests {
   private static func list(_ stub: NetworkFixture.Stub) async throws { _ = try await stub.listNodes(.init()) }
   private static func info(_ stub: NetworkFixture.Stub) async throws { _ = try await stub.getClusterInfo(.init()) }
 
-  @Test func aStrangerMayOnlyJoin() async throws {
+  @Test func aCallerWithoutACertificateMayOnlyJoin() async throws {
     try await NetworkFixture.run { fixture in
       try await fixture.connected(nil) { stub in
         let refusal = await status { try await Self.info(stub) }
         #expect(
           refusal?.code == .unauthenticated
             && refusal?.message.contains("the caller has no certificate of this cluster") == true)
-        // Let through to the exchange, which looks at the token.
+        // The call reaches the join handler, which checks the token.
         #expect(await status { _ = try await stub.joinCluster(.init()) }?.code == .invalidArgument)
       }
     }
   }
 
-  @Test func rolesAreKeptApart() async throws {
+  @Test func administratorsAndManagersMayListNodesButWorkersMayNot() async throws {
     try await NetworkFixture.run { fixture in
       let worker = try await fixture.member(.worker, "w1")
       try await fixture.connected(try await fixture.member(.admin, "alice")) { try await Self.list($0) }
@@ -45,9 +45,9 @@ import WarrenAPI
     }
   }
 
-  @Test func aCertificateOfAnotherAuthorityIsNobodys() async throws {
+  @Test func aCertificateFromAnotherAuthorityIsRefused() async throws {
     try await NetworkFixture.run { fixture in
-      // The same cluster's name, another key: what anybody can make.
+      // Anyone can make an authority with the cluster's name and another key.
       let forged = try CertificateAuthority.create(cluster: NetworkFixture.cluster, now: fixture.clock.now)
       let fake = try NetworkFixture.credentials(.admin, "mallory", by: forged, now: fixture.clock.now)
       let trusting = try NodeCredentials(chain: fake.chain, key: fake.key, trust: try fixture.authority.trust)
@@ -58,16 +58,16 @@ import WarrenAPI
     }
   }
 
-  @Test func aCertificateThatRanOutIsGoodForItsRenewalOnly() async throws {
+  @Test func anExpiredCertificateIsAcceptedOnlyForItsRenewal() async throws {
     try await NetworkFixture.run { fixture in
       let worker = try await fixture.member(.worker, "w1")
       try await fixture.connected(worker) { try await Self.info($0) }
-      // The server's own has to live on.
+      // This certificate is short-lived, so that it expires while the server's is still valid.
       let old = try await fixture.member(.worker, "w2", validity: .seconds(86_400))
       try await fixture.connected(old) { stub in
         try await Self.info(stub)
         fixture.clock.now = fixture.clock.now + .seconds(2 * 86_400)
-        // On the connection that was made while it was valid, too.
+        // The call is refused even on a connection that was made while the certificate was valid.
         let refusal = await status { try await Self.info(stub) }
         #expect(refusal?.code == .unauthenticated && refusal?.message.contains("has expired") == true)
         let key = P256.Signing.PrivateKey()
@@ -79,7 +79,7 @@ import WarrenAPI
     }
   }
 
-  @Test func whoIsRemovedOrRevokedIsCutOffAndRefused() async throws {
+  @Test func aRemovedNodeOrRevokedContextIsDisconnectedAndRefused() async throws {
     try await NetworkFixture.run { fixture in
       let (worker, admin) = (try await fixture.member(.worker, "w1"), try await fixture.member(.admin, "alice"))
       for (credentials, remove) in [(worker, true), (admin, false)] {
@@ -107,8 +107,9 @@ import WarrenAPI
     }
   }
 
-  /// A node that is removed then is told so, and a machine that has its name then has it alone.
-  @Test func aKeyThatABackupDidNotHaveIsKeptWhenItIsShown() async throws {
+  /// With its key stored, a node that is removed later is told so. A machine that takes over a name shuts out the old
+  /// one.
+  @Test func aWorkersKeyThatARestoreLostIsStoredWhenTheWorkerConnects() async throws {
     try await NetworkFixture.run { fixture in
       let (shown, away) = (try await fixture.member(.worker, "w1"), try await fixture.member(.worker, "w2"))
       try await fixture.store.update { transaction in
@@ -138,7 +139,7 @@ import WarrenAPI
     }
   }
 
-  @Test func aWorkerSeesItsOwnOnly() async throws {
+  @Test func aWorkerSeesOnlyItsOwnNodeAndTasks() async throws {
     try await NetworkFixture.run { fixture in
       let worker = try await fixture.member(.worker, "w1")
       _ = try await fixture.member(.worker, "w2")
@@ -188,7 +189,7 @@ import WarrenAPI
         try await $0.generateJoinToken(.with { $0.role = .worker }, metadata: metadata)
       }
       #expect(token.token.count == 64)
-      // Its own word is not enough for what is for people.
+      // A manager calling as itself may not use an administrator's methods.
       #expect(
         await status {
           try await fixture.connected(manager) { _ = try await $0.generateJoinToken(.with { $0.role = .worker }) }

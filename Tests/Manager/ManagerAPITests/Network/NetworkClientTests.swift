@@ -30,7 +30,7 @@ import WarrenProto
     return "127.0.0.1:\(listener.port)"
   }
 
-  @Test func theNextIsTriedWhenOneIsDown() async throws {
+  @Test func theClientTriesTheNextManagerWhenOneIsDown() async throws {
     try await NetworkFixture.run { fixture in
       let admin = try await fixture.member(.admin, "alice")
       let dead = try Self.deadAddress()
@@ -38,7 +38,7 @@ import WarrenProto
     }
   }
 
-  @Test func whenNoneAnswersEachIsNamedWithItsReason() async throws {
+  @Test func whenNoManagerAnswersTheErrorGivesEachOnesReason() async throws {
     try await NetworkFixture.run { fixture in
       let admin = try await fixture.member(.admin, "alice")
       let dead = try Self.deadAddress()
@@ -50,7 +50,7 @@ import WarrenProto
     }
   }
 
-  @Test func aManagerOfAnotherClusterIsNotBelieved() async throws {
+  @Test func theClientRefusesAManagerOfAnotherCluster() async throws {
     try await NetworkFixture.run { other in
       try await NetworkFixture.run { fixture in
         let admin = try await fixture.member(.admin, "alice")
@@ -60,8 +60,8 @@ import WarrenProto
     }
   }
 
-  /// A worker's certificate is good for a server in the eyes of a TLS library.
-  @Test func whoIsNoManagerIsNotBelieved() async throws {
+  /// A TLS library alone would accept a worker's certificate for a server.
+  @Test func theClientRefusesAServerWithAWorkersCertificate() async throws {
     try await NetworkFixture.run { fixture in
       fixture.serverCredentials.replace(try await fixture.member(.worker, "w9"))
       let admin = try await fixture.member(.admin, "alice")
@@ -70,7 +70,7 @@ import WarrenProto
     }
   }
 
-  @Test func aStreamThatIsCutByARevocationSaysSo() async throws {
+  @Test func aStreamCutByARevocationReportsTheRevocation() async throws {
     try await NetworkFixture.run { fixture in
       let admin = try await fixture.member(.admin, "alice")
       let serial = admin.certificate.serialText

@@ -5,7 +5,7 @@ import Listeners
 
 @testable import ManagerAPI
 
-/// Takes connections on a port of the loopback, and answers each with the same bytes.
+/// Accepts connections on a loopback port, and answers each with the same bytes.
 final class PlainServer: Sendable {
   private let listener: TCPListener
   var port: Int { listener.port }
@@ -13,7 +13,7 @@ final class PlainServer: Sendable {
   init(_ answer: String) throws {
     let listener = try TCPListener(host: "127.0.0.1", port: 0)
     self.listener = listener
-    // Blocking from here on: the thread ends when the socket is shut down.
+    // Make the socket blocking. The thread ends when the socket is shut down.
     _ = fcntl(listener.descriptor, F_SETFL, 0)
     let thread = Thread {
       while true {

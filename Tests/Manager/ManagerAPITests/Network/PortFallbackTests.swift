@@ -7,7 +7,7 @@ import WarrenProto
 
 @testable import ManagerTestKit
 
-/// A client that names the API's first port while something else is there.
+/// A client dials the API's first port while another program listens there.
 @Suite(.timeLimit(.minutes(10))) struct PortFallbackTests {
   private static func listNodes(of fixture: NetworkFixture, first: Int, second: Int) async throws -> [String] {
     let ports = OwnPort(.api, port: UInt16(first), secondPort: UInt16(second))
@@ -21,7 +21,7 @@ import WarrenProto
     return nodes
   }
 
-  @Test func passesAWebServer() async throws {
+  @Test func theClientFallsBackToTheSecondPortWhenAWebServerHasTheFirst() async throws {
     let web = try PlainServer("HTTP/1.1 400 Bad Request\r\n\r\n")
     defer { web.close() }
     try await NetworkFixture.run { fixture in
@@ -30,7 +30,7 @@ import WarrenProto
     }
   }
 
-  @Test func passesAServerThatSaysNothing() async throws {
+  @Test func theClientFallsBackToTheSecondPortWhenTheFirstIsSilent() async throws {
     try await NetworkFixture.run { fixture in
       let silent = try SilentListener()
       defer { silent.close() }
@@ -40,7 +40,7 @@ import WarrenProto
     }
   }
 
-  @Test func passesAServerWithAForeignCertificate() async throws {
+  @Test func theClientFallsBackToTheSecondPortWhenTheFirstHasAForeignCertificate() async throws {
     try await NetworkFixture.run { foreign in
       try await NetworkFixture.run { fixture in
         _ = try await fixture.member(.worker, "w1")
@@ -50,7 +50,7 @@ import WarrenProto
     }
   }
 
-  @Test func namesTheSecondPortWhenNeitherIsWarren() async throws {
+  @Test func theErrorNamesTheSecondPortWhenNeitherPortHasAManager() async throws {
     let web = try PlainServer("HTTP/1.1 400 Bad Request\r\n\r\n")
     let other = try PlainServer("")
     defer { for server in [web, other] { server.close() } }
@@ -62,12 +62,12 @@ import WarrenProto
     }
   }
 
-  @Test func onlyTheDefaultPortHasASecond() async throws {
+  @Test func onlyTheDefaultAPIPortHasAFallbackPort() async throws {
     #expect(try await ManagerReach(["127.0.0.1:8080"]).resolve().map(\.port) == [8080, 24781])
     #expect(try await ManagerReach(["127.0.0.1:8081"]).resolve().map(\.port) == [8081])
   }
 
-  @Test func aWorkerHasOnlyItsOwnMeshPortChecked() async throws {
+  @Test func aWorkerMayRequestACheckOfOnlyItsOwnMeshPort() async throws {
     try await NetworkFixture.run { fixture in
       try await fixture.connected(try await fixture.member(.worker, "w1")) { stub in
         let other = await #expect(throws: WarrenError.self) { try await stub.requireSecondPort(.mesh, of: "m1") }

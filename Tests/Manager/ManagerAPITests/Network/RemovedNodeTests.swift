@@ -10,9 +10,9 @@ import WarrenProto
 
 @testable import ManagerTestKit
 
-/// What a node may do to itself, and what it hears afterwards.
+/// What a node may do to its own record, and what it is told after its removal.
 @Suite(.timeLimit(.minutes(10))) struct RemovedNodeTests {
-  @Test func aNodeDrainsAndRemovesItselfAndNoOther() async throws {
+  @Test func aNodeMayDrainAndRemoveOnlyItself() async throws {
     try await NetworkFixture.run { fixture in
       let credentials = try await fixture.member(.worker, "w1")
       _ = try await fixture.member(.worker, "w2")
@@ -37,7 +37,7 @@ import WarrenProto
         _ = try await stub.updateNode(.with { ($0.id, $0.availability) = ("w1", .drain) })
       }
       #expect(fixture.store.view.node("w1")?.availability == .drain)
-      // The answer may be lost: its connection is cut.
+      // The answer may be lost, because the removal cuts the node's connection.
       _ = try? await fixture.connected(credentials) { _ = try await $0.removeNode(.with { $0.id = "w1" }) }
       #expect(fixture.store.view.node("w1") == nil && fixture.store.view.node("w2") != nil)
       let calls = CertificateCalls(
@@ -52,7 +52,7 @@ import WarrenProto
     }
   }
 
-  @Test func aNodeDoesNotEndWhatAnAdministratorBegan() async throws {
+  @Test func aNodeCannotEndADrainThatAnAdministratorStarted() async throws {
     try await NetworkFixture.run { fixture in
       @Sendable func wants(_ availability: Warren_V1_Availability, _ credentials: NodeCredentials) async -> RPCError
         .Code?
@@ -90,7 +90,7 @@ import WarrenProto
     }
   }
 
-  @Test func aCertificateIsNotRenewedWhileTheRoleIsNotDecided() async throws {
+  @Test func aDemotedManagersCertificateIsNotRenewedUntilItHasLeftRaft() async throws {
     try await NetworkFixture.run { fixture in
       let credentials = try await fixture.member(.manager, "m2")
       let calls = CertificateCalls(
@@ -109,7 +109,7 @@ import WarrenProto
           try transaction.put(node)
         }
       }
-      // Of a manager that has lost its log.
+      // A manager that has lost its log renews as a new member.
       let again = try await renew(asNewMember: true)
       let number = try #require(fixture.store.view.node("m2")?.memberID)
       #expect(

@@ -16,11 +16,11 @@ import WarrenAPI
 @testable import ManagerTestKit
 @testable import NodeMembership
 
-/// Certificates that are replaced while everything runs.
+/// Renewing certificates in a running cluster.
 @Suite(.timeLimit(.minutes(10))) struct RenewalTests {
   private static let day = Duration.seconds(86_400)
 
-  /// The service of a worker, on a clock that the test turns.
+  /// Runs `body` beside a worker's renewal service, on a manual clock.
   private static func renewing(
     _ fixture: NetworkFixture, _ credentials: CurrentCredentials, kept: NIOLockedValueBox<[NodeCredentials]>,
     clock: ManualClock,
@@ -44,7 +44,7 @@ import WarrenAPI
 
   private static func serial(_ credentials: CurrentCredentials) -> String? { credentials.value?.certificate.serialText }
 
-  @Test func aCertificateIsRenewedAtHalfItsLifeAndOldConnectionsGoOn() async throws {
+  @Test func aCertificateIsRenewedHalfwayThroughItsLifeAndOpenConnectionsContinue() async throws {
     try await NetworkFixture.run { fixture in
       let credentials = CurrentCredentials(try await fixture.member(.worker, "w1"))
       let (first, kept, clock) = (Self.serial(credentials), NIOLockedValueBox<[NodeCredentials]>([]), ManualClock())
@@ -59,7 +59,7 @@ import WarrenAPI
             return Self.serial(credentials) != first
           }
         }
-        // The connection was made with the old one, which counts until the next renewal.
+        // The connection was made with the old certificate, which stays valid until the next renewal.
         _ = try await stub.getClusterInfo(.init())
       }
       #expect(kept.withLockedValue { $0.last?.certificate.serialText } == Self.serial(credentials))
@@ -93,7 +93,7 @@ import WarrenAPI
     }
   }
 
-  /// Returns when the manager knows who it is.
+  /// Opens a connection, and returns once the manager has identified its peer.
   private static func connect(_ credentials: NodeCredentials, _ fixture: NetworkFixture) async throws -> any Channel {
     let tls = ManagerTLS(CurrentCredentials(credentials), patience: NetworkFixture.patience, now: { fixture.clock.now })
     let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).channelInitializer {
@@ -121,7 +121,7 @@ import WarrenAPI
     return try await calls.renew(try CertificateRequest.make(for: node, key: key), key).credentials
   }
 
-  @Test func theAuthorityIsReplacedWhileNodesAndPeopleStay() async throws {
+  @Test func rotatingTheAuthorityKeepsNodesConnectedAndRefusesOldContexts() async throws {
     try await NetworkFixture.run { fixture in
       let credentials = CurrentCredentials(try await fixture.member(.worker, "w1"))
       let away = try await fixture.member(.worker, "w2")
@@ -134,7 +134,7 @@ import WarrenAPI
         #expect(
           try await stub.rotateAuthority(.with { $0.begin = true }) == state, "it asks again when the answer was lost")
       }
-      // Both count: a token of the old, and certificates of the old at a manager with a new one.
+      // During the rotation, a manager with a new certificate still accepts the old authority's tokens and nodes.
       fixture.serverCredentials.replace(try await fixture.renewed("m1"))
       _ = try await fixture.join("w3", token: token).run()
       let early = await status { try await fixture.connected(forged) { _ = try await $0.getClusterInfo(.init()) } }
@@ -152,12 +152,12 @@ import WarrenAPI
         "it has shown the first when it asked for the second")
       #expect(try credentials.value?.trust.pins.first == fixture.authority.pin)
       let loops = LoopContext(store: fixture.store, logger: APIFixture.logger)
-      // Whoever has a copy of the old authority's key may have made a certificate, too.
+      // Anyone with a copy of the old authority's key could have forged a certificate.
       let open = try await Self.connect(forged, fixture)
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { await AuthorityRotation.run(in: loops) }
         #expect(try AuthorityRotation.State(fixture.store.view).waitingFor == ["w2"])
-        // The answer may be lost: what it had counts until it has shown the next.
+        // An answer may be lost, so the rotation waits until the node has presented its new certificate.
         for _ in 0..<2 { _ = try await Self.renew("w2", CurrentCredentials(away), fixture) }
         #expect(try AuthorityRotation.State(fixture.store.view).waitingFor == ["w2"])
         let renewed = CurrentCredentials(try await Self.renew("w2", CurrentCredentials(away), fixture))

@@ -12,7 +12,7 @@ import WarrenProto
 @testable import ManagerTestKit
 @testable import NodeMembership
 
-/// What was sent once and is sent again by somebody who recorded it.
+/// Requests that an eavesdropper has recorded, and sends again.
 @Suite(.timeLimit(.minutes(10))) struct ReplayTests {
   private static func request(
     _ node: NodeID, _ role: ClusterNode.Role = .worker, token: String, key: P256.Signing.PrivateKey
@@ -33,7 +33,7 @@ import WarrenProto
     try await fixture.connected(fixture.strangersTLS()) { try await $0.joinCluster(request) }
   }
 
-  @Test(arguments: [ClusterNode.Role.worker, .manager]) func aRequestToJoinMakesOneNodeOfItsOwnKey(
+  @Test(arguments: [ClusterNode.Role.worker, .manager]) func aReplayedJoinCreatesNoSecondNode(
     _ role: ClusterNode.Role
   ) async throws {
     try await NetworkFixture.run { fixture in
@@ -50,18 +50,18 @@ import WarrenProto
           try NodeCredentials(answer.issued, key: P256.Signing.PrivateKey())
         }
       }
-      // Under another name, or with another key in its place, it is another request.
+      // The recorded request is refused under another node's name.
       var renamed = request
       renamed.node.id = "n3"
       #expect(await status { _ = try await Self.send(renamed, to: fixture) }?.code == .permissionDenied)
-      // With the token it ends.
+      // Rotating the token invalidates the recorded request.
       _ = try await fixture.token(role, rotate: true)
       #expect(await status { _ = try await Self.send(request, to: fixture) }?.code == .unauthenticated)
       #expect(fixture.store.view.node("n3") == nil)
     }
   }
 
-  @Test func aRemovedNodeIsNotBroughtBack() async throws {
+  @Test func aReplayedJoinDoesNotBringARemovedNodeBack() async throws {
     try await NetworkFixture.run { fixture in
       let token = try await fixture.token()
       let request = try Self.request("w1", token: token, key: P256.Signing.PrivateKey())
@@ -77,7 +77,7 @@ import WarrenProto
     }
   }
 
-  @Test func aRenewalIsOfWhoAsksForIt() async throws {
+  @Test func aRenewalReplayedByAnotherCallerIsRefused() async throws {
     try await NetworkFixture.run { fixture in
       let (own, other) = (try await fixture.member(.worker, "w1"), try await fixture.member(.worker, "w2"))
       let key = P256.Signing.PrivateKey()

@@ -8,7 +8,7 @@ import WarrenProto
 @testable import Orchestration
 
 @Suite(.timeLimit(.minutes(10))) struct FeatureLevelTests {
-  @Test func nothingIsStoredUntilEveryManagerHasTheLevel() async throws {
+  @Test func aNewFeatureIsNotStoredUntilEveryManagerSupportsIt() async throws {
     try await SecretFixture.run { fixture in
       for id: NodeID in ["m2", "m3"] { try await fixture.putNode(id, .manager, level: .base) }
       try await fixture.putNode("w1", .worker, level: .base)
@@ -30,7 +30,7 @@ import WarrenProto
     }
   }
 
-  @Test func aManagerThatIsDowngradedMeanwhileVoidsTheRaise() async throws {
+  @Test func raisingTheFeatureLevelConflictsWithAConcurrentDowngradeOfAManager() async throws {
     try await SecretFixture.run { fixture in
       try await fixture.putNode("m2", .manager)
       var raise = StoreTransaction(base: fixture.store.view)
@@ -41,7 +41,7 @@ import WarrenProto
     }
   }
 
-  @Test func anOldNodeCannotBecomeAManagerAfterwards() async throws {
+  @Test func aNodeBelowTheClustersFeatureLevelCannotBePromoted() async throws {
     try await SecretFixture.run { fixture in
       try await fixture.putNode("w1", .worker, level: .base)
       try await fixture.create("db", "x")
@@ -55,7 +55,7 @@ import WarrenProto
     }
   }
 
-  @Test func aSnapshotIsRefusedByVersionsBelowItsLevel() async throws {
+  @Test func aSnapshotIsRefusedByVersionsBelowItsFeatureLevel() async throws {
     try await SecretFixture.run { fixture in
       func snapshot() throws -> Warren_V1_StoreSnapshot {
         try .init(serializedBytes: fixture.store.view.encodeSnapshot())
@@ -69,7 +69,7 @@ import WarrenProto
     }
   }
 
-  @Test func aTaskIsPlacedOnlyOnAWorkerWithItsLevel() {
+  @Test func aTaskIsPlacedOnlyOnAWorkerThatSupportsItsFeatures() {
     var nodes = (["n1", "n2"] as [NodeID]).map { PlanFixture.node($0) }
     for index in nodes.indices { nodes[index].description.featureLevel = .base }
     let task = ClusterTask(

@@ -13,7 +13,7 @@ import WarrenProto
 @testable import Stacks
 
 @Suite(.timeLimit(.minutes(10))) struct SecretCallTests {
-  @Test func aValueIsInNoAnswerEventOrSnapshot() async throws {
+  @Test func aSecretsValueAppearsInNoAnswerEventOrSnapshot() async throws {
     try await SecretFixture.run { fixture in
       let created = try await fixture.create("db", "hunter2")
       let updated = try await fixture.update("db", "hunter3")
@@ -32,7 +32,7 @@ import WarrenProto
     }
   }
 
-  @Test func eachKindHasItsOwnNamesAndOnlyConfigsAreReadBack() async throws {
+  @Test func secretsAndConfigsHaveSeparateNamesAndOnlyConfigsCanBeRead() async throws {
     try await SecretFixture.run { fixture in
       let secret = try await fixture.create("site", "a")
       try await fixture.create("site", "b", kind: .config)
@@ -50,7 +50,8 @@ import WarrenProto
     }
   }
 
-  @Test(arguments: [ClusterSecret.Kind.secret, .config]) func sizesAreBounded(_ kind: ClusterSecret.Kind) async throws {
+  @Test(arguments: [ClusterSecret.Kind.secret, .config])
+  func anOversizedSecretOrConfigIsRefused(_ kind: ClusterSecret.Kind) async throws {
     try await SecretFixture.run { fixture in
       let largest = String(repeating: "x", count: kind == .secret ? 500 << 10 : 1 << 20)
       try await fixture.create("big", largest, kind: kind)
@@ -59,7 +60,7 @@ import WarrenProto
     }
   }
 
-  @Test func anUpdateRollsItsServicesAndARollbackReturnsToTheOldValue() async throws {
+  @Test func updatingASecretRollsItsServicesAndARollbackRestoresTheOldValue() async throws {
     try await SecretFixture.run { fixture in
       try await fixture.create("db", "one")
       _ = try await fixture.client.createService(SecretFixture.spec("web", secret: "db"))
@@ -74,7 +75,7 @@ import WarrenProto
     }
   }
 
-  @Test func moreServicesThanFitOneTransactionAreAllRolled() async throws {
+  @Test func updatingASecretRollsMoreServicesThanFitInOneTransaction() async throws {
     try await SecretFixture.run { fixture in
       try await fixture.create("db", "one")
       for number in 1...12 {
@@ -87,7 +88,7 @@ import WarrenProto
     }
   }
 
-  @Test func versionsThatNoRevisionUsesAreDropped() async throws {
+  @Test func secretVersionsThatNoRevisionUsesAreDropped() async throws {
     try await SecretFixture.run { fixture in
       try await fixture.create("db", "0")
       for number in 1...3 { try await fixture.update("db", "\(number)") }
@@ -101,7 +102,7 @@ import WarrenProto
     }
   }
 
-  @Test func deletionIsRefusedWhileAServiceNeedsIt() async throws {
+  @Test func aSecretCannotBeDeletedWhileAServiceNeedsIt() async throws {
     try await SecretFixture.run { fixture in
       try await fixture.create("db", "one")
       for name in ["web", "api"] { _ = try await fixture.client.createService(SecretFixture.spec(name, secret: "db")) }
@@ -119,7 +120,7 @@ import WarrenProto
     }
   }
 
-  @Test func aServiceThatStartsToUseItInvalidatesAConcurrentDeletion() async throws {
+  @Test func deletingASecretConflictsWithAServiceThatStartsToUseIt() async throws {
     try await SecretFixture.run { fixture in
       try await fixture.create("db", "one")
       var deletion = StoreTransaction(base: fixture.store.view)
@@ -139,7 +140,7 @@ import WarrenProto
     }
   }
 
-  @Test func onlyTextThatMayBeOnDiskBecomesAVariable() async throws {
+  @Test func aBinaryOrMemoryOnlySecretCannotBeAnEnvironmentVariable() async throws {
     try await SecretFixture.run { fixture in
       try await fixture.create("binary", "a\0b")
       try await fixture.create("memory", "a") { $0.noOffline = true }
@@ -158,7 +159,7 @@ import WarrenProto
     }
   }
 
-  @Test func aRetryIsAnsweredAndNotExecutedAgain() async throws {
+  @Test func aRetriedSecretRequestIsAnsweredWithoutRunningAgain() async throws {
     try await SecretFixture.run { fixture in
       let first = try await fixture.create("db", "one") { $0.requestID = "r1" }
       #expect(try await fixture.create("db", "one") { $0.requestID = "r1" }.id == first.id)
@@ -168,7 +169,7 @@ import WarrenProto
     }
   }
 
-  @Test func whatAPromotedWorkerSealsEveryManagerOpens() async throws {
+  @Test func everyManagerCanOpenWhatAPromotedWorkerSeals() async throws {
     try await SecretFixture.run { fixture in
       let promoted = fixture.network.keys.adopting(SealingKeyring())
       let secret = ClusterSecret(id: "s", name: "db")
@@ -182,7 +183,7 @@ import WarrenProto
   }
 
   @Test(arguments: [("nginx", "u"), ("https://a.example", "u"), ("a.example", ""), ("a.example", "a:b")])
-  func aLoginNeedsAHostAndAUser(_ host: String, _ user: String) async throws {
+  func aRegistryLoginNeedsAValidHostAndUser(_ host: String, _ user: String) async throws {
     try await SecretFixture.run { fixture in
       #expect(
         await failure { try await fixture.create(host, "p", kind: .registry) { $0.username = user } }?.code

@@ -51,7 +51,7 @@ import WarrenAPI
     }
   }
 
-  @Test func aLoginReachesTheNodesThatPullFromItsRegistry() async throws {
+  @Test func aRegistryLoginReachesOnlyTheNodesThatPullFromItsRegistry() async throws {
     try await Self.withDispatcher { fixture, dispatcher in
       var worker = try await FakeWorker("n1", dispatcher)
       _ = try await worker.next()
@@ -67,7 +67,7 @@ import WarrenAPI
     }
   }
 
-  @Test func aWorkerBelowTheLevelGetsNeitherTheTaskNorTheSecret() async throws {
+  @Test func aWorkerTooOldForSecretsGetsNeitherTheTaskNorItsSecret() async throws {
     try await SecretFixture.run { fixture in
       try await fixture.create("db", "one")
       let service = try await fixture.client.createService(SecretFixture.spec("web", secret: "db"))

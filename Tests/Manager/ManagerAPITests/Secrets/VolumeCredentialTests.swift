@@ -53,7 +53,7 @@ import WarrenProto
     }
   }
 
-  @Test func aDeploySealsThemAndTakesOnlyAChangeOfThem() throws {
+  @Test func aDeploySealsAVolumesCredentialsAndMayChangeNoOtherOption() throws {
     var fixture = try StackFixture()
     _ = try Self.deploy(Self.options(), &fixture)
     let stored = try fixture.view.findVolume("data")
@@ -78,7 +78,7 @@ import WarrenProto
     }
   }
 
-  @Test func aNodeHasThemWhileOneOfItsTasksNeedsThem() async throws {
+  @Test func aNodeHasAVolumesCredentialsOnlyWhileOneOfItsTasksNeedsThem() async throws {
     try await Self.withDispatcher { fixture, dispatcher in
       let answer = try await Self.create(fixture)
       #expect(answer.options == Self.options("***").values && answer.sealedOptions.isEmpty)
@@ -103,7 +103,7 @@ import WarrenProto
     }
   }
 
-  @Test func anOlderWorkerGetsThemInItsTasks() async throws {
+  @Test func anOlderWorkerGetsAVolumesCredentialsInsideItsTasks() async throws {
     try await Self.withDispatcher { fixture, dispatcher in
       _ = try await Self.create(fixture)
       try await Self.place("first", on: "old", fixture)
@@ -119,7 +119,7 @@ import WarrenProto
     }
   }
 
-  @Test func theLeaderSealsThemOnceEveryManagerCanOpenThem() async throws {
+  @Test func theLeaderSealsVolumeCredentialsOnceEveryManagerCanOpenThem() async throws {
     try await Self.withDispatcher { fixture, dispatcher in
       try await fixture.putNode("m2", .manager, level: .operations)
       _ = try await Self.create(fixture)
