@@ -10,7 +10,7 @@ package actor AuditGap {
   private let store: ClusterStore
   private let clock: any Clock<Duration>
   private var missing: Set<AuditRecord.ID> = []
-  /// The records beyond `AuditRecord.mostKept`, whose ids are not kept.
+  /// The number of missing records beyond `AuditRecord.mostKept`, whose ids are not kept.
   private var further = 0
   private var isRetrying = false
 
@@ -30,7 +30,7 @@ package actor AuditGap {
     }
   }
 
-  /// - Returns: whether no gap is left to record.
+  /// Stores a record of the gap, and returns whether all missing records are now accounted for.
   private func record() async -> Bool {
     let known = missing
     let counted = further

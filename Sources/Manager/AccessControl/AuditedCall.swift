@@ -8,14 +8,14 @@ import NIOConcurrencyHelpers
 package final class AuditedCall: TransactionReviewer {
   private struct State {
     var record: AuditRecord
-    /// The record has been logged, and is in the store if that could be written.
+    /// Whether the record has been logged. It is also in the store, unless that write failed.
     var isRecorded = false
     var reviewed: AuditRecord?
-    /// A task that the call has started may outlive it.
+    /// Whether the call has ended. A task that the call started may outlive it, and is then no longer reviewed.
     var hasEnded = false
   }
 
-  /// A manager without a quorum must still answer.
+  /// Limits the wait for the record's write, because a manager without a quorum must still answer.
   private static let writeTimeout = Duration.seconds(3)
 
   private let store: ClusterStore
@@ -28,7 +28,7 @@ package final class AuditedCall: TransactionReviewer {
 
   package var caller: String { state.withLockedValue { $0.hasEnded ? "" : $0.record.caller } }
 
-  /// - Parameter recordsChanges: false for a call that only a deployer's limits or a refusal make of interest.
+  /// - Parameter recordsChanges: false for a call that is recorded only if it is refused.
   package init(
     _ record: AuditRecord, recordsChanges: Bool, deployer: Deployer?, disks: DiskAdmission? = nil, gap: AuditGap? = nil,
     store: ClusterStore, logger: Logger
@@ -49,7 +49,7 @@ package final class AuditedCall: TransactionReviewer {
     try disks?.review(transaction)
     guard recordsChanges, !current.isRecorded else { return }
     var record = current.record
-    // These are named by a key or a file, which the request does not spell out.
+    // The request does not name a new context or certificate, so take the name from the transaction.
     if record.object.isEmpty { record.object = Self.createdObjects(in: transaction) }
     if transaction.view.supports(.verification), transaction.view.auditRecords[record.id] == nil {
       try transaction.put(record)
@@ -66,10 +66,10 @@ package final class AuditedCall: TransactionReviewer {
     log(record)
   }
 
-  /// For a call whose effect is outside the store. The record comes first, so that a crash cannot hide the call.
+  /// Records a call that acts outside the store, before it starts, so that a crash cannot hide the call.
   package func begin() async { await write { $0.result = .started } }
 
-  /// Adds what only the handler learns, such as the names in an archive.
+  /// Names the record's object when only the handler learns it, such as the images in an archive.
   package func name(object: String) { state.withLockedValue { $0.record.object = object.clipped(toBytes: 200) } }
 
   /// - Parameter error: nil if the call has succeeded.
@@ -83,7 +83,7 @@ package final class AuditedCall: TransactionReviewer {
       $0 as? WarrenError ?? WarrenError($0 is CancellationError ? .cancelled : .internalError, "")
     }
     if let failure, failure.code == .permissionDenied {
-      // A refusal is a record of its own, since it has its own limit.
+      // A refusal gets a separate record, because the log limits the number of refusals separately.
       if last.isRecorded { await write { $0.result = .failed } }
       return await write {
         if last.isRecorded { $0 = Self.copy(of: $0) }
@@ -92,7 +92,7 @@ package final class AuditedCall: TransactionReviewer {
       }
     }
     guard last.isRecorded, failure != nil || last.record.result == .started else { return }
-    // Another error's text may quote a value.
+    // Store only the error's code, since its message may quote a secret value.
     await write {
       $0.result = failure == nil ? .ok : .failed
       $0.reason = failure?.code.rawValue ?? ""

@@ -5,7 +5,7 @@ import ManagerCore
 import WarrenAPI
 import WarrenProto
 
-/// The objects that a request names. They decide whether it is a deployer's business, and go into the audit log.
+/// The objects that a request names. They decide whether a deployer may make the call, and go into the audit log.
 package struct CallSubject: Sendable {
   enum Target: Sendable {
     case service(String)
@@ -13,7 +13,7 @@ package struct CallSubject: Sendable {
     case stack(String)
     case volume(String)
     case operation(String)
-    /// By id or name. It may be a config or a registry login.
+    /// A secret, a config or a registry login, by id or name.
     case secret(String)
     case network(String)
     /// An object that belongs to no stack.
@@ -27,14 +27,14 @@ package struct CallSubject: Sendable {
 
   private(set) var targets: [Target] = []
   private(set) var command: [String] = []
-  /// More exact than the RPC's name in the audit log.
+  /// An action for the audit log that is more precise than the RPC's name.
   private var action: String?
-  /// What the call concerns within its stack.
+  /// The service or volume that the call concerns within its stack.
   private var part: String?
-  /// It neither changes anything nor reads data.
+  /// Whether the call neither changes anything nor reads data.
   package private(set) var isHarmless = false
 
-  /// - Parameter message: the first one of the call.
+  /// - Parameter message: the call's first message.
   package init(of message: (some Sendable)?) {
     guard let message else { return }
     targets = (Self.workloads(in: message) ?? Self.data(in: message) ?? Self.settings(in: message))
@@ -166,7 +166,7 @@ package struct CallSubject: Sendable {
     return stacks.map(Target.stack) + [.other(specs.map(\.name).joined(separator: ", "))]
   }
 
-  /// Its objects and stacks, as the audit log names them.
+  /// Fills in the record's action, objects, stacks and command.
   package func describe(in record: inout AuditRecord, _ view: StoreView) {
     let objects = targets.prefix(20).map { (try? $0.object(in: view)) ?? Object(text: $0.text) }
     let names = (objects.map(\.text) + [part].compactMap(\.self)).distinct(by: \.self)
@@ -191,6 +191,7 @@ extension CallSubject.Target {
     }
   }
 
+  /// Looks the target up in the store.
   /// - Throws: `notFound`, as the handler would.
   func object(in view: StoreView) throws(WarrenError) -> CallSubject.Object {
     switch self {

@@ -3,7 +3,7 @@ package import ClusterStore
 
 /// Refuses the changes that add to the cluster's state while the managers' disks are full.
 ///
-/// The Raft log then lives on its reserve, which lasts as long as the state does not grow. So callers may still stop
+/// The Raft log then uses its disk reserve, which lasts as long as the state does not grow. So callers may still stop
 /// and delete, and the cluster still stores reports and alerts.
 package struct DiskAdmission: Sendable {
   private let node: NodeID
@@ -35,7 +35,7 @@ extension StoreChange {
     case .service(let old?, let new?):
       var scaled = old.spec
       if let from = old.spec.mode.replicas, let to = new.spec.mode.replicas, to < from { scaled.mode = new.spec.mode }
-      // A container that is replaced or restarted could not start again.
+      // Refuse replacements and restarts too, since the new container could not start on a full disk.
       let restarts = new.control.generation != old.control.generation && !new.control.isStopped
       return new.spec != scaled || new.revision != old.revision || restarts
     case .service(nil, _), .task(nil, _), .volume(nil, _), .network(nil, _), .secretValue(nil, _), .secret(nil, _),

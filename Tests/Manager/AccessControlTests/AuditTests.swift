@@ -24,20 +24,20 @@ import Testing
     await call.end(nil)
   }
 
-  @Test func aChangeAndItsRecordAreOneEntryOfTheLog() async throws {
+  @Test func aChangeAndItsAuditRecordAreOneRaftEntry() async throws {
     let before = store.view.index
     try await createNetwork()
     #expect(store.view.index == before + 1 && store.view.network(named: "back") != nil)
     #expect(store.view.auditRecords.map(\.caller) == ["alice"])
   }
 
-  @Test func aChangeThatIsNotStoredLeavesNoRecord() async throws {
+  @Test func aChangeThatIsNotStoredLeavesNoAuditRecord() async throws {
     log.fail(with: WarrenError(.resourceExhausted, "the disk is full"))
     await #expect(throws: WarrenError.self) { try await createNetwork() }
     #expect(store.view.auditRecords.isEmpty)
   }
 
-  @Test func callsGoOnWithoutTheirRecordsAndTheGapIsRecordedLater() async throws {
+  @Test func callsContinueWhenAuditRecordsCannotBeStoredAndTheGapIsRecordedLater() async throws {
     let clock = ManualClock()
     let gap = AuditGap(node: "m1", store: store, clock: clock)
     log.fail(with: WarrenError(.resourceExhausted, "the disk is full"))
@@ -57,7 +57,7 @@ import Testing
       store.view.auditRecords.map { [$0.caller, $0.action, $0.object] } == [["node/m1", "audit gap", "2 calls"]])
   }
 
-  @Test func theOldestRecordsGoAndRefusalsFlushNoOthers() async throws {
+  @Test func theOldestAuditRecordsAreDroppedAndRefusalsEvictNoOthers() async throws {
     for (result, count) in [(AuditRecord.Result.ok, AuditRecord.mostKept + 100), (.denied, AuditRecord.mostKept)] {
       for first in stride(from: 0, to: count, by: 100) {
         try await store.update { transaction in

@@ -22,7 +22,7 @@ import Testing
     return [result.revoked.map(\.name), result.remaining.map(\.name)]
   }
 
-  @Test mutating func aRevocationReachesEveryGeneration() throws {
+  @Test mutating func revokingAContextCanRevokeAllContextsIssuedThroughIt() throws {
     try issue("a")
     try issue("b", by: "a")
     try issue("c", by: "b")

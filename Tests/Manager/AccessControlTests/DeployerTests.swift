@@ -9,7 +9,7 @@ import WarrenProto
 @testable import ManagerTestKit
 @testable import Stacks
 
-/// The deployer of `shop`, beside the stack `blog`.
+/// Tests with a deployer of the stack `shop`, in a cluster that also has the stack `blog`.
 @Suite struct DeployerTests {
   private var stack: StackFixture
   private let deployer: Deployer
@@ -48,7 +48,7 @@ import WarrenProto
     } catch let error as WarrenError where error.code == .permissionDenied { return error.message }
   }
 
-  @Test func itChangesWhatRunsInItsStack() throws {
+  @Test func aDeployerCanChangeOnlyItsOwnStack() throws {
     var file = Self.file {
       $0.task.container.image = "localhost/shop-app:2"
       $0.task.container.env = ["A=b"]
@@ -60,7 +60,7 @@ import WarrenProto
     #expect(try refusal(of: Self.file("blog")).contains("stack blog is outside"))
   }
 
-  @Test func itUsesNothingOfAnotherStack() throws {
+  @Test func aDeployerCannotUseAnotherStacksObjects() throws {
     let changes: [String: (inout ServiceSpec) -> Void] = [
       "image: localhost/blog-app:1": { $0.task.container.image = "localhost/blog-app:1" },
       "volumes: blog_data": {
@@ -74,14 +74,14 @@ import WarrenProto
   }
 
   @Test(arguments: ["blog_uploads", "shop_eu_uploads"])
-  mutating func itTakesNoNameThatAnotherStackMayNeed(_ name: String) throws {
+  mutating func aDeployerCannotTakeANameThatAnotherStackMayNeed(_ name: String) throws {
     try stack.deploy(Self.file("shop_eu"))
     var file = Self.file()
     file.volumes.append(name)
     #expect(try refusal(of: file).contains("create volume \(name)"))
   }
 
-  @Test mutating func itKeepsABuildWhoseNameALaterStackCouldHave() throws {
+  @Test mutating func aDeployerKeepsItsBuildWhenALaterStacksPrefixMatchesTheName() throws {
     try stack.deploy(Self.file { $0.task.container.image = "localhost/shop-api-worker:1" })
     try stack.deploy(Self.file("shop-api"))
     let ownership = StackOwnership(stacks: ["shop"], view: stack.view)
@@ -89,7 +89,7 @@ import WarrenProto
     #expect(!ownership.mayLoad(try ImageReference("localhost/shop-api-other:2")))
   }
 
-  @Test mutating func itRemovesNoPortAlsoNotWithItsService() throws {
+  @Test mutating func aDeployerCannotRemoveAPublishedPortOrItsService() throws {
     try stack.deploy(Self.file { $0.task.ports = [PublishedPort(hostPort: 81, containerPort: 80)] })
     #expect(try refusal(of: Self.file()).contains("'ports: 81/tcp'"))
     var file = Self.file()
@@ -97,7 +97,7 @@ import WarrenProto
     #expect(try refusal(of: file, prunes: true).contains("remove service shop_app, which has 'ports: 81/tcp'"))
   }
 
-  @Test mutating func itNeitherChangesNorEntersAServiceThatIsRoot() throws {
+  @Test mutating func aDeployerCannotChangeOrEnterAServiceThatHasRoot() throws {
     func file(_ word: String) -> StackFixture.File {
       Self.file {
         $0.task.container.capAdd = ["SYS_ADMIN"]

@@ -16,7 +16,7 @@ import Testing
     try await store.update { try $0.put(ClusterService(id: "s", spec: spec)) }
   }
 
-  /// - Parameter disks: whether each manager's disk is full. The first manager is asked.
+  /// - Parameter disks: whether each manager's disk is full. The first manager serves the call.
   private func isAccepted(disks: [Bool], _ change: (inout ClusterService) -> Void) async throws -> Bool {
     try await store.update { transaction in
       for (index, isFull) in disks.enumerated() {
@@ -35,7 +35,7 @@ import Testing
     return (try? DiskAdmission(node: "m0") { disks[0] }.review(transaction)) != nil
   }
 
-  @Test func aFullManagerAcceptsOnlyChangesThatStopOrDelete() async throws {
+  @Test func aManagerWithAFullDiskAcceptsOnlyChangesThatStopOrDelete() async throws {
     #expect(try await isAccepted(disks: [true]) { $0.request(.stop) })
     #expect(try await isAccepted(disks: [true]) { $0.deleting = true })
     #expect(try await isAccepted(disks: [true]) { $0.spec.mode = .replicated(replicas: 0) })
@@ -43,7 +43,7 @@ import Testing
     #expect(try await !isAccepted(disks: [true]) { $0.spec.task.container.image = "web:2" })
   }
 
-  @Test func changesAreAcceptedWhileAMajorityOfTheManagersHasRoom() async throws {
+  @Test func changesAreAcceptedWhileAMajorityOfTheManagersHasDiskSpace() async throws {
     #expect(try await isAccepted(disks: [true, false, false]) { $0.spec.task.container.image = "web:2" })
     #expect(try await !isAccepted(disks: [false, true, true]) { $0.spec.task.container.image = "web:2" })
   }

@@ -8,12 +8,12 @@ import Testing
 @testable import Ingress
 @testable import ManagerTestKit
 
-/// A deployer runs random commands beside another stack and the ingress. The judge reads only what the nodes are sent,
-/// and compares it with a list of what the administrator gave. It calls nothing of `AccessControl`.
+/// A deployer runs random commands beside another stack and the ingress. The checker reads only what the nodes are
+/// sent, and compares it with a list of what the administrator granted. It uses no code of `AccessControl`.
 @Suite struct RandomDeployerTests {
   private typealias Change = (inout ServiceSpec) -> Void
 
-  /// `WARREN_DEPLOYER_SEEDS=2000` runs more.
+  /// The number of seeds. Set `WARREN_DEPLOYER_SEEDS=2000` to run more.
   private static let seeds = ProcessInfo.processInfo.environment["WARREN_DEPLOYER_SEEDS"].flatMap { UInt64($0) } ?? 20
 
   private struct Run {
@@ -39,7 +39,7 @@ import Testing
     ]
   }
 
-  /// Whether one of these reaches further depends on the others, and on the state.
+  /// Changes that may extend the stack's reach, depending on the other changes and the cluster's state.
   private static var risky: [Change] {
     let placement: [Change] = [
       { $0.task.placement.maxPerNode = 1 }, { $0.task.placement.constraints.append("node.id==n2") },
@@ -101,7 +101,7 @@ import Testing
     run.accepted += 1
   }
 
-  /// The administrator's deploy is still monitored when the deployer's next command arrives.
+  /// The administrator removes `/srv/extra`. That rollout is still running when the deployer's next command arrives.
   private func narrow(_ run: inout Run) throws {
     run.file = TwoTeams.shop
     try run.teams.deployAsAdministrator(run.file)
@@ -173,14 +173,14 @@ import Testing
     return ([], run.accepted)
   }
 
-  @Test func theNodesAreSentNothingBeyondWhatTheAdministratorGave() throws {
+  @Test func randomDeployerCommandsSendNodesNothingBeyondWhatWasGranted() throws {
     let teams = try TwoTeams()
     let results = try (1...Self.seeds).map { try play(seed: $0, from: teams) }
     #expect(results.flatMap(\.faults) == [])
     #expect(results.map(\.accepted).reduce(0, +) > 3 * results.count)
   }
 
-  @Test func withoutTheGuardTheJudgeFails() throws {
+  @Test func randomDeployerCommandsAreCaughtByTheCheckerWhenTheGuardIsOff() throws {
     var teams = try TwoTeams()
     teams.isGuarded = false
     #expect(try (1...5).count { try !play(seed: $0, from: teams).faults.isEmpty } >= 4)

@@ -8,7 +8,7 @@ import WarrenProto
 @testable import ManagerTestKit
 @testable import Stacks
 
-/// The commands with which a deployer could leave its stack, and those that widen nothing.
+/// Commands with which a deployer could escape its stack, and harmless ones that must be allowed.
 @Suite struct ReachTests {
   private var teams: TwoTeams
 
@@ -31,7 +31,7 @@ import WarrenProto
     return refusal { try $0.deploy(file) }
   }
 
-  @Test func noLabelOrArgumentMakesTheProxy() throws {
+  @Test func aDeployerCannotPoseAsTheIngressProxyWithLabelsOrArguments() throws {
     func forge(_ spec: inout ServiceSpec) {
       spec.task.container.labels[ServiceSpec.stackLabel] = IngressProxy.stack
       spec.task.container.args = [IngressProxy.fileProviderArgument]
@@ -47,7 +47,7 @@ import WarrenProto
     #expect(teams.view.tasks.contains { $0.isIngressProxy })
   }
 
-  @Test func itBecomesNoTraefikBesideAnotherStack() {
+  @Test func aDeployerCannotRunATraefikInANetworkSharedWithAnotherStack() {
     let changes: [(inout ServiceSpec) -> Void] = [
       { $0.task.container.env = ["TRAEFIK_PROVIDERS_X=1"] }, { $0.task.container.image = "traefik:3" },
       { $0.task.container.mounts.append(Mount(kind: .tmpfs, target: "/etc/traefik")) },
@@ -57,7 +57,7 @@ import WarrenProto
     #expect(refusal(adding: inner) == "")
   }
 
-  @Test func itAnswersToNoNameThatOthersUse() {
+  @Test func aDeployerCannotTakeADNSNameThatOtherStacksUse() {
     let hostname = refusal { try $0.update("shop_app") { $0.task.container.hostname = "pay.example.test" } }
     #expect(hostname.contains("'hostname: pay.example.test in network edge'"))
     #expect(refusal(ofUpdate: { $0.task.networks[1].aliases = ["blog_db"] }).contains("blog_db in network shop_link"))
@@ -69,7 +69,7 @@ import WarrenProto
     }
   }
 
-  @Test func aPathIsGrantedOnItsNodeOnly() {
+  @Test func aDeployerMayMountAPathOnlyOnTheNodeWhereItWasGranted() {
     #expect(refusal(ofUpdate: { $0.mode = .replicated(replicas: 2) }) == "")
     let spread = refusal {
       try $0.update("shop_app") {
@@ -81,7 +81,7 @@ import WarrenProto
     #expect(refusal(ofUpdate: { $0.task.placement.constraints = ["node.id==n2"] }).contains("on node n2"))
   }
 
-  @Test mutating func aPathOfAnyNodeIsNotTakenToAnotherStacksData() throws {
+  @Test mutating func aDeployerCannotSteerAMountToANodeWithAnotherStacksData() throws {
     var file = TwoTeams.shop
     file.services.append(
       TwoTeams.service("shop_reader", in: ["shop_default"]) {
@@ -95,7 +95,7 @@ import WarrenProto
     #expect(teams.deployer.obstacles(in: teams.view).contains { $0.contains("shop_reader, because it may run") })
   }
 
-  @Test mutating func aPortIsNotTakenToTheNodeOnWhichAnotherStackHasIt() throws {
+  @Test mutating func aDeployerCannotPublishAPortOnANodeWhereAnotherStackHasIt() throws {
     func publisher(_ name: String, on node: String) -> ServiceSpec {
       TwoTeams.service(name, in: ["\(name.prefix(4))_default"]) {
         $0.task.ports = [PublishedPort(hostPort: 8090, containerPort: 80)]
@@ -112,7 +112,7 @@ import WarrenProto
     #expect(refusal { try $0.deploy(shop) }.contains("'ports: 8090/tcp on node n2' of service shop_more"))
   }
 
-  @Test mutating func aFailingUpdateDoesNotUndoAnAdministratorsNarrowing() throws {
+  @Test mutating func aDeployersFailingUpdateCannotRestoreAMountThatWasTakenAway() throws {
     var file = TwoTeams.shop
     file.services[0].task.container.mounts.removeLast()
     file.services[0].update.failureAction = .rollback
@@ -124,7 +124,7 @@ import WarrenProto
     #expect(refusal { try $0.rollBack(service: "shop_app", to: nil) }.contains("'volumes: /srv/extra'"))
   }
 
-  @Test mutating func itPreparesNoNetworkOrSecretForALaterStack() throws {
+  @Test mutating func aDeployerCannotPlantANetworkOrSecretForALaterStack() throws {
     var file = TwoTeams.shop
     file.networks.append("shop_eu_default")
     #expect(refusal { try $0.deploy(file) }.contains("create network shop_eu_default"))
@@ -139,7 +139,7 @@ import WarrenProto
     #expect(refusal { try $0.deployAsAdministrator(later) }.contains("secret shop_eu_key belongs to stack shop"))
   }
 
-  @Test func aNewServiceMayHaveWhatTheStackHas() {
+  @Test func aDeployersNewServiceMayUseWhatItsStackAlreadyHas() {
     let worker = TwoTeams.service("shop_worker", in: ["shop_default", "shop_link", "edge"]) {
       $0.task.container.mounts = [TwoTeams.path("/srv/data"), TwoTeams.path("/etc/localtime", readOnly: true)]
       $0.task.container.capDrop = ["ALL"]
@@ -149,7 +149,7 @@ import WarrenProto
     #expect(refusal(adding: worker) == "")
   }
 
-  @Test func allRefusedKeysAreNamedAndThoseOfARootServiceAreNotShared() {
+  @Test func aRefusalNamesEveryKeyIncludingThoseThatOnlyARootServiceHas() {
     let greedy = TwoTeams.service("shop_greedy", in: ["blog_default"]) {
       $0.task.container.mounts = [TwoTeams.path("/srv/agent")]
       $0.task.container.options.isPrivileged = true
@@ -171,14 +171,14 @@ import WarrenProto
     #expect(RootSetting.find(in: task, teams.view) != nil)
   }
 
-  @Test func aRunChangesNoSecretOfARootService() {
+  @Test func aDeployersRunCannotChangeASecretOfARootService() {
     var file = TwoTeams.shop
     StackFixture.uses(secret: "shop_script")(&file.services[0])
     file.secrets["shop_script"] = "mine"
     #expect(refusal { try $0.run("shop_app", file: file) { _ in } }.contains("which service shop_agent uses"))
   }
 
-  @Test mutating func itStopsNoRunOfARootService() throws {
+  @Test mutating func aDeployerCannotStopARunOfARootService() throws {
     teams.isGuarded = false
     for name in ["shop_agent", "shop_app"] { try teams.run(name) { _ in } }
     teams.isGuarded = true
@@ -189,7 +189,7 @@ import WarrenProto
     #expect(teams.deployer.obstacles(in: teams.view).map { $0.contains("shop_agent, because 'privileged'") } == [true])
   }
 
-  @Test mutating func itLearnsNothingOfOtherDirectories() throws {
+  @Test mutating func aDeployerIsNotShownTheDirectoriesOfOtherStacks() throws {
     var file = TwoTeams.blog
     file.services[0].task.container.mounts.append(TwoTeams.path("/srv/blog"))
     try teams.deployAsAdministrator(file)
@@ -199,7 +199,7 @@ import WarrenProto
     #expect(teams.deployer.ownPaths(among: ["/srv/data", "/srv/blog", "/root"], in: teams.view) == ["/srv/data"])
   }
 
-  @Test func contextsOfOneNameDoNotReadEachOthersCommands() {
+  @Test func deployersWithTheSameNameCannotReadEachOthersAuditedCommands() {
     let list = Warren_V1_ListAuditResponse.with { list in
       list.records = [("1", "shop"), ("2", "shop"), ("2", "blog")].map { serial, stack in
         .with {

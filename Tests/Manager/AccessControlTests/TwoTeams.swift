@@ -15,7 +15,7 @@ import WarrenProto
 /// on n1, and `blog` on n2.
 struct TwoTeams {
   var stack: StackFixture
-  /// False lets every command through, which shows that a test can fail.
+  /// If false, every command is let through, which shows that a test can fail.
   var isGuarded = true
   let deployer: Deployer
 
@@ -120,7 +120,7 @@ struct TwoTeams {
     }
   }
 
-  /// - Parameter file: makes it `compose run`.
+  /// - Parameter file: the Compose file, for `compose run`.
   mutating func run(_ name: String, file: StackFixture.File? = nil, _ change: (inout ServiceSpec) -> Void) throws {
     var overrides = StackFixture.service(name)
     change(&overrides)

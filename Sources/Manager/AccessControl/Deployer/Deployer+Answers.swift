@@ -5,7 +5,7 @@ import WarrenAPI
 import WarrenProto
 
 extension Deployer {
-  /// Leaves out of a list or a stream what is not of its stacks. `admit` has checked the calls that name an object.
+  /// Removes other stacks' objects from a list or a stream. `admit` has checked the calls that name an object.
   /// - Returns: nil if nothing of the message is left.
   package func narrow<Answer: Sendable>(_ answer: Answer, in view: StoreView) -> Answer? {
     let ownership = StackOwnership(stacks: stacks, view: view)
@@ -52,7 +52,7 @@ extension Deployer {
       one.operation = narrow(operation: one.operation, ownership)
       return one as? Answer
     case var list as Warren_V1_ListAuditResponse:
-      // Another team's context may have the same name.
+      // Match by serial, because another team's context may have the same name.
       list.records.removeAll { $0.serial != serial && ($0.stacks.isEmpty || !stacks.isSuperset(of: $0.stacks)) }
       let paths = ForeignPaths(ownership)
       for (index, record) in list.records.enumerated() {
@@ -87,7 +87,7 @@ extension Deployer {
     }
   }
 
-  /// Leaves out of an error's text where other stacks keep their data.
+  /// Hides the directories of other stacks in an error's message.
   package func narrow(error: any Error, in view: StoreView) -> any Error {
     guard var error = error as? WarrenError else { return error }
     error.message = ForeignPaths(StackOwnership(stacks: stacks, view: view)).hiding(in: error.message)

@@ -28,7 +28,7 @@ extension Deployer {
         if old != new { try review(old, new, before) }
       case .stack(let old, let new):
         if let name = (new ?? old)?.name, !stacks.contains(name) { throw foreign("stack \(name)") }
-      // These follow from the changes above, and no request names their content.
+      // Changes of these kinds follow from those above, and no request sets their content.
       case .cluster, .node, .secretValue, .stackDeploy, .operation, .request, .image, .standbyGroup: break
       default: throw refusal("change a \(change.kind)")
       }
@@ -39,7 +39,7 @@ extension Deployer {
   private func reviewReach(
     of transaction: StoreTransaction, changed: [(old: ClusterService?, new: ClusterService?)], runs: [ClusterTask]
   ) throws {
-    // What the transaction has created counts as the stacks' own, but none of its changes to services.
+    // Ownership is judged with the objects that the transaction created, but with the services as they were before.
     var view = transaction.view
     for case .service(let old, let new) in transaction.changes {
       if let old { view.set(old) } else if let new { view.remove(new) }
@@ -68,7 +68,7 @@ extension Deployer {
     if !others.isEmpty { throw refusal("change \(others.abridgedList), which another stack has") }
   }
 
-  /// Every deploy updates some records of the services that it leaves unchanged.
+  /// Whether only a service's bookkeeping changed, as it does in every deploy that leaves the service alone.
   private static func isBookkeeping(_ old: ClusterService?, _ new: ClusterService?) -> Bool {
     let isSame = old?.spec == new?.spec && old?.revision == new?.revision && old?.pulledDigest == new?.pulledDigest
     let isInSameState = old?.deleting == new?.deleting && old?.control.isStopped == new?.control.isStopped
@@ -89,7 +89,7 @@ extension Deployer {
     }
   }
 
-  /// A record that a mount leads to may change: whether the service may have that mount is judged with the service.
+  /// Reviews a change of a volume's record. Whether a service may mount the volume is judged with the service.
   private func review(_ old: ClusterVolume?, _ new: ClusterVolume?, _ ownership: StackOwnership) throws {
     guard let volume = new ?? old else { return }
     if (old?.options.values ?? [:]) != (new?.options.values ?? [:]) {
@@ -98,7 +98,7 @@ extension Deployer {
     let isDeleted = new == nil ? volume.hasData && !volume.isPath : new?.disposal == .delete && old?.disposal != .delete
     if isDeleted { throw refusal("delete the data of volume \(volume.name) for good") }
     guard let new else { return }
-    // A deploy sets the others, and they say only how the stack's own files are mounted.
+    // Other labels may change: a deploy sets them, and they only say how the stack's own files are mounted.
     try requireSameLabels([ClusterVolume.promotedLabel, Drill.label], old?.labels, new.labels, "volume \(new.name)")
     let isRelabelled = old?.labels[ServiceSpec.stackLabel] != new.labels[ServiceSpec.stackLabel]
     let isNamed = old == nil && !new.isPath && new.owner == nil
@@ -114,7 +114,7 @@ extension Deployer {
     try requireOwn(old?.labels, new?.labels, object, ownership)
     try requireSameLabels([Drill.label], old?.labels, new?.labels, "\(object)")
     guard let old, old.version != new?.version else { return }
-    // A run stores a new value without rolling it out, so no change of its users would show this.
+    // Check the secret's users here: a run stores a new value without a rollout, so no service change shows it.
     let users = ownership.view.services.filter { service in
       !service.deleting && service.spec.task.container.secretReferences.contains { $0.reference.secretID == old.id }
     }

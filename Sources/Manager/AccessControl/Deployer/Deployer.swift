@@ -8,10 +8,10 @@ import WarrenProto
 
 /// The limits of a deployer's context (docs/design/security.md).
 ///
-/// `admit` refuses a request before its handler can reveal anything. `review` judges what each transaction has done,
-/// so no way of changing a service gets around it: the reach of its stacks must not grow, nor that of another change.
+/// `admit` refuses a request before its handler can reveal anything. `review` judges what each transaction has done, so
+/// no way of changing a service gets around it: its stacks' reach must not grow, and other stacks' must not change.
 package struct Deployer: Sendable {
-  /// Enough that a prefix cannot come to mean another task between the check and the handler.
+  /// A task id prefix must be long enough that it cannot come to mean another task between the check and the handler.
   private static let shortestTaskPrefix = 8
 
   let name: String
@@ -49,7 +49,7 @@ package struct Deployer: Sendable {
       update.deploy = try admit(update.deploy, ownership)
       return update as? Request ?? request
     case let update as Warren_V1_StartUpdateRequest:
-      // The leader deploys later, outside this call, so `review` does not see that.
+      // The leader deploys later, outside this call, so `review` never sees that deploy.
       for spec in try view.findServices(update.services, ofStack: update.stack).map(\.spec) {
         try requireConfined(spec.task, of: spec.name, to: "change", in: view)
       }
@@ -73,13 +73,13 @@ package struct Deployer: Sendable {
     }
   }
 
-  /// A deployer deploys as from a laptop: no relative path becomes a path of a node.
+  /// Admits a deploy as if it came from a remote client: no relative path becomes a path on a node.
   private func admit(
     _ request: Warren_V1_ApplyServicesRequest, _ ownership: StackOwnership
   ) throws -> Warren_V1_ApplyServicesRequest {
     let view = ownership.view
     if request.stack.isEmpty { throw refusal("deploy outside a stack") }
-    // The outcome would tell whether a guessed value is the secret's.
+    // Refuse another stack's secret now, or the outcome would reveal whether a guessed value is right.
     for declared in request.secrets {
       let kind = try ClusterSecret.Kind(wire: declared.kind)
       guard let secret = view.secret(kind, named: declared.name), !ownership.owns(secret.labels) else { continue }
@@ -110,7 +110,7 @@ package struct Deployer: Sendable {
       try spec.validate()
       let old = view.service(named: spec.name)
       if let old, !ownership.owns(old.spec.labels) { throw foreign("service \(old.spec.name)") }
-      // The handler has yet to choose such a port, and the nodes of the data. It drops or judges the live paths.
+      // Ignore automatic ports, live paths and the nodes of data. The handler settles those, and `review` checks them.
       spec.task.ports.removeAll { $0.hostPort == 0 }
       spec.task.container.options.livePaths = []
       gains += change.gains(of: ClusterService(id: old?.id ?? "", spec: spec)).filter { $0.place == .unspecified }
@@ -141,11 +141,11 @@ package struct Deployer: Sendable {
     return paths.filter { own.contains(where: $0.normalisedPath.isWithin) }
   }
 
-  /// Fails a deploy that would leave files of the checkout out. A person reads the warning about that; a job does not.
+  /// Fails a deploy that would leave files of the checkout out. A warning is not enough: nobody reads a CI job's.
   package func requireShipped(_ paths: [ResolvedPath]) throws {
     let unused = Set(paths.compactMap(\.unusedPath)).map { $0.isEmpty ? "a relative path" : $0 }
     if unused.isEmpty { return }
-    // No line to paste: the choice differs from path to path, and the wrong one takes data away from the application.
+    // The error offers no ready command: each path needs its own choice, and a wrong one hides the application's data.
     throw WarrenError(
       .failedPrecondition,
       "the files in \(unused.abridgedList) would not be shipped, because the stack mounts that from a node; nothing "

@@ -17,7 +17,7 @@ struct RefusedKeys {
   mutating func add(_ grants: [Grant]) {
     let unplaced = Set(grants.filter { $0.place == .unspecified }.map(\.key))
     for grant in grants {
-      // A resource that is new as a whole needs no list of nodes.
+      // If the resource is new on every node, the error need not list the nodes.
       let place =
         switch unplaced.contains(grant.key) ? Grant.Place.unspecified : grant.place {
         case .unspecified: ""

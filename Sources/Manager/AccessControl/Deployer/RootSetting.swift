@@ -3,12 +3,12 @@ import ClusterStore
 
 /// Finds a setting with which a container's programs can become root on their node.
 enum RootSetting {
-  /// Docker's defaults.
+  /// The capabilities that Docker grants by default.
   static let defaultCapabilities: Set = [
     "CHOWN", "DAC_OVERRIDE", "FSETID", "FOWNER", "MKNOD", "NET_RAW", "SETGID", "SETUID", "SETFCAP", "SETPCAP",
     "NET_BIND_SERVICE", "SYS_CHROOT", "KILL", "AUDIT_WRITE",
   ]
-  /// The effect of these stays inside the container.
+  /// Capabilities whose effect stays inside the container.
   private static let confinedCapabilities = defaultCapabilities.union([
     "NET_ADMIN", "IPC_LOCK", "SYS_NICE", "SYS_RESOURCE",
   ])
@@ -20,17 +20,17 @@ enum RootSetting {
     "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/snap", "/sys", "/usr", "/var/run",
     "/var/spool", "/var/lib/containerd", "/var/lib/docker", "/var/lib/dpkg", "/var/lib/warren",
   ]
-  /// These have settings and programs. Reading a part of one gives no root, except for `credentials`.
+  /// Directories of settings and programs. A read-only mount from them gives no root, unless it has `credentials`.
   private static let readableDirectories = ["/bin", "/etc", "/lib", "/lib64", "/sbin", "/usr"]
   private static let credentials = [
     "/etc/shadow", "/etc/shadow-", "/etc/gshadow", "/etc/gshadow-", "/etc/security", "/etc/ssh", "/etc/warren",
     "/etc/wireguard",
   ]
 
-  /// A capability's name as the lists here have it.
+  /// Normalizes a capability's name: upper case, without `CAP_`.
   static func capability(_ name: String) -> String { String(name.uppercased().trimmingPrefix("CAP_")) }
 
-  /// - Returns: its Compose key; nil if the template has none.
+  /// The Compose key of the first setting that gives root; nil if the template has none.
   static func find(in task: TaskSpec, _ view: StoreView) -> String? {
     let options = task.container.options
     let dataDirectories = view.nodes.map(\.description.dataDirectory).filter { !$0.isEmpty }
@@ -66,7 +66,7 @@ enum RootSetting {
     return options.values["device"].flatMap { $0.hasPrefix("/") ? $0.normalisedPath : nil }
   }
 
-  /// A home directory, or one of its hidden files, such as `.ssh`.
+  /// Whether the path is a home directory, or one of its hidden entries, such as `.ssh`.
   private static func holdsLogin(_ path: String) -> Bool {
     let parts = path.split(separator: "/")
     guard parts.first == "root" || parts.first == "home" else { return false }

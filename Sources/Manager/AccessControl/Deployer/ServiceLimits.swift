@@ -42,7 +42,7 @@ enum ServiceLimits {
     return keys + (fields.isEmpty ? ["its settings"] : fields)
   }
 
-  /// - Returns: the keys of the protection that would end with the service.
+  /// The keys of the backups and standbys that removing the service would end.
   static func obstaclesToRemoval(of spec: ServiceSpec) -> [String] {
     var bare = spec
     bare.backups = [:]
@@ -50,7 +50,7 @@ enum ServiceLimits {
     return violations(from: spec, to: bare)
   }
 
-  /// These change only what runs.
+  /// Fields that a deployer may change freely, since they affect only what runs in its own containers.
   private static var freeRules: [Rule] {
     let service: [Rule] = [
       .free(\.mode), .free(\.update), .free(\.rollback), .free(\.schedule), .free(\.startsAfter),
@@ -78,7 +78,7 @@ enum ServiceLimits {
     ]
   }
 
-  /// `StackReach` makes grants of these.
+  /// Fields that pass here because `StackReach` turns them into grants, which are checked separately.
   private static var reachRules: [Rule] {
     let service: [Rule] = [
       .free(\.labels), .free(\.https), .free(\.http), .free(\.task.ports), .free(\.task.network),
@@ -98,11 +98,11 @@ enum ServiceLimits {
     ]
   }
 
-  /// Without these, data would lose its copies, or secrets would go to nodes that are not trusted with them.
+  /// Fields that protect the copies of data, or keep secrets off untrusted nodes.
   private static var protectionRules: [Rule] {
     let constraints = Rule(\.task.placement.constraints) { old, new in
       var removed = Set(old.task.placement.constraints).subtracting(new.task.placement.constraints)
-      // A deploy adds such a constraint for a relative path on a node, so it goes with that path.
+      // A deploy adds such a constraint for a relative path on a node, so it may be removed along with that path.
       if old.task.container.mounts.contains(where: { $0.kind == .bind && !new.task.container.mounts.contains($0) }) {
         removed = removed.filter { !$0.hasPrefix(RelativePaths.constraint) }
       }

@@ -10,10 +10,10 @@ struct StackOwnership {
 
   func owns(_ labels: [String: String]) -> Bool { labels[ServiceSpec.stackLabel].map(stacks.contains) ?? false }
 
-  /// Otherwise a deployer could take the name of an object that another stack has yet to create.
+  /// Whether the name has the prefix of one of the deployer's stacks, so that it takes no name of another stack.
   func mayCreate(_ name: String) -> Bool { ownsLongestPrefix(of: name.lowercased()) { "\($0.lowercased())_" } }
 
-  /// The prefix of `shop` also fits the names of `shop_eu`.
+  /// Whether the name's longest stack prefix is the deployer's. The prefix of `shop` also matches `shop_eu`'s.
   private func ownsLongestPrefix(of name: String, _ prefix: (_ stack: String) -> String) -> Bool {
     let owners = stacks.union(view.stacks.map(\.name)).filter { name.hasPrefix(prefix($0)) }
     guard let longest = owners.map({ prefix($0).count }).max() else { return false }
@@ -29,8 +29,8 @@ struct StackOwnership {
     return RootSetting.find(in: task, view).map { "'\($0)' makes it root on its node" }
   }
 
-  /// Not one that stands for a path or a device, nor one through which it could reach a service that it may not change.
-  /// - Parameter name: it may have placeholders. It then stands for every volume whose name they could give.
+  /// Whether the volume is the deployer's own: not a path, a device, or a volume of a service that it may not change.
+  /// - Parameter name: a name with placeholders stands for every volume that it could expand to.
   func owns(volume name: String) -> Bool {
     guard let open = name.firstIndex(of: "{"), let close = name.lastIndex(of: "}") else {
       return view.volume(named: name).map(owns) ?? mayCreate(name)
@@ -49,7 +49,7 @@ struct StackOwnership {
     }
   }
 
-  /// The paths on nodes that its services mount or have mounted.
+  /// The paths on nodes that the deployer's services mount or have mounted.
   var paths: Set<String> {
     let containers = view.services.filter { owns($0.spec.labels) }.map(\.spec.task.container)
     let mounted = containers.flatMap { $0.mounts.filter { $0.kind == .bind }.map(\.source) }
@@ -61,7 +61,7 @@ struct StackOwnership {
     return Set(all.map(\.normalisedPath))
   }
 
-  /// A loaded name replaces that image for every service, so only the names of the stacks' own builds are allowed.
+  /// Whether the image is one of the stacks' own builds. Loading any other would replace it for every service.
   func mayLoad(_ image: ImageReference) -> Bool {
     let users = users(of: image)
     let isInUse = !users.isEmpty && stacks.contains { image.name.hasPrefix(Self.buildPrefix(of: $0)) }
@@ -69,7 +69,7 @@ struct StackOwnership {
     return users.allSatisfy(mayChange)
   }
 
-  /// Any image but one that was loaded, or that another stack pulls with the cluster's login.
+  /// Whether the deployer may run the image: any but another stack's loaded image, or one that it pulls with a login.
   func mayRun(_ text: String) -> Bool {
     guard let image = try? ImageReference(text) else { return false }
     let users = users(of: image)
@@ -86,7 +86,7 @@ struct StackOwnership {
     }
   }
 
-  /// As the client names a build.
+  /// The prefix that the client gives the names of a stack's builds.
   private static func buildPrefix(of stack: String) -> String {
     "localhost/\(stack.lowercased().split { !$0.isLetter && !$0.isNumber }.joined(separator: "-"))-"
   }

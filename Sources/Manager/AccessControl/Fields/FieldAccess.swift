@@ -3,15 +3,15 @@
 enum FieldAccess {
   enum Level {
     case open
-    /// `~`: it may hold a password or data, so a viewer sees only that it is set. Of a map it sees the keys.
+    /// Marked `~`: the field may hold a password or data, so a viewer sees only that it is set, or a map's keys.
     case masked
-    /// `=`: a viewer sees the name of each `NAME=VALUE`.
+    /// Marked `=`: a viewer sees only the name of each `NAME=VALUE`.
     case maskedValue
-    /// `-`
+    /// Marked `-`: viewers and deployers may neither read nor set the field.
     case adminOnly
   }
 
-  /// By the names of the message and the field.
+  /// The level of each field, by message name and then by field name.
   static let levels: [String: [String: Level]] = {
     let marks: [Character?: Level] = ["~": .masked, "=": .maskedValue, "-": .adminOnly]
     var levels: [String: [String: Level]] = [:]

@@ -8,11 +8,11 @@ package import SwiftProtobuf
 /// The encoding: https://protobuf.dev/programming-guides/encoding/
 package struct FieldFilter {
   package static let mask = "(hidden)"
-  /// Clients group objects by these labels.
+  /// Label prefixes that stay unmasked, because clients group objects by these labels.
   private static let publicLabels = ["com.docker.", "io.warren."]
 
   private let role: IssuedContext.Role
-  /// Nil for a message whose fields are all open: a map's entry, or one of Google's types.
+  /// The levels of the message's fields; nil if all are open, as in a map entry or one of Google's types.
   private var fields: (type: any (Message & _ProtoNameProviding).Type, levels: [String: FieldAccess.Level])?
   private var bytes: [UInt8] = []
   private var withheld: String?
@@ -50,7 +50,7 @@ package struct FieldFilter {
 
   private init(role: IssuedContext.Role) { self.role = role }
 
-  /// - Returns: nil if the field is left out.
+  /// The role's access to the field with this number; nil if the field is withheld.
   private mutating func level(of number: Int) throws -> FieldAccess.Level? {
     guard let fields else { return .open }
     func name<Named: Message & _ProtoNameProviding>(in type: Named.Type) throws -> String {

@@ -1,9 +1,9 @@
 import ClusterModel
 
-/// One thing outside its own stack that a service can reach, or answers for.
+/// One thing outside its own stack that a service can reach, or publishes.
 struct Grant {
   enum Resource: Hashable {
-    /// - Parameter options: how mounts below it are treated.
+    /// A path on a node. `options` say how mounts below the path are treated.
     case path(String, options: [String])
     /// A volume that is not the stack's own.
     case volume(String, subpath: String)
@@ -14,13 +14,13 @@ struct Grant {
     case name(String, network: String)
     /// A published port.
     case port(String)
-    /// A name under which the ingress publishes it, or a label from which a proxy makes routes.
+    /// A name under which the ingress publishes the service, or a label from which a proxy makes routes.
     case site(String)
-    /// Anything else that its text describes, such as a capability or another stack's secret.
+    /// Any other access, described as text, such as a capability or another stack's secret.
     case setting(String)
   }
 
-  /// Where a resource that differs between nodes is reached.
+  /// The nodes on which a node-specific resource is reached.
   enum Place: Hashable {
     case unspecified
     case node(NodeID)
@@ -29,14 +29,14 @@ struct Grant {
   }
 
   let service: String
-  /// The Compose key that gives it, with the value where that helps.
+  /// The Compose key that gives this grant, with its value where that helps.
   let key: String
   let resource: Resource
   var place = Place.unspecified
   /// A grant includes the same one at a lower level, as a writable mount includes a read-only one.
   var level: UInt64 = 0
 
-  /// Whether clients depend on it. A deployer may not give it up, since it could not undo that.
+  /// Whether clients depend on the grant. A deployer may not give up such a grant, since it could not get it back.
   var isPublished: Bool {
     switch resource {
     case .port, .site: true

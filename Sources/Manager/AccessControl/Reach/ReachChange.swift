@@ -50,7 +50,7 @@ struct ReachChange {
     return gains
   }
 
-  /// The grants that the stacks would gain from a service that is not stored: that of a run or of a request.
+  /// The grants that the stacks would gain from a service that is not stored, as for a run or a request.
   func gains(of service: ClusterService, slots: ClosedRange<Int>? = nil) -> [Grant] {
     after.grants(of: service, slots: slots).filter { !isHeld($0) || reachesForeignData($0) }
   }
@@ -79,8 +79,8 @@ struct ReachChange {
     }
   }
 
-  /// A path that no data holds to one node counts as granted on all. But a change can steer its task, so it must not
-  /// be able to arrive where another stack keeps data in that path, unless the stack has had the path there.
+  /// Whether the grant reaches a node where another stack has data in the path, and the deployer's stacks never had it.
+  /// A path without data counts as granted on every node, so a deployer could otherwise steer a task there.
   private func reachesForeignData(_ grant: Grant) -> Bool {
     guard case .path(let path, _) = grant.resource, case .node(let node) = grant.place else { return false }
     let view = before.view

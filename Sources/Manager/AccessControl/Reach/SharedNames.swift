@@ -7,15 +7,15 @@ import Ingress
 /// The cluster's resolver prefers a service's alias or host name to a name outside the cluster, and answers with all
 /// services that have it. So any such name can take another stack's traffic.
 struct SharedNames {
-  /// Stands for the networks that join the ingress's proxy to each published service. The proxy resolves the names in
-  /// all of them, as for another stack's `forwardAuth`.
+  /// Stands for the networks that join the ingress's proxy to each published service. The proxy resolves names in all
+  /// of these networks, for example for another stack's `forwardAuth`.
   private static let ingress = "the ingress"
 
   private let view: StoreView
   private let ownership: StackOwnership
   /// The other stacks' services, by the name of each network that they are in.
   private var members: [String: [ServiceSpec]] = [:]
-  /// The services whose network namespace a published service has joined, in lower case.
+  /// The lower-case names of the services whose network namespace a published service has joined.
   private let publishedOwners: Set<String>
 
   init(in view: StoreView, _ ownership: StackOwnership) {
@@ -28,7 +28,7 @@ struct SharedNames {
     }
   }
 
-  /// A network that does not exist yet is judged when it is created.
+  /// Whether the network is outside the deployer's stacks. One that does not exist yet is judged when it is created.
   func isForeign(network name: String) -> Bool {
     view.network(named: name).map { !ownership.owns($0.labels) } ?? (name == ClusterNetwork.default.name)
   }
@@ -45,7 +45,7 @@ struct SharedNames {
       var grants = keys.map { key, name in
         Grant(service: spec.name, key: "\(key): \(name) in \(place)", resource: .name(name, network: network.name))
       }
-      // The ingress leaves the labels of a Traefik's neighbours to it.
+      // The ingress ignores the labels of services that share a network with another Traefik, so that needs a grant.
       if spec.isOtherTraefik, network.name != Self.ingress {
         let key = "the settings of a Traefik in \(place)"
         grants.append(Grant(service: spec.name, key: key, resource: .setting(key)))
@@ -66,7 +66,7 @@ struct SharedNames {
     return all.map { ($0, $1.lowercased()) }
   }
 
-  /// All that the other stacks in this network resolve to their own services, in any of their networks.
+  /// The names that other stacks' services in this network resolve to their own services, in any of their networks.
   private func namesOfOthers(seenFrom name: String) -> Set<String> {
     let visible = Set(members[name, default: []].flatMap { networks(of: $0).map(\.name) })
     let names = visible.flatMap { name in
@@ -77,8 +77,8 @@ struct SharedNames {
     return Set(names.map(Self.withHyphens))
   }
 
-  /// A service of a Compose file cannot be without its name and its key. Those, and other names that begin with its
-  /// stack's, are allowed unless they could be a domain's, or another stack has them or may come to.
+  /// Whether a name needs no grant. Every Compose service needs its name and its key, so those and other names with its
+  /// stack's prefix are allowed, unless they could be a domain name or another stack has or may claim them.
   private func isHarmless(_ name: String, of spec: ServiceSpec, beside taken: Set<String>) -> Bool {
     let name = Self.withHyphens(name)
     let prefix = Self.withHyphens("\(spec.stack ?? "")_")
@@ -95,6 +95,6 @@ struct SharedNames {
     return !isTaken && !isReserved
   }
 
-  /// The resolver takes `shop_db_1` and `shop-db-1` for one container.
+  /// Normalizes a name as the resolver does, to which `shop_db_1` and `shop-db-1` are the same container.
   private static func withHyphens(_ name: String) -> String { name.lowercased().replacing("_", with: "-") }
 }

@@ -9,11 +9,11 @@ import Orchestration
 ///
 /// The stacks' own volumes, secrets and builds need no grant, nor do networks that no other stack uses.
 struct StackReach {
-  /// Programs that read the Docker API make routes from these labels.
+  /// Prefixes of the labels from which proxies that read the Docker API make routes.
   private static let proxyLabels = ["traefik.", "caddy"]
-  /// These say whose a container is, to Warren or to such programs.
+  /// Prefixes of the labels that tell Warren and such proxies who owns a container.
   private static let identityLabels = ["com.docker.", ServiceSpec.ownLabelPrefix]
-  /// Read-only, these show a container nothing that its image could not have.
+  /// Paths that need no grant when mounted read-only, since they hold nothing that an image could not.
   private static let harmlessPaths = ["/etc/localtime", "/etc/timezone"]
 
   let view: StoreView
@@ -44,7 +44,7 @@ struct StackReach {
     return services.flatMap { grants(of: $0) } + labelled
   }
 
-  /// - Parameter slots: nil for all of the service's.
+  /// - Parameter slots: the slots to consider; nil for all of the service's slots.
   func grants(of service: ClusterService, slots: ClosedRange<Int>? = nil) -> [Grant] {
     let spec = service.spec
     let settings = hostAccess(of: spec.task) + foreignObjects(of: spec)
@@ -66,7 +66,7 @@ struct StackReach {
       "volumes: the Docker socket": !options.dockerAPIPaths.isEmpty,
       "x-warren.docker_logs": options.readsDockerLogs,
       "oom_score_adj: \(options.oomScoreAdjust)": options.oomScoreAdjust < 0,
-      // Its lines could pass for those of a program of the node.
+      // With a tag of its choice, a container's log lines could pass for those of a system program.
       "logging.options.tag: \(options.logTag)": !options.logTag.isEmpty,
     ]
     let lists = [
@@ -78,7 +78,7 @@ struct StackReach {
     return switches.filter(\.value).keys + lists.flatMap { key, values in values.map { "\(key): \($0)" } }
   }
 
-  /// A process can raise its soft limit to the hard one.
+  /// The grants have the level of the hard limit, because a process can raise its soft limit to that.
   private func ulimits(of spec: ServiceSpec) -> [Grant] {
     spec.task.container.ulimits.map {
       let key = "ulimits: \($0.name)"
@@ -117,7 +117,7 @@ struct StackReach {
         grants += grant.at(isSameEverywhere ? [] : places)
       }
     }
-    // A service gets the anonymous volumes of a deleted one of its name.
+    // A service inherits the anonymous volumes of a deleted service with the same name.
     for volume in view.volumes where volume.owner?.serviceName.lowercased() == spec.name.lowercased() {
       guard volume.labels[ServiceSpec.stackLabel] != nil, !ownership.owns(volume.labels) else { continue }
       grants.append(
@@ -139,7 +139,7 @@ struct StackReach {
     return Set(names).filter { !ownership.owns(volume: $0) }.map { .volume($0.lowercased(), subpath: mount.subpath) }
   }
 
-  /// The node of the slot's data, or else all on which the scheduler may put it.
+  /// The node that holds the slot's data, or else every node on which the scheduler may place the slot.
   private func places(of service: ClusterService, slot: Int) -> Set<Grant.Place> {
     if let node = mounts.slotData(DataSlot(service, slot)).pinnedHome.node, service.spec.allows(node, in: view) {
       return [.node(node)]
@@ -194,7 +194,7 @@ struct StackReach {
     return keys.map { Grant(service: spec.name, key: $0, resource: .site($0)) }
   }
 
-  /// A label is its service's alone: on another one, a proxy would make other routes from it.
+  /// Label grants include the service's name, because the same label on another service would make other routes.
   private func labels(of spec: ServiceSpec) -> [Grant] {
     (Array(spec.labels) + spec.task.container.labels).compactMap { key, value in
       let text = "\(spec.name) \(key)=\(value)"
