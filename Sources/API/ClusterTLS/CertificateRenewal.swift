@@ -5,16 +5,16 @@ package import Logging
 import NIOConcurrencyHelpers
 import ServiceLifecycle
 
-/// Keeps a node's certificate fresh while it runs: asks for the next at half of its life, and when the cluster's
-/// authority is being replaced, and has been. What is renewed is on disk before it is shown to anybody.
+/// Renews a running node's certificate: halfway through its lifetime, and at the start and the end of an authority's
+/// rotation. A new certificate is written to disk before it is used.
 package struct CertificateRenewal: Service {
-  /// Gets a certificate for this request (`CertificateRequest`), which is signed with the key.
+  /// Obtains a certificate for a `CertificateRequest` that is signed with this key.
   package typealias Ask = @Sendable (_ request: [UInt8], _ key: P256.Signing.PrivateKey) async throws -> NodeCredentials
 
-  /// What signs in the cluster now.
+  /// The authority that currently signs the cluster's certificates.
   package struct Authority: Sendable {
     package var pin: String
-    /// Whether certificates of the one before count as well.
+    /// Whether certificates of the previous authority are still accepted.
     package var isBeingReplaced: Bool
 
     package init(pin: String, isBeingReplaced: Bool) {
@@ -33,16 +33,15 @@ package struct CertificateRenewal: Service {
   private let clock: any Clock<Duration>
   private let random: @Sendable () -> Double
   private let logger: Logger
-  /// Two at once would leave the node with one certificate and the store with another.
+  /// Prevents concurrent renewals, which could leave the node with one certificate and the store with another.
   private let isUnderWay = NIOLockedValueBox(false)
 
   /// - Parameters:
-  ///   - keep: writes to disk.
-  ///   - authority: nil when it is not known.
-  ///   - look: how often the above is asked.
-  ///   - isNeverLost: whether `ask` knows what to do also for a certificate that ran out too long ago to be renewed
-  ///     with.
-  ///   - random: from 0 to 1.
+  ///   - look: how often to check whether a renewal is due.
+  ///   - isNeverLost: whether `ask` can also replace a certificate whose grace period is over.
+  ///   - random: returns a number from 0 to 1.
+  ///   - keep: writes new credentials to disk.
+  ///   - authority: returns the cluster's current authority, or nil if it is unknown.
   package init(
     _ credentials: CurrentCredentials, look: Duration, isNeverLost: Bool = false,
     now: @escaping @Sendable () -> Timestamp,
@@ -67,7 +66,7 @@ package struct CertificateRenewal: Service {
     try? await cancelWhenGracefulShutdown {
       var failures = 0
       var spread = random()
-      /// Of the authority whose certificate was shown when the newest was asked for.
+      /// The authority of the certificate that the node presented in its last renewal.
       var shown: AuthorityPin?
       while true {
         guard let own = credentials.value else {
@@ -85,12 +84,12 @@ package struct CertificateRenewal: Service {
           do {
             if try await renewNow() {
               (failures, spread) = (0, random())
-              // One for the same key was asked of nobody.
+              // If the key is unchanged, no manager was asked, so none has seen the certificate.
               let wasShown = credentials.value?.key.publicKey.rawRepresentation != own.key.publicKey.rawRepresentation
               if wasShown, own.trust.hasSigned(own.certificate) { shown = own.trust.pins.first }
               if credentials.value.map({ mustShow($0, shown) }) ?? false { continue }
             }
-            // Never at once: with a clock that is far off every certificate looks due.
+            // Always pause, because with a badly wrong clock every certificate looks due.
             pause = look
           } catch {
             try Task.checkCancellation()
@@ -109,19 +108,19 @@ package struct CertificateRenewal: Service {
     guard case .fresh = state else { return state }
     if mustShow(own, shown) { return .due }
     guard let authority = await authority() else { return state }
-    // With the first certificate after a replacement came the trust in both.
+    // Renew for a new authority, and again when its rotation has ended, to stop trusting the old root.
     let isOutdated = authority.pin != own.trust.pins.first?.text || (own.trust.isRotating && !authority.isBeingReplaced)
     return isOutdated ? .due : state
   }
 
-  /// The authority before this one counts until each node has shown that it has a certificate of the new one, by asking
-  /// for the next with it.
+  /// Whether the node has yet to prove that it has a certificate of the new authority, by renewing with it. The old
+  /// authority stays trusted until every node has done so.
   private func mustShow(_ own: NodeCredentials, _ shown: AuthorityPin?) -> Bool {
     own.trust.isRotating && shown != own.trust.pins.first
   }
 
-  /// Asks for the next certificate, whatever the age of this one.
-  /// - Returns: false when somebody else is about to.
+  /// Renews the certificate, whatever its age.
+  /// - Returns: false if another renewal is under way, or the node has no credentials.
   @discardableResult package func renewNow() async throws -> Bool {
     if isUnderWay.withLockedValue({ exchange(&$0, with: true) }) { return false }
     defer { isUnderWay.withLockedValue { $0 = false } }

@@ -6,20 +6,19 @@ import NIOConcurrencyHelpers
 package import NIOCore
 import NIOSSL
 
-/// Stands at a listener: TLS for each connection, who is at its other end, and how many strangers there may be.
+/// Guards a listener: adds TLS to each connection, identifies its peer, and limits unauthenticated peers (strangers).
 ///
-/// A connection is taken also when its certificate is refused, or none is shown: the call that follows is then answered
-/// with the reason, which a broken handshake could not tell.
+/// A connection is accepted even if its certificate is missing or refused. Its first call is then answered with the
+/// reason, which a failed handshake could not convey.
 package final class ConnectionGate: Sendable {
   package struct Limits: Sendable {
-    /// From the connection to the end of the handshake.
+    /// The time limit from accepting a connection to the end of its handshake.
     package var handshake = Duration.seconds(10)
-    /// How long somebody without an identity may stay: the exchange in which one joins takes milliseconds.
+    /// How long an unauthenticated peer may stay connected. A join takes only milliseconds.
     package var strangersStay = Duration.seconds(60)
-    /// What such a one may send, after the handshake: a request to join has at most 64 KiB, and goes over a connection
-    /// of its own.
+    /// How much an unauthenticated peer may send. A join request has at most 64 KiB, and its own connection.
     package var strangersBytes = 128 << 10
-    /// Connections whose other end is not known, those in their handshake included.
+    /// The limit of unauthenticated connections, including those still in their handshake.
     package var mostStrangers = 256
     package var mostStrangersOfOneSource = 32
 
@@ -43,9 +42,9 @@ package final class ConnectionGate: Sendable {
 
   fileprivate struct State {
     var entries: [ObjectIdentifier: Entry] = [:]
-    /// By the two addresses of a connection, as gRPC names them.
+    /// The connections by their remote and local addresses, in gRPC's notation.
     var byAddresses: [String: PeerConnection] = [:]
-    /// Those whose other end is not known, as they came.
+    /// The unauthenticated connections, oldest first.
     var strangers: [Entry] = []
   }
 
@@ -58,9 +57,9 @@ package final class ConnectionGate: Sendable {
   private let state = NIOLockedValueBox(State())
 
   /// - Parameters:
-  ///   - standing: what the store says now. Whom it does not let call has the limits of a stranger; their calls are for
-  ///     others to refuse.
-  ///   - verifier: with the roots that count now; nil while there are none. Asked for each connection and each call.
+  ///   - standing: the store's current view of peers. A peer that it refuses gets a stranger's limits; the interceptors
+  ///     refuse its calls.
+  ///   - verifier: verifies against the current roots; nil if there are none. Called for each connection and each call.
   package init(
     credentials: CurrentCredentials, limits: Limits = Limits(), now: @escaping @Sendable () -> Timestamp,
     logger: Logger,
@@ -74,8 +73,7 @@ package final class ConnectionGate: Sendable {
     self.verifier = verifier
   }
 
-  /// Puts TLS in front of what the connection's pipeline has already. Before any byte of it was read; on its event
-  /// loop.
+  /// Adds TLS at the front of the pipeline. Call this on the channel's event loop, before any byte is read.
   package func secure(_ channel: any Channel) throws {
     let connection = PeerConnection(channel)
     let tls = NIOSSLServerHandler(context: try credentials.serverContext()) { [self] presented, promise in
@@ -88,16 +86,16 @@ package final class ConnectionGate: Sendable {
     try connection.traffic.observe(channel)
   }
 
-  /// Of the connection with these addresses, as gRPC names them.
+  /// The traffic of the connection with these addresses, in gRPC's notation.
   package func traffic(remote: String, local: String) -> ConnectionTraffic? {
     state.withLockedValue { $0.byAddresses[PeerConnection.key(remote, local)]?.traffic }
   }
 
-  /// Who is at the other end, validated against the roots of this moment. Nil for nobody that is known.
+  /// The connection's peer, validated against the current roots; nil if it has presented no certificate.
   /// - Parameters:
-  ///   - remote, local: the addresses as gRPC names them.
-  ///   - shown: the certificate that the handshake proved the key of.
-  /// - Throws: why what was shown counts for nothing.
+  ///   - remote, local: the addresses in gRPC's notation.
+  ///   - shown: the certificate whose key the handshake has proved.
+  /// - Throws: the reason why the presented certificate is refused.
   package func peer(remote: String, local: String, shown: @autoclosure () -> [UInt8]?) async throws(CertificateRefusal)
     -> VerifiedCertificate?
   {
@@ -105,7 +103,7 @@ package final class ConnectionGate: Sendable {
       return nil
     }
     let judgement = connection.judgement
-    // The addresses might be of the next connection by now; the certificate is of this one.
+    // A newer connection may have reused the addresses, so check that the certificate is the call's own.
     guard let leaf = judgement.presented.first, leaf == shown() else { return nil }
     if judgement.isCurrent(for: verifier()?.roots ?? [], now: now()) { return try judgement.verdict.get() }
     return try await judge(judgement.presented, of: connection).get()
@@ -129,7 +127,7 @@ package final class ConnectionGate: Sendable {
     return verdict
   }
 
-  /// Closes the connections of those for whom `isGone` holds.
+  /// Closes the connections of the peers for which `isGone` is true.
   package func cut(_ isGone: (VerifiedCertificate) -> Bool) {
     for entry in state.withLockedValue({ Array($0.entries.values) }) {
       guard case .success(let peer) = entry.connection.judgement.verdict, isGone(peer) else { continue }
@@ -138,8 +136,7 @@ package final class ConnectionGate: Sendable {
     }
   }
 
-  /// Closes the connections whose certificate was good when they began, and is not by the roots of now. A node's comes
-  /// back with its newest.
+  /// Closes the connections whose certificate the current roots no longer accept. A node reconnects with its newest.
   package func cutUntrusted() async {
     for entry in state.withLockedValue({ Array($0.entries.values) }) {
       let judgement = entry.connection.judgement
@@ -153,15 +150,14 @@ package final class ConnectionGate: Sendable {
     }
   }
 
-  /// Connections there are, and those of strangers among them.
+  /// The number of connections, and how many of them are unauthenticated.
   package var counts: (all: Int, strangers: Int) { state.withLockedValue { ($0.entries.count, $0.strangers.count) } }
 }
 
-/// Counting.
 extension ConnectionGate {
-  /// Takes it in. When there are too many strangers, of its source or in all, the one that came first goes: who has an
-  /// identity shows it within milliseconds, and must find room whoever holds the places. A node's containers come from
-  /// its address, too.
+  /// Registers a new connection. If there are too many strangers, from its source or in total, the oldest is closed. A
+  /// real peer authenticates within milliseconds, and must get in however many strangers wait, even from its own
+  /// address, which a node shares with its containers.
   func entered(_ connection: PeerConnection) {
     let entry = Entry(connection)
     let oldest: Entry? = state.withLockedValue { state in
@@ -181,23 +177,23 @@ extension ConnectionGate {
     oldest.connection.channel.close(promise: nil)
   }
 
-  /// The handshake is over.
-  /// - Returns: whether the other end is known, and was not removed or revoked since.
+  /// Stops counting a connection as a stranger's if its handshake has identified the peer.
+  /// - Returns: whether the peer is identified, and has not been removed or revoked.
   func introduced(_ connection: PeerConnection) -> Bool {
-    // A node whose role has changed renews its certificate.
+    // A node whose role has changed is accepted, so that it can renew its certificate.
     guard case .success(let peer) = connection.judgement.verdict,
       (try? standing().check(peer, mayChangeRole: true)) != nil
     else { return false }
     state.withLockedValue { $0.isNoStranger(connection) }
-    // A node renews its certificate, and keeps its session meanwhile.
+    // Only users are disconnected at expiry. A node renews its certificate and keeps its session.
     if !peer.identity.role.isNode, peer.expiredAt == nil { cut(connection, whenExpired: peer) }
     return true
   }
 
-  /// Calls are checked when they begin, so an open stream would outlast its context.
+  /// Closes the connection when its certificate expires, since open streams are checked only when they start.
   private func cut(_ connection: PeerConnection, whenExpired peer: VerifiedCertificate) {
     let channel = connection.channel
-    // A second later, so that the client's next call is told that its context has expired.
+    // Wait one more second, so that the client's next call is told that its context has expired.
     let timer = channel.eventLoop.scheduleTask(in: TimeAmount(peer.expiresAt - now() + .seconds(1))) { [logger] in
       logger.info("connection.cut", metadata: ["peer": "\(peer.identity)", "reason": "its certificate has expired"])
       channel.close(promise: nil)

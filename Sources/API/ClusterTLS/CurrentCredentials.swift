@@ -5,8 +5,8 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOSSL
 
-/// What this process proves who it is with. Exchangeable at any time: each new connection, of a listener or to a
-/// manager, takes what is current; connections that are open go on.
+/// This process's current credentials, which can be replaced at any time. Each new connection, incoming or outgoing,
+/// uses the current ones, and open connections are unaffected.
 package final class CurrentCredentials: Sendable {
   private struct State {
     var credentials: NodeCredentials?
@@ -28,14 +28,14 @@ package final class CurrentCredentials: Sendable {
     }
   }
 
-  /// Each that replaces the present ones from now on; for what keeps a copy of its own.
+  /// A stream of the credentials that replace the current ones, for code that keeps its own copy.
   package func replacements() -> AsyncStream<NodeCredentials> {
     let (stream, continuation) = AsyncStream.makeStream(of: NodeCredentials.self, bufferingPolicy: .bufferingNewest(1))
     state.withLockedValue { $0.followers.append(continuation) }
     return stream
   }
 
-  /// For taking connections. Who connects need not show a certificate; what is shown is for `ConnectionGate` to judge.
+  /// The TLS context for incoming connections. A client certificate is optional, and `ConnectionGate` verifies it.
   func serverContext() throws -> NIOSSLContext {
     try state.withLockedValue { state in
       if let context = state.server { return context }
@@ -50,7 +50,7 @@ package final class CurrentCredentials: Sendable {
     }
   }
 
-  /// For connections to managers.
+  /// The TLS context for connections to managers.
   func clientContext() throws -> NIOSSLContext {
     try state.withLockedValue { state in
       if let context = state.client { return context }
@@ -73,7 +73,7 @@ package final class CurrentCredentials: Sendable {
 }
 
 extension TLSConfiguration {
-  /// TLS 1.3, HTTP/2, and no roots: a callback of ours looks at what the other side shows, never the library.
+  /// Requires TLS 1.3 and HTTP/2. No roots are set, because Warren's own callback verifies the peer, not the library.
   mutating func restrict() {
     minimumTLSVersion = .tlsv13
     applicationProtocols = ["h2"]

@@ -3,7 +3,7 @@ import Glibc
 import NIOCore
 import NIOSSL
 
-/// What a failed connection is called.
+/// Translates the error of a failed connection into a message for users.
 enum DialFailure {
   static let notWarren = WarrenError(.unavailable, "the server is not a Warren manager; check the address and the port")
 

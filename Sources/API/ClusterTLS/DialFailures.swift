@@ -1,7 +1,7 @@
 package import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Why connections to addresses failed, the latest reason for each; nothing of an address that was reached since.
+/// The latest connection failure for each address. A successful connection clears the address's entry.
 package final class DialFailures: Sendable {
   private let reasons = NIOLockedValueBox<[String: WarrenError]>([:])
 

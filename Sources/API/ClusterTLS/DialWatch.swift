@@ -4,9 +4,7 @@ package import NIOCore
 import NIOSSL
 import NIOTLS
 
-/// Learns why a connection to a manager could not be made: from connecting to the end of the handshake.
-///
-/// Behind the TLS handler.
+/// Records why a connection to a manager failed, up to the end of its handshake. It goes behind the TLS handler.
 final class DialWatch: ChannelDuplexHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundIn = ByteBuffer
@@ -18,7 +16,7 @@ final class DialWatch: ChannelDuplexHandler {
   private var isDone = false
   private var failure: (any Error)?
 
-  /// - Parameter refusal: why the other side's certificate was not accepted.
+  /// - Parameter refusal: holds the reason if the server's certificate is refused.
   init(refusal: NIOLockedValueBox<WarrenError?>, failures: DialFailures?, patience: TimeAmount) {
     self.patience = patience
     self.refusal = refusal
@@ -59,7 +57,7 @@ final class DialWatch: ChannelDuplexHandler {
   }
 
   func channelInactive(context: ChannelHandlerContext) {
-    // An attempt that this side gave up says less than the one before it.
+    // Keep an earlier failure: an attempt that this side abandoned says less.
     if !isDone, failure == nil, failures?[address] == nil {
       failures?[address] = refusal.withLockedValue { $0 } ?? DialFailure.notWarren
     }
@@ -68,6 +66,6 @@ final class DialWatch: ChannelDuplexHandler {
 }
 
 extension SocketAddress {
-  /// `10.0.0.1:8080`, `[fd00::1]:8080`.
+  /// The address as text, such as `10.0.0.1:8080` or `[fd00::1]:8080`.
   package var dialText: String { HostPort(host: ipAddress ?? "?", port: port ?? 0).description }
 }

@@ -2,7 +2,7 @@ import ClusterModel
 import NIOConcurrencyHelpers
 import NIOCore
 
-/// One transport's place among the handshakes that this process has under way with the same managers.
+/// Makes a transport wait its turn, to limit this process's concurrent handshakes with the same managers.
 ///
 /// A manager cuts the oldest connection of a source that has too many unfinished handshakes (`ConnectionGate.Limits`).
 /// A client that follows the logs of a large stack opens more than that at once, and so does a follower that forwards
@@ -27,8 +27,8 @@ final class HandshakeTurn: Sendable {
 
   deinit { end() }
 
-  /// Call it before each attempt to connect. The first waits for its turn. A second means that the first has failed, so
-  /// it ends the turn; gRPC spreads further attempts out by itself.
+  /// Call this before each connection attempt. The first attempt waits for its turn. A second means that the first has
+  /// failed, so it ends the turn; gRPC spreads out further attempts by itself.
   func beforeAttempt() async throws {
     guard state.withLockedValue({ $0 == .unused }) else { return end() }
     try await gate.enter()
@@ -44,8 +44,7 @@ final class HandshakeTurn: Sendable {
     if wasHeld { gate.leave() }
   }
 
-  /// Ends the turn when the manager sends data, which it does once it has accepted the handshake. Behind the TLS
-  /// handler.
+  /// A handler behind TLS that ends the turn when the manager sends data, which shows that the handshake is done.
   final class Handler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 

@@ -3,17 +3,16 @@ import Logging
 import NIOCore
 import NIOTLS
 
-/// Follows a connection that was taken from its beginning to its end, and closes it when it has no identity and stays
-/// too long or sends too much.
+/// Watches an accepted connection, and closes it if it stays unauthenticated for too long or sends too much.
 ///
-/// Behind the TLS handler, which tells it when the handshake is over.
+/// The handler goes behind the TLS handler, which tells it when the handshake is complete.
 final class HandshakeWatch: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 
   private let connection: PeerConnection
   private let gate: ConnectionGate
   private var limit: Scheduled<Void>?
-  /// Bytes that may still come; nil when the other end is known.
+  /// How many more bytes the peer may send; nil once it is authenticated.
   private var allowance: Int?
 
   init(_ connection: PeerConnection, gate: ConnectionGate) {
@@ -60,8 +59,8 @@ final class HandshakeWatch: ChannelInboundHandler {
     context.fireChannelRead(data)
   }
 
-  /// Asked again before it is closed: a manager may hear later of who joined through another. Not before the end of the
-  /// handshake, which proves the key of what is shown.
+  /// Whether the peer is authenticated. This is checked again before closing, because the peer may have just joined
+  /// through another manager. Call it only after the handshake, which proves the certificate's key.
   private func isKnown() -> Bool {
     guard gate.introduced(connection) else { return false }
     allowance = nil

@@ -4,7 +4,7 @@ package import NIOCore
 import NIOPosix
 
 extension HostPort {
-  /// - Throws: `invalidArgument`.
+  /// - Throws: `invalidArgument` if the text is not `HOST:PORT`.
   package init(manager text: String) throws(WarrenError) {
     guard let address = HostPort(text) else {
       throw WarrenError(
@@ -14,10 +14,10 @@ extension HostPort {
     self = address
   }
 
-  /// Asks the system, now: a name may mean another machine the next time.
-  /// - Throws: `unavailable` when there is no such host.
+  /// Resolves the host without caching, since a name may move to another machine.
+  /// - Throws: `unavailable` if there is no such host.
   package func resolve() async throws(WarrenError) -> [SocketAddress] {
-    // An address has nothing to wait for, least of all for the look-up of a name whose server is silent.
+    // An IP address skips the thread pool, where it could wait behind a look-up whose DNS server is silent.
     if let address = try? SocketAddress(ipAddress: host, port: port) { return [address] }
     do { return try await NIOThreadPool.singleton.runIfActive { try lookUp() } } catch let error as WarrenError {
       throw error

@@ -6,20 +6,20 @@ import NIOConcurrencyHelpers
 package import NIOCore
 import NIOPosix
 
-/// The managers that somebody may talk to, any of them, and what became of each attempt.
+/// Connects to any of a list of managers, and records the outcome of each attempt.
 package final class ManagerReach: Sendable {
   /// HTTP/2's flow control window, in both directions. The buffers of a stream whose reader is slow take several times
   /// as much.
   package static let windowSize = 1 << 20
 
   package let addresses: [HostPort]
-  /// Of all its connections.
+  /// The traffic of all connections to these managers.
   package let traffic = ConnectionTraffic()
   private let failures = DialFailures()
   private let fallback: PortFallback
   private let found = NIOLockedValueBox<[HostPort: Result<[NIOCore.SocketAddress], WarrenError>]>([:])
 
-  /// - Throws: `invalidArgument` when one of them is not `HOST:PORT`, or there is none.
+  /// - Throws: `invalidArgument` if the list is empty, or an address is not `HOST:PORT`.
   package init(_ addresses: [String], defaultPorts: OwnPort = .api) throws(WarrenError) {
     if addresses.isEmpty {
       throw WarrenError(.invalidArgument, "no manager is named; give the address of at least one")
@@ -33,8 +33,7 @@ package final class ManagerReach: Sendable {
     fallback = PortFallback(.api)
   }
 
-  /// A transport to the first of them that can be reached, and when that one is lost, to the next. Names are looked up
-  /// at each attempt.
+  /// A transport to the first reachable manager, which fails over to the next. Names are looked up at each attempt.
   /// - Parameters:
   ///   - sendsPings: false if the manager sends heartbeats for as long as the connection is used.
   ///   - serviceConfig: by default a call does not wait for a manager that cannot be reached.
@@ -85,7 +84,7 @@ package final class ManagerReach: Sendable {
     }
   }
 
-  /// Why the first of them was not reached, as far as that is known.
+  /// Why the first manager was not reached, if that is known.
   package var reason: WarrenError? {
     switch addresses.first.flatMap({ address in found.withLockedValue { $0[address] } }) {
     case .failure(let error): error
@@ -97,19 +96,18 @@ package final class ManagerReach: Sendable {
   private func failure(at target: NIOCore.SocketAddress) -> WarrenError? {
     guard let first = failures[target.dialText] else { return nil }
     guard let second = fallback.second(of: target), let other = failures[second.dialText] else { return first }
-    // Only a manager shows a certificate on the second port, so that is the one to tell of.
+    // Only a manager presents a certificate on the second port, so a refusal there is the error to report.
     if other.code == .unauthenticated { return other }
     guard fallback.hasListener(at: target) else { return first }
     let hint = "if a service publishes that port, open \(second.port ?? 0)/tcp, the second port of the API"
     return WarrenError(first.code, "\(first.message); \(hint)", reason: first.reason)
   }
 
-  /// Whether somebody answered who is not believed: to try again is of no use then.
+  /// Whether a server answered with an untrusted certificate, in which case retrying is pointless.
   package var isRefused: Bool { failures.all.values.contains { $0.code == .unauthenticated } }
 
-  /// What the addresses mean now, the one that takes a connection soonest first. Of each that means nothing, `report`
-  /// tells why.
-  /// - Throws: when none means anything.
+  /// Resolves the addresses, and puts the one that connects fastest first. `report` names those that fail to resolve.
+  /// - Throws: if no address resolves.
   package func resolve() async throws -> [NIOCore.SocketAddress] {
     var targets: [NIOCore.SocketAddress] = []
     for address in addresses {
@@ -118,7 +116,7 @@ package final class ManagerReach: Sendable {
         found.withLockedValue { $0[address] = .success(these) }
         targets += these
       } catch {
-        // Nobody waits for this look-up any more, and the last one that was waited for tells why.
+        // A cancelled look-up must not overwrite the result of the last completed one.
         if Task.isCancelled { throw error }
         found.withLockedValue { $0[address] = .failure(error) }
       }
@@ -128,7 +126,7 @@ package final class ManagerReach: Sendable {
     return ordered.flatMap { [$0, fallback.second(of: $0)].compactMap(\.self) }
   }
 
-  /// gRPC tries one address after the other, and would wait at each machine that is without power.
+  /// Puts the first address to accept a connection first. gRPC tries them in order, and would wait at each dead one.
   private static func quickestFirst(_ targets: [NIOCore.SocketAddress]) async -> [NIOCore.SocketAddress] {
     let loop = NIOSingletons.posixEventLoopGroup.any()
     let race = ClientBootstrap(group: loop).resolver(Known(targets: targets, loop: loop)).connectTimeout(.seconds(2))
@@ -138,8 +136,7 @@ package final class ManagerReach: Sendable {
   }
 }
 
-/// Addresses that are looked up already, for NIO to find the one that answers: each gets 250 ms before the next is
-/// tried beside it (RFC 8305).
+/// A resolver for known addresses, which lets NIO race them: each gets 250 ms before the next starts (RFC 8305).
 private struct Known: Resolver {
   let targets: [NIOCore.SocketAddress]
   let loop: any EventLoop

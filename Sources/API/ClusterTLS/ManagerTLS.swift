@@ -4,7 +4,7 @@ import NIOConcurrencyHelpers
 package import NIOCore
 import NIOSSL
 
-/// The client's side of a connection to a manager: who is believed to be one, and what is shown to it.
+/// The client's TLS settings for a connection to a manager: which servers it trusts, and which certificate it presents.
 package struct ManagerTLS: Sendable {
   private enum Trust: Sendable {
     case cluster(CurrentCredentials)
@@ -13,13 +13,12 @@ package struct ManagerTLS: Sendable {
 
   private let trust: Trust
   private let now: @Sendable () -> Timestamp
-  /// From the first packet to the end of the handshake.
+  /// The time limit from the first packet to the end of the handshake.
   package let patience: Duration
 
   package static let usualPatience = Duration.seconds(5)
 
-  /// For who has a certificate: managers of the same cluster, verified with the roots that are current at each
-  /// connection.
+  /// Creates the settings for a client with a certificate. It trusts its cluster's managers, by the current roots.
   package init(
     _ credentials: CurrentCredentials, patience: Duration = usualPatience, now: @escaping @Sendable () -> Timestamp
   ) {
@@ -28,8 +27,8 @@ package struct ManagerTLS: Sendable {
     self.now = now
   }
 
-  /// For who wants to join: shows nothing, and believes the managers of the cluster that the token is of.
-  /// - Parameter believed: called when one of them has shown who it is; before that it is told nothing.
+  /// Creates the settings for a joining node, which has no certificate and trusts the managers that its token pins.
+  /// - Parameter believed: called once a manager is verified. Nothing is sent to the manager before that.
   package init(
     joiningWith token: JoinSecret, patience: Duration = usualPatience, now: @escaping @Sendable () -> Timestamp,
     believed: @escaping @Sendable () -> Void = {}
@@ -39,8 +38,8 @@ package struct ManagerTLS: Sendable {
     self.now = now
   }
 
-  /// Puts TLS in front of what the connection's pipeline has already; on its event loop, before it connects.
-  /// - Parameter failures: is told why connections fail.
+  /// Adds TLS at the front of the pipeline. Call this on the channel's event loop, before it connects.
+  /// - Parameter failures: records why connections fail.
   package func secure(_ channel: any Channel, failures: DialFailures? = nil) throws {
     let refusal = NIOLockedValueBox<WarrenError?>(nil)
     let tls = try NIOSSLClientHandler(context: context(), serverHostname: NodeIdentity.serverName(of: .manager)) {

@@ -5,16 +5,16 @@ import NIOConcurrencyHelpers
 import NIOCore
 import X509
 
-/// One connection that was taken: where it is from and what its other end has shown.
+/// An accepted connection, with its addresses and the certificates that its peer has presented.
 final class PeerConnection: Sendable {
   struct Judgement: Sendable {
-    /// DER, the peer's own first; empty when nothing was shown.
+    /// The chain in DER, with the peer's own certificate first; empty if it presented none.
     var presented: [[UInt8]] = []
     var verdict = Result<VerifiedCertificate, CertificateRefusal>.failure(.missing)
-    /// What it was judged by.
+    /// The roots against which the chain was verified.
     var roots: [Certificate] = []
 
-    /// Whether it would be judged the same now.
+    /// Whether the verdict still holds: the roots are unchanged, and the certificate has not expired since.
     func isCurrent(for current: [Certificate], now: Timestamp) -> Bool {
       guard roots == current else { return false }
       guard case .success(let peer) = verdict, peer.expiredAt == nil else { return true }
@@ -33,14 +33,14 @@ final class PeerConnection: Sendable {
     set { box.withLockedValue { $0 = newValue } }
   }
 
-  /// The other end's, without its port.
+  /// The peer's IP address, without its port.
   var address: String { channel.remoteAddress?.ipAddress ?? "unknown" }
 
   var addresses: String { Self.key(Self.text(channel.remoteAddress), Self.text(channel.localAddress)) }
 
   static func key(_ remote: String, _ local: String) -> String { "\(remote) \(local)" }
 
-  /// As gRPC names it.
+  /// The address in gRPC's notation.
   private static func text(_ address: SocketAddress?) -> String {
     switch address {
     case .v4(let ip): "ipv4:\(ip.host):\(address?.port ?? 0)"

@@ -4,7 +4,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOTLS
 
-/// Leads from a manager's first API port, which an application may hold, to its second.
+/// Falls back from a manager's first API port, which an application may hold, to its second port.
 ///
 /// gRPC tries one address after the other. This limits how long it stays at each: an application may never answer a
 /// handshake, and a firewall may drop what is sent to the second port.
@@ -14,7 +14,7 @@ final class PortFallback: Sendable {
   private static let shortestConnectTimeout = TimeAmount.milliseconds(100)
 
   private let ports: OwnPort
-  /// By second address: what the attempt at the first one suggests.
+  /// The connect timeout for each second-port address, chosen from how the attempt on the first port went.
   private let connectTimeouts = NIOLockedValueBox<[String: TimeAmount]>([:])
   private let listeners = NIOLockedValueBox<Set<String>>([])
 
@@ -23,7 +23,7 @@ final class PortFallback: Sendable {
   /// Whether some program has accepted a connection on this first port.
   func hasListener(at address: SocketAddress) -> Bool { listeners.withLockedValue { $0.contains(address.dialText) } }
 
-  /// Nil unless the address has the default port.
+  /// The same host's second port; nil unless the address has the default port.
   func second(of address: SocketAddress) -> SocketAddress? {
     guard address.port == Int(ports.port) else { return nil }
     var second = address
@@ -83,7 +83,7 @@ final class PortFallback: Sendable {
       allow(shortestConnectTimeout)
       connected.assumeIsolated().whenComplete { result in
         switch result {
-        // Whatever listens there, the machine is up, and the second port is worth a retransmission.
+        // Some program listens, so the machine is up. Allow the second port time for one retransmission.
         case .success: allow(.milliseconds(1500))
         // Most likely the manager is down, and the next one should be tried soon. The refusal took one round trip.
         case .failure(is IOError): allow(shortestConnectTimeout + min((loop.now - start) * 2, .seconds(1)))

@@ -12,7 +12,7 @@ package final class ClosedStreamGuard: ChannelOutboundHandler {
 
   private var isClosed = false
 
-  /// For `onCreateHTTP2Stream`. It installs `UnwritableFlush` too.
+  /// Installs this guard and `UnwritableFlush` on a stream. Pass it as `onCreateHTTP2Stream`.
   @Sendable package static func install(on stream: any Channel) -> EventLoopFuture<Void> {
     stream.eventLoop.makeCompletedFuture {
       let pipeline = stream.pipeline.syncOperations
@@ -28,7 +28,7 @@ package final class ClosedStreamGuard: ChannelOutboundHandler {
 
   package func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
     guard isClosed else { return context.write(data, promise: promise) }
-    // As the transport does in a release build.
+    // Fail the write as the transport does in a release build.
     promise?.fail(ChannelError.outputClosed)
     context.fireErrorCaught(ChannelError.outputClosed)
   }

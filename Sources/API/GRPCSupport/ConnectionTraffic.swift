@@ -4,7 +4,7 @@ import Synchronization
 /// Counts the bytes that a connection receives. On a slow link they show that the peer is alive, long before a large
 /// message is complete.
 package final class ConnectionTraffic: Sendable {
-  /// Fewer bytes between two checks may be pings or window updates. Those can come from a manager that only forwards.
+  /// The fewest bytes between two checks that count as progress. Less may be only a forwarding manager's pings.
   package static let leastProgress = 512
 
   private let count = Mutex<Int?>(nil)
@@ -16,7 +16,7 @@ package final class ConnectionTraffic: Sendable {
 
   package func record(bytes: Int) { count.withLock { $0 = ($0 ?? 0) + bytes } }
 
-  /// Call it on the channel's event loop, after TLS is added: TLS passes on whole records only.
+  /// Starts counting. Call this on the event loop after TLS is added, to count before TLS, which buffers whole records.
   package func observe(_ channel: any Channel) throws {
     try channel.pipeline.syncOperations.addHandler(Handler(self), position: .first)
   }

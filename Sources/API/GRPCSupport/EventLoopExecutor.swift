@@ -1,9 +1,8 @@
 package import NIOCore
 
-/// Runs tasks on an event loop: what waits for an answer goes on where it comes in, and no other thread has to be woken
-/// for it.
+/// Runs tasks on an event loop, so that a task resumes on the thread where its answer arrives, without a thread hop.
 package final class EventLoopExecutor: TaskExecutor {
-  /// Where the tasks run. They may not block it.
+  /// The loop on which the tasks run. They must not block it.
   package let loop: any EventLoop
 
   package init(_ loop: any EventLoop) { self.loop = loop }

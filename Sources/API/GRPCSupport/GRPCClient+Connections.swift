@@ -1,17 +1,16 @@
 package import GRPCCore
 
 extension GRPCClient {
-  /// Keeps the connections while `body` runs, also when the task is cancelled meanwhile.
+  /// Keeps the client's connections running while `body` runs, even if the task is cancelled meanwhile.
   ///
-  /// They have a task of their own: a call that finds them cancelled waits for ever when it was cancelled itself just
-  /// before (grpc-swift-nio-transport 2.9.2, `GRPCChannel.enqueue`: on an idle channel nobody looks at the cancellation
-  /// again).
-  /// - Parameter executor: where they are looked after.
+  /// The connections have their own task. If they were cancelled along with a call, that call could wait for ever
+  /// (grpc-swift-nio-transport 2.9.2, `GRPCChannel.enqueue`, which never rechecks cancellation on an idle channel).
+  /// - Parameter executor: the executor for the connections' task.
   package func whileConnected<Result>(
     on executor: (any TaskExecutor)? = nil, isolation: isolated (any Actor)? = #isolation,
     _ body: () async throws -> Result
   ) async throws -> Result {
-    // A client that is stopped before it begins is no failure.
+    // Ignore the error of a client that is stopped before it has started.
     let connections = Task(executorPreference: executor) { _ = try? await self.runConnections() }
     do {
       let result = try await body()
@@ -20,7 +19,7 @@ extension GRPCClient {
       return result
     } catch {
       beginGracefulShutdown()
-      // A name that cannot be resolved is tried again whatever was begun.
+      // Cancel too: the client keeps retrying an unresolvable name even after a graceful shutdown has begun.
       connections.cancel()
       await connections.value
       throw error

@@ -4,14 +4,14 @@ package import NIOCore
 ///
 /// swift-nio-http2 closes a connection with ENHANCE_YOUR_CALM after 200 control frames in 30 s
 /// (apple/swift-nio-http2#561), and grpc-swift's transport does not expose that limit, while grpc-go (containerd, and
-/// clients of ours written in Go) sends a PING with nearly every message. It stands in front of the HTTP/2 handler of a
-/// connection; PINGs of a peer that floods beyond `limit` are left to that handler's own defence.
+/// clients of ours written in Go) sends a PING with nearly every message. This handler goes in front of the HTTP/2
+/// handler, and leaves the PINGs beyond `limit` to that handler's own flood defence.
 package final class PingShield: ChannelInboundHandler {
   package typealias InboundIn = ByteBuffer
   package typealias InboundOut = ByteBuffer
   package typealias OutboundOut = ByteBuffer
 
-  /// RFC 9113, section 3.4.
+  /// The length of the client's connection preface (RFC 9113, section 3.4).
   private static let prefaceLength = 24
   private static let headerLength = 9
   private static let pingLength = 17
@@ -84,13 +84,13 @@ package final class PingShield: ChannelInboundHandler {
     return frame
   }
 
-  /// RFC 9113, section 4.1.
+  /// An HTTP/2 frame header (RFC 9113, section 4.1).
   private struct FrameHeader {
     var length: Int
     var type: UInt8
     var flags: UInt8
 
-    /// A PING that is not an acknowledgement.
+    /// Whether the frame is a PING that is not an acknowledgement.
     var isPing: Bool { type == PingShield.pingType && length == 8 && flags & 1 == 0 }
 
     init?(_ buffer: ByteBuffer) {

@@ -1,10 +1,10 @@
 import Glibc
 package import NIOCore
 
-/// Closes a client's connection when no data has moved in either direction for 15 s. It stands in front of TLS, and
-/// needs keepalive pings or heartbeats.
+/// Closes a client's connection when no data has moved in either direction for 15 s. It goes in front of TLS, and needs
+/// keepalive pings or heartbeats.
 ///
-/// It replaces gRPC's keepalive timeout, which also closes a connection whose ping only waits behind an archive.
+/// gRPC's own keepalive timeout would also close a connection whose ping is only queued behind a large upload.
 package final class StallWatch: ChannelInboundHandler {
   package typealias InboundIn = ByteBuffer
 

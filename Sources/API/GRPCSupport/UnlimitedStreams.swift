@@ -4,12 +4,12 @@ package import NIOCore
 ///
 /// Such a server has none (RFC 9113, section 6.5.2), but swift-nio-http2 then allows 100, and queues all further calls
 /// behind those that last. This handler adds the highest limit to the server's first SETTINGS frame. Settings apply in
-/// order, so a limit that the server does state still holds. It stands in front of the HTTP/2 handler of a connection.
+/// order, so a limit that the server does state still holds. The handler goes in front of the HTTP/2 handler.
 package final class UnlimitedStreams: ChannelInboundHandler {
   package typealias InboundIn = ByteBuffer
   package typealias InboundOut = ByteBuffer
 
-  /// RFC 9113, sections 4.1 and 6.5.
+  /// The constants are from RFC 9113, sections 4.1 and 6.5.
   private static let headerLength = 9
   private static let settingsType: UInt32 = 4
   private static let settingLength: UInt32 = 6

@@ -8,7 +8,7 @@ package import NIOCore
 package final class UnwritableFlush: ChannelOutboundHandler {
   package typealias OutboundIn = NIOAny
 
-  /// For `onAcceptHTTP2Stream` and `onCreateHTTP2Stream`.
+  /// Installs the handler on a stream, from `onAcceptHTTP2Stream` or `onCreateHTTP2Stream`.
   @Sendable package static func install(on stream: any Channel) -> EventLoopFuture<Void> {
     stream.eventLoop.makeCompletedFuture {
       try stream.pipeline.syncOperations.addHandler(UnwritableFlush(), position: .first)

@@ -1,5 +1,5 @@
-/// Versions of the API: of what its calls and fields mean. What is added needs none; what others cannot ignore does.
+/// Versions of the API's semantics. An addition needs no new version; a change that peers cannot ignore does.
 package enum APIVersion {
-  /// Those that this warren speaks.
+  /// The versions that this binary supports.
   package static let spoken: ClosedRange<UInt32> = 1...1
 }

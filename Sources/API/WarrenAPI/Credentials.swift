@@ -1,9 +1,9 @@
-/// Hides what looks like a credential in a setting that is shown, since such output ends up in CI logs and tickets. It
-/// would rather hide too much.
+/// Hides what looks like a credential in a setting that is shown, since such output ends up in CI logs and tickets.
+/// When in doubt, a value is hidden.
 enum Credentials {
   private static let mask = "***"
 
-  /// - Parameter key: such as `environment.DB_PASSWORD`.
+  /// - Parameter key: the setting's name, such as `environment.DB_PASSWORD`.
   static func masking(_ value: String, named key: String) -> String {
     let group = key.prefix { $0 != "." }
     let isText =
@@ -34,7 +34,7 @@ enum Credentials {
     /#
   }
 
-  /// A name that ends in `FILE` or `PATH` only says where the credential is.
+  /// Whether the name suggests a credential. One that ends in `FILE` or `PATH` only says where the credential is.
   private static func isSecret(name: Substring) -> Bool {
     let name = name.lowercased()
     return name.contains(

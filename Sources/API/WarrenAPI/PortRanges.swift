@@ -2,7 +2,7 @@ package import ClusterModel
 
 /// Shortens a long list of published ports for people.
 package enum PortRanges {
-  /// `*:10000-20000->10000-20000/udp, *:80->8080/tcp`; nil for a list that is short enough to show each port.
+  /// The ports as ranges, such as `*:10000-20000->10000-20000/udp`; nil if the list is short enough to show in full.
   package static func summary(of ports: [PublishedPort]) -> String? {
     if ports.count <= 32 { return nil }
     var ranges: [[PublishedPort]] = []
@@ -15,7 +15,7 @@ package enum PortRanges {
     return ranges.map { text(from: $0[0], to: $0[$0.count - 1]) }.joined(separator: ", ")
   }
 
-  /// Each port by itself, in the same form.
+  /// The ports one by one, in the notation of `summary`.
   static func list(of ports: [PublishedPort]) -> String { ports.map { text(from: $0, to: $0) }.joined(separator: ", ") }
 
   private static func text(from first: PublishedPort, to last: PublishedPort) -> String {

@@ -8,15 +8,15 @@ package enum SafeText {
     }
   }
 
-  /// With a space for each unsafe character but the line feed.
+  /// The text with a space in place of each unsafe character except the line feed.
   package static func lines(_ text: String) -> String { replacingUnsafe(in: text) { _ in " " } }
 
-  /// With a space for each unsafe character, line feeds included.
+  /// The text with a space in place of each unsafe character, line feeds included.
   package static func singleLine(_ text: String) -> String {
     String(String.UnicodeScalarView(text.unicodeScalars.map { isUnsafe($0) ? " " : $0 }))
   }
 
-  /// For JSON or YAML that has unsafe characters inside double quotes only.
+  /// Escapes unsafe characters as `\uXXXX`, for JSON or YAML that has them only inside double quotes.
   package static func escaped(_ text: String) -> String {
     replacingUnsafe(in: text) { scalar in
       let hex = String(scalar.value, radix: 16)

@@ -1,7 +1,7 @@
 /// Lets an `AsyncStream(unfolding:)` pull from another sequence one element at a time, so that a slow reader slows its
 /// source down.
 ///
-/// Unchecked: a stream with one reader calls `next()` again only after it has returned.
+/// `@unchecked Sendable` is safe because a stream with one reader never calls `next()` concurrently.
 package final class SerialIterator<Source: AsyncSequence>: @unchecked Sendable where Source.Element: Sendable {
   private var iterator: Source.AsyncIterator
 

@@ -1,7 +1,7 @@
 package import WarrenProto
 
 extension Warren_V1_Service {
-  /// Its revisions with the current one, newest first.
+  /// The service's revisions, including the current one, newest first.
   package var history: [Warren_V1_ServiceRevision] {
     let current = Warren_V1_ServiceRevision.with {
       $0.number = revision

@@ -9,7 +9,7 @@ package enum SpecFields {
     let old: String?
     let new: String?
 
-    /// `image: nginx:1 → nginx:2`, `+ environment.DEBUG: 1` or `- user: root`.
+    /// The difference as one line: `image: nginx:1 → nginx:2`, `+ environment.DEBUG: 1` or `- user: root`.
     package var description: String {
       let shown = [old, new].compactMap { $0.map { Credentials.masking($0, named: key) } }
       let values = shown.count == 2 && shown[0] == shown[1] ? "changed" : shown.joined(separator: " → ")
@@ -17,8 +17,8 @@ package enum SpecFields {
     }
   }
 
-  /// The API's fields whose names in a Compose file are more than the same words with underscores. The first match
-  /// counts, and stands for all fields below it.
+  /// The Compose keys of the API's fields whose names differ by more than underscores. The first match wins, and also
+  /// renames the prefix of all fields below it.
   private static let composeKeys: KeyValuePairs = [
     "args": "command", "working_directory": "working_dir", "stop_grace": "stop_grace_period", "groups": "group_add",
     "dns_options": "dns_opt", "security_options": "security_opt", "network": "network_mode",
@@ -38,7 +38,7 @@ package enum SpecFields {
     let before = try fields(old)
     let after = try fields(new)
     let all = Set(before.keys).union(after.keys).sorted().map { Difference(key: $0, old: before[$0], new: after[$0]) }
-    // A file or a mount that comes or goes takes one line, without its mode and owner.
+    // An added or removed file or mount takes one line, without its mode and owner.
     let whole = Set(all.filter { $0.old == nil || $0.new == nil }.map(\.key))
     return all.filter { $0.old != $0.new && !whole.contains(owner(of: $0.key) ?? "") }
   }
@@ -51,7 +51,7 @@ package enum SpecFields {
     }
   }
 
-  /// `volumes[/data]` for `volumes[/data].read_only`.
+  /// The list item to which a key belongs, such as `volumes[/data]` for `volumes[/data].read_only`.
   private static func owner(of key: String) -> String? {
     key.lastIndex(of: "]").flatMap { key.hasSuffix("]") ? nil : String(key[...$0]) }
   }
@@ -62,7 +62,7 @@ package enum SpecFields {
     var options = JSONEncodingOptions()
     options.preserveProtoFieldNames = true
     var tree = try JSONSerialization.jsonObject(with: rest.wire.jsonUTF8Data(options: options)) as? [String: Any] ?? [:]
-    // A Compose file has all of these at one level.
+    // Flatten these levels, which a Compose file does not have.
     for level in ["task", "container", "options"] {
       tree.merge(tree.removeValue(forKey: level) as? [String: Any] ?? [:]) { $1 }
     }
@@ -78,7 +78,7 @@ package enum SpecFields {
       for (name, value) in object { add(value, as: "\(key).\(name)", to: &found) }
     case let list as [[String: Any]]:
       for (index, var item) in list.enumerated() {
-        // By its target or name, because one item more would otherwise move all that follow.
+        // Key an item by its target or name. With indexes, one added item would shift all that follow.
         let names = ["target", "name", "source"].compactMap { item.removeValue(forKey: $0) as? String }
         let itemKey = "\(key)[\(names.first ?? "\(index)")]"
         if !names.isEmpty { found[itemKey] = summary(of: &item, named: names) }
@@ -91,7 +91,7 @@ package enum SpecFields {
       found[key == "healthcheck.exec.command" ? "healthcheck.test" : key] = items.joined(separator: " ")
     case let number as NSNumber where String(cString: number.objCType) == "c": found[key] = "\(number.boolValue)"
     case let text as String where text.contains(/^[A-Z]+(_[A-Z]+){2,}$/) && !key.hasSuffix("command"):
-      // The case of an enumeration begins with the name of its type, which usually ends as the key does.
+      // Strip the prefix of an enum case: its type's name, which usually ends with the same word as the key.
       let words = text.lowercased().split(separator: "_")
       let end = words.dropLast().firstIndex { key.hasSuffix($0) } ?? 1
       found[key] = words.dropFirst(end + 1).joined(separator: "-")
@@ -99,7 +99,7 @@ package enum SpecFields {
     }
   }
 
-  /// The short form of a mount, a file or a limit. It takes what it shows out of the item.
+  /// The short form of a mount, a file or a limit. The fields that it shows are removed from `item`.
   private static func summary(of item: inout [String: Any], named names: [String]) -> String {
     let limits = ["soft", "hard"].compactMap { item.removeValue(forKey: $0).map { "\($0)" } }
     if !limits.isEmpty { return limits.joined(separator: ":") }
@@ -108,7 +108,7 @@ package enum SpecFields {
     return source + (item.removeValue(forKey: "read_only") == nil ? "" : ":ro")
   }
 
-  /// Removes from the spec what the API has in another shape than a Compose file.
+  /// Removes from the spec the fields that a Compose file shapes differently, and returns them by Compose key.
   private static func takeKeyedFields(from spec: inout ServiceSpec) -> [String: String] {
     var found: [String: String] = [:]
     for variable in exchange(&spec.task.container.env, with: []) {
@@ -131,13 +131,13 @@ package enum SpecFields {
     }
     let shared = exchange(&spec.task.container.options.shmBytes, with: 0)
     if shared > 0 { found["shm_size"] = size(shared) }
-    // A Compose file's one health check is stored as two.
+    // A Compose health check is stored as both readiness and liveness, so show it once.
     var liveness = spec.task.liveness
     liveness?.waitsForFirstSuccess = spec.task.readiness?.waitsForFirstSuccess ?? false
     if liveness == spec.task.readiness { spec.task.liveness = nil }
     return found
   }
 
-  /// Exact, so that no change is hidden.
+  /// A size without rounding, so that no change is hidden.
   private static func size(_ bytes: Int64) -> String { bytes.isMultiple(of: 1 << 20) ? "\(bytes >> 20)M" : "\(bytes)" }
 }

@@ -2,7 +2,7 @@ import ClusterModel
 package import WarrenProto
 
 extension Warren_V1_Task {
-  /// `web.1`; for a global service's task `web.<node>`.
+  /// The task's name for users, such as `web.1`, or `web.<node>` for a global service's task.
   package var displayName: String {
     if hasRun { return "\(serviceName).run-\(id.prefix(6))" }
     return slot > 0 ? "\(serviceName).\(slot)" : "\(serviceName).\(nodeID.isEmpty ? id : nodeID)"
@@ -12,10 +12,10 @@ extension Warren_V1_Task {
 }
 
 extension Warren_V1_TaskStatus {
-  /// `waiting: exited with 1, restart in 2s`.
+  /// The state and its explanation, such as `waiting: exited with 1, restart in 2s`.
   package var words: String { explanation.isEmpty ? stateWords : "\(stateWords): \(explanation)" }
 
-  /// The state, and what the checks of a running task say unless all is well.
+  /// The state, with a note if a running task is not ready, is unhealthy, or is staged.
   package var stateWords: String {
     if stopped, state == .waiting { return "stopped" }
     guard state == .running else { return state.word }
@@ -24,10 +24,10 @@ extension Warren_V1_TaskStatus {
     return standby ? "running (staged)" : state.word
   }
 
-  /// Whether it runs, and is ready if that is checked.
+  /// Whether the task runs, and is ready if it has a health check.
   package var isUp: Bool { state == .running && (!hasHealth || health.ready) }
 
-  /// What the probe that failed last said; the message; while it is being tried again, with what went wrong before.
+  /// The failed probe's or hook's output, or else the status message. A task that is retrying adds its last failure.
   package var explanation: String {
     if state == .running, hasHealth, !health.output.isEmpty { return health.output }
     if state == .running, !postStartFailure.isEmpty { return postStartFailure }

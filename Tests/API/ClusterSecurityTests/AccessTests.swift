@@ -17,9 +17,9 @@ import Testing
 
   private func caller(_ role: NodeIdentity.Role) async throws -> Caller { .peer(try await fixture.verified(role)) }
 
-  @Test func everyMethodOfTheProtoHasARowAndNoOther() throws {
+  @Test func thePolicyTableHasExactlyTheMethodsOfTheProtos() throws {
     let protos = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../api/proto")
-    // All that are our own, those that are still to come too.
+    // Read all of Warren's proto files, so that new ones are covered too.
     let files = try FileManager.default.contentsOfDirectory(atPath: protos.path).filter { $0.hasSuffix(".proto") }
     let text = try files.map { try String(contentsOf: protos.appending(path: $0), encoding: .utf8) }.joined(
       separator: "\n")
@@ -31,7 +31,8 @@ import Testing
     #expect(Set(methods) == Set(Self.rules.keys))
   }
 
-  @Test(arguments: Self.rules.keys.sorted()) func tableHoldsForEveryRole(_ method: String) async throws {
+  @Test(arguments: Self.rules.keys.sorted())
+  func anAccessRuleHoldsForEveryRoleDirectAndForwarded(_ method: String) async throws {
     let row = try #require(Self.rules[method])
     for role in NodeIdentity.Role.allCases {
       let direct = try await caller(role)
@@ -52,7 +53,7 @@ import Testing
     }
   }
 
-  @Test func strangersMayOnlyJoin() {
+  @Test func thePolicyAllowsUnauthenticatedCallersOnlyToJoin() {
     for method in Self.rules.keys {
       if method == "JoinCluster" {
         #expect(throws: Never.self) { try check(method, by: .stranger, now: Fixture.now) }
@@ -63,14 +64,14 @@ import Testing
     }
   }
 
-  @Test func rootIsAnAdministrator() {
+  @Test func aLocalCallerHasAnAdministratorsAccess() {
     for (method, row) in Self.rules {
       #expect((try? check(method, by: .local, now: Fixture.now)) == row.admin)
     }
   }
 
-  /// Written out, so that nobody is let in by a change of the table alone.
-  @Test func nodesMayDoThisAndNothingElse() {
+  /// The methods are listed again here, so that a change to the table alone cannot widen a node's access.
+  @Test func nodesMayCallExactlyTheListedMethods() {
     let reports: Set = [
       "ShareImage", "CheckSecondPort", "RequestCertificate", "Session", "Operate", "UpdateNode", "RemoveNode",
     ]
@@ -85,7 +86,7 @@ import Testing
     #expect(methods(.manager, .everything) == looksUp.union(ofManagers))
   }
 
-  @Test func onlyTheseAreForwardedToTheLeader() {
+  @Test func exactlyTheListedMethodsAreForwardedToTheLeader() {
     let needSessions: Set = [
       "CopyFromTask", "CopyToTask", "ListProcesses", "SignalTask",
       "ControlServices", "Rebalance", "StartRun", "AttachRun", "EndRun", "StartRestore", "StartFailover",
@@ -104,7 +105,7 @@ import Testing
     #expect(forwarded == needSessions.union(needPeers).union(needActivity))
   }
 
-  @Test func expiredCertificateOnlyRenews() async throws {
+  @Test func thePolicyAllowsAnExpiredCertificateOnlyToRenew() async throws {
     let peer = try await fixture.verified(
       .worker, issued: Fixture.now + Fixture.day * -100, grace: RenewalSchedule.grace)
     for method in Self.rules.keys where method != "RequestCertificate" {
@@ -113,13 +114,13 @@ import Testing
     #expect(try check("RequestCertificate", by: .peer(peer), now: Fixture.now) == .own)
   }
 
-  @Test func unknownMethodsAreNobodys() async throws {
+  @Test func anUnknownMethodIsRefusedForEveryCaller() async throws {
     for caller in [.local, .stranger, try await caller(.admin)] as [Caller] {
       #expect(throws: WarrenError.self) { try check("NoSuchMethod", by: caller, now: Fixture.now) }
     }
   }
 
-  @Test func onlyManagersCallForOthers() async throws {
+  @Test func onlyAManagerWithAValidCertificateMayForwardACall() async throws {
     let (manager, worker, admin) = (
       try await fixture.verified(.manager), try await fixture.verified(.worker), try await fixture.verified(.admin)
     )

@@ -37,7 +37,7 @@ import X509
     Standing(revoked: revoked) { id in nodes.first { $0.id == id }.map { Standing.Node($0) } }
   }
 
-  @Test func grantMakesACertificateForTheNodesOwnKey() async throws {
+  @Test func aJoinGrantsACertificateForTheNodesOwnKey() async throws {
     let key = P256.Signing.PrivateKey()
     let grant = try join(workerToken, key)
     #expect(grant.identity == (try fixture.identity(.worker)))
@@ -50,11 +50,11 @@ import X509
     }
   }
 
-  @Test func managerThatRunsContainersIsAManager() throws {
+  @Test func aNodeWithBothRolesGetsAManagersCertificate() throws {
     #expect(try join(managerToken, roles: [.manager, .worker]).identity.role == .manager)
   }
 
-  @Test func wrongRolesToken() {
+  @Test func aJoinTokenForTheWrongRoleIsRefused() {
     let cases: [(String, Set<ClusterNode.Role>)] = [
       (workerToken, [.manager]), (workerToken, [.manager, .worker]), (managerToken, [.worker]),
     ]
@@ -64,13 +64,13 @@ import X509
     }
   }
 
-  @Test func sameNodeMayAskAgain() throws {
+  @Test func aNodeMayRepeatItsJoinWithTheSameKey() throws {
     let key = P256.Signing.PrivateKey()
     let stored = Fixture.node("n1", [.worker], keys: [Fixture.fingerprint(of: key)])
     #expect(try join(workerToken, key, stored: stored).keys == stored.keys)
   }
 
-  @Test func takenNameIsRefusedForAnotherKey() {
+  @Test func aTakenNodeNameIsRefusedForAnotherKey() {
     let stored = Fixture.node("n1", [.worker], keys: [Fixture.fingerprint(of: .init())])
     for stored in [stored, Fixture.node("n1", [.manager, .worker], keys: [])] {
       let error = #expect(throws: WarrenError.self) { try join(workerToken, stored: stored) }
@@ -79,19 +79,19 @@ import X509
     }
   }
 
-  @Test func replayedRequestOfAnotherNodeIsRefused() {
+  @Test func aJoinWithAnotherNodesCertificateRequestIsRefused() {
     let error = #expect(throws: WarrenError.self) { try join(workerToken, as: "n2", requested: "n1") }
     #expect(error?.code == .permissionDenied)
   }
 
-  @Test func replayedRequestIsOfNoUseWithoutTheKey() throws {
-    // Somebody heard the whole exchange and plays it again: the certificate is for the key of who sent it first.
+  @Test func aReplayedJoinYieldsACertificateOnlyForTheOriginalKey() throws {
+    // An eavesdropper who replays the exchange gets a certificate for the original sender's key.
     let key = P256.Signing.PrivateKey()
     let grant = try join(workerToken, key)
     #expect(grant.request.publicKey.rawRepresentation == key.publicKey.rawRepresentation)
   }
 
-  @Test func requestSignedByAnotherKeyIsRefused() throws {
+  @Test func aCertificateRequestWithABadSignatureIsRefused() throws {
     var der = try CertificateRequest.make(for: "n1", key: .init())
     der[der.count - 5] ^= 1
     #expect(throws: WarrenError.self) { try CertificateRequest(der: der) }
@@ -108,7 +108,7 @@ import X509
     #expect(grant.keys == [Fixture.fingerprint(of: new), Fixture.fingerprint(of: old)])
   }
 
-  @Test func renewalFollowsPromotion() async throws {
+  @Test func aRenewalAfterAPromotionGrantsTheManagerRole() async throws {
     let key = P256.Signing.PrivateKey()
     let stored = Fixture.node("n1", [.manager, .worker], keys: [Fixture.fingerprint(of: key)])
     let peer = try await fixture.verified(.worker, key: key)
@@ -155,11 +155,11 @@ import X509
       try standing([stored], revoked: [revoked]).check(peer)
     }
     try standing([stored]).check(peer)
-    // Also when another machine has its name by now.
+    // The node is told that it was removed, even if another machine has its name by now.
     let remembering = Standing(revoked: [], removedKeys: [peer.keyFingerprint]) { _ in Standing.Node(other) }
     let removal = #expect(throws: CertificateRefusal.removed(peer.identity)) { try remembering.check(peer) }
     #expect(removal?.error.reason == .nodeRemoved)
-    // What was removed was left by an attempt to join, under another name.
+    // The key is accepted if it is this node's: a failed join may have left it under another, removed name.
     try Standing(revoked: [], removedKeys: [peer.keyFingerprint]) { _ in Standing.Node(stored) }.check(peer)
   }
 
@@ -171,7 +171,7 @@ import X509
       cluster.removedKeys.count == 512 && cluster.removedKeys.last == "k599" && cluster.removedKeys.first == "k88")
   }
 
-  @Test func adminsAndOthersNamesAreNotRenewed() async throws {
+  @Test func aRenewalIsRefusedForAnAdministratorOrForAnotherNodesName() async throws {
     let key = P256.Signing.PrivateKey()
     let stored = Fixture.node("n1", [.worker], keys: [Fixture.fingerprint(of: key)])
     let request = try CertificateRequest.make(for: "n1", key: .init())
@@ -186,10 +186,10 @@ import X509
     }
   }
 
-  @Test func revocationsThatRanOutLongAgoAreDropped() {
+  @Test func revocationsOfLongExpiredCertificatesAreDropped() {
     let gone = RevokedCertificate(serial: "01", subject: "a", expiresAt: Fixture.now)
     let live = RevokedCertificate(serial: "02", subject: "b", expiresAt: Fixture.now + Fixture.day)
-    // Through a manager whose clock is a month ahead.
+    // The second revocation goes through a manager whose clock is a month ahead.
     var cluster = Cluster(id: "c1").revoking(gone, now: Fixture.now).revoking(live, now: Fixture.now + Fixture.day * 30)
     #expect(cluster.revoked == [gone, live])
     let later = Fixture.now + Fixture.day * 366
@@ -197,7 +197,7 @@ import X509
     #expect(cluster.revoked == [live])
   }
 
-  @Test func renewalIsDueAtHalfOfTheLife() throws {
+  @Test func aRenewalIsDueHalfwayThroughTheCertificatesLife() throws {
     let leaf = try #require(
       try fixture.authority.issue(fixture.identity(.worker), for: P256.Signing.PrivateKey().publicKey, now: Fixture.now)
         .first)
@@ -215,7 +215,7 @@ import X509
     #expect(pauses == [.seconds(30), .seconds(60), .seconds(120), .seconds(3600), .seconds(3600)])
   }
 
-  @Test func aWorkersCertificateFromBetweenABackupAndItsRestorationCounts() async throws {
+  @Test func aWorkersCertificateIssuedBetweenABackupAndItsRestoreIsAccepted() async throws {
     let node = Fixture.node("n1", [.worker], keys: ["of the backup"])
     let restoration = Cluster.Restoration(from: Fixture.now + Fixture.day * -5, at: Fixture.now + Fixture.day * -1)
     func check(_ role: NodeIdentity.Role, issued days: Int, isRemoved: Bool = false, keysSince: Timestamp? = nil)
@@ -235,7 +235,7 @@ import X509
     await #expect(throws: CertificateRefusal.self, "its keys are known") {
       try await check(.worker, issued: -3, keysSince: restoration.at)
     }
-    // They were known after an earlier restoration.
+    // Keys that were stored after an earlier restore do not shut the certificate out.
     try await check(.worker, issued: -3, keysSince: Fixture.now + Fixture.day * -4)
   }
 }

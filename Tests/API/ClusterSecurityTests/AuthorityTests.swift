@@ -32,7 +32,7 @@ import X509
     #expect(life == 90 * 86_400 + 600)
   }
 
-  @Test func adminsCertificatesServeNothing() throws {
+  @Test func anAdministratorsCertificateIsForClientsOnly() throws {
     let leaf = try #require(
       try fixture.authority.issue(fixture.identity(.admin), for: P256.Signing.PrivateKey().publicKey, now: Fixture.now)
         .first)
@@ -41,14 +41,14 @@ import X509
     #expect(try leaf.extensions.subjectAlternativeNames?.count == 1)
   }
 
-  @Test func issuesNothingForAnotherCluster() throws {
+  @Test func anAuthorityIssuesNoCertificateForAnotherCluster() throws {
     let other = try NodeIdentity(cluster: "c2", node: "n1", role: .worker)
     #expect(throws: WarrenError.self) {
       try fixture.authority.issue(other, for: P256.Signing.PrivateKey().publicKey, now: Fixture.now)
     }
   }
 
-  @Test func storedSealedItIsTheSameAuthority() async throws {
+  @Test func anAuthorityIsRestoredFromItsSealedRecord() async throws {
     let keys = SealingKeyring()
     let record = try fixture.authority.rotated(now: Fixture.now).record(sealedWith: keys)
     #expect(record.roots.count == 2 && record.links.count == 1)
@@ -65,7 +65,7 @@ import X509
     }
   }
 
-  @Test func recordWithAnotherRootIsRefused() throws {
+  @Test func anAuthorityRecordWithAnotherRootIsRefused() throws {
     let keys = SealingKeyring()
     var record = try fixture.authority.record(sealedWith: keys)
     record.roots = try Fixture().authority.record(sealedWith: keys).roots
@@ -76,7 +76,7 @@ import X509
     #expect(throws: WarrenError.self) { try TrustBundle(record) }
   }
 
-  @Test func descriptionsShowNoKey() {
+  @Test func anAuthoritysDescriptionShowsNoKey() {
     #expect("\(fixture.authority)" == "authority \(fixture.authority.pin) of cluster c1")
   }
 }

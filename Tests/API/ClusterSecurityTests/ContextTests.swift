@@ -25,7 +25,7 @@ import Testing
     return Array(try JSONSerialization.data(withJSONObject: file))
   }
 
-  @Test func exportedAndImportedItIsAnAdministrator() async throws {
+  @Test func anExportedContextIsImportedAsAnAdministrator() async throws {
     let read = try await AdminContext.imported(context.file(), now: Fixture.now)
     #expect(read.name == "ops" && read.cluster == "c1" && read.addresses == ["m1:8080", "m2:8080"])
     #expect(read.serial == context.serial && read.expiresAt == Fixture.now + Fixture.day * 90)
@@ -35,7 +35,7 @@ import Testing
     #expect(verified.identity.role == .admin)
   }
 
-  @Test func revocationBySerial() async throws {
+  @Test func aContextIsRevokedByItsSerial() async throws {
     let verified = try await fixture.verifier.verify(
       context.credentials.chain.map { try $0.der }, as: .client, now: Fixture.now)
     try Standing(revoked: []) { _ in nil }.check(verified)
@@ -48,18 +48,18 @@ import Testing
         != context.serial)
   }
 
-  @Test func survivesARotation() async throws {
+  @Test func aContextExportedDuringARotationKeepsBothRoots() async throws {
     let rotated = try fixture.authority.rotated(now: Fixture.now)
     let file = try AdminContext.issue(name: "ops", by: rotated, addresses: ["m1:8080"], now: Fixture.now).file()
     #expect(try await AdminContext.imported(file, now: Fixture.now).credentials.trust == rotated.trust)
   }
 
-  @Test func runsOut() async throws {
+  @Test func anExpiredContextCannotBeImported() async throws {
     let error = try await #require(refusal(context.file(), now: Fixture.now + Fixture.day * 91))
     #expect(error.code == .unauthenticated && error.message.contains("has expired"))
   }
 
-  @Test func whatWasChangedIsRefused() async throws {
+  @Test func anAlteredContextFileIsRefusedWithoutQuotingItsKey() async throws {
     let other = try Fixture()
     let theirs = try #require(
       try JSONSerialization.jsonObject(
@@ -81,7 +81,7 @@ import Testing
     }
   }
 
-  @Test func nodesCertificateIsNoContext() async throws {
+  @Test func aContextWithANodesCertificateIsRefused() async throws {
     let key = P256.Signing.PrivateKey()
     let chain = try fixture.authority.issue(fixture.identity(.manager, "ops"), for: key.publicKey, now: Fixture.now)
     let bytes = try edited {
@@ -92,7 +92,7 @@ import Testing
     #expect(error.message.contains("not of an administrator"))
   }
 
-  @Test func bounds() {
+  @Test func aContextNeedsAValidNameAndAnAddress() {
     #expect(throws: WarrenError.self) {
       try AdminContext.issue(name: "a/b", by: fixture.authority, addresses: ["m1:1"], now: Fixture.now)
     }

@@ -23,7 +23,7 @@ struct Fixture {
     try NodeIdentity(cluster: cluster, node: node, role: role)
   }
 
-  /// The chain as it goes over the wire.
+  /// Issues a certificate, and returns its chain in DER, as it goes over the wire.
   func issue(
     _ role: NodeIdentity.Role, _ node: NodeID = "n1", key: P256.Signing.PrivateKey = .init(), now: Timestamp = now,
     validity: Duration = CertificateAuthority.nodeValidity
@@ -50,7 +50,7 @@ struct Fixture {
   }
 }
 
-/// A directory that is gone when the closure is.
+/// Runs `body` with a temporary directory, which is removed afterwards.
 func withScratch(_ body: (String) async throws -> Void) async throws {
   var template = Array("/tmp/warren-security-XXXXXX".utf8CString)
   let made = template.withUnsafeMutableBufferPointer { $0.baseAddress.flatMap { mkdtemp($0) } != nil }

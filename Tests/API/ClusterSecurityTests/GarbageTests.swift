@@ -4,7 +4,7 @@ import Crypto
 import TestKit
 import Testing
 
-/// What strangers may send: nothing of it may end the process, and nothing of it may be let in.
+/// Garbage that strangers may send must neither crash the process nor be accepted.
 @Suite struct GarbageTests {
   /// The octet that counts the unused bits of the signature (X.690, 8.6.2.2) is not signed, and the library ignores it
   /// for ECDSA. Whether another value parses depends on the signature's last bits, which are random.
@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test(arguments: [1, 2] as [UInt64]) func requestsTokensAndFiles(seed: UInt64) async throws {
+  @Test(arguments: [1, 2] as [UInt64]) func damagedRequestsTokensAndFilesCauseNoCrash(seed: UInt64) async throws {
     let fixture = try Fixture()
     var generator = SeededGenerator(seed: seed)
     let keys = SealingKeyring()
@@ -69,9 +69,9 @@ import Testing
         #expect(throws: WarrenError.self) { try CertificateRequest(der: badRequest) }
       }
       if badBox != box { #expect(throws: WarrenError.self) { try keys.open(badBox, for: .nodeKey) } }
-      // Blanks and the like may change without harm.
+      // Damage to whitespace and the like is harmless, so the import may succeed.
       if let read = try? await AdminContext.imported(damage(context), now: Fixture.now) { #expect(read.name == "ops") }
-      // Whom a damaged certificate names does not count before its chain is verified.
+      // This may succeed: a damaged certificate is detected only when its chain is verified.
       _ = try? NodeCredentials(file: damage(file), sealedWith: keys)
       _ = try? JoinSecret(String(decoding: damage(request), as: UTF8.self))
       _ = try? SealingKeyring(text: String(decoding: damage(Array(keys.text.utf8)), as: UTF8.self))

@@ -42,7 +42,7 @@ import X509
     return try NIOSSLContext(configuration: configuration)
   }
 
-  /// Whether both sides are content. The time is the machine's: NIOSSL looks at no other.
+  /// Whether the handshake succeeds on both sides. It uses the machine's clock, because NIOSSL takes no other.
   private func connects(
     _ client: (Fixture, NodeIdentity.Role), _ server: (Fixture, NodeIdentity.Role), as node: NodeID = "Edge_1",
     to name: String
@@ -79,7 +79,7 @@ import X509
     let isDone = clientEnd.isReady && serverEnd.isReady && clientEnd.error == nil && serverEnd.error == nil
     for end in [near, far] {
       end.close(promise: nil)
-      // Past the wait for the other side's goodbye.
+      // Skip the wait for the peer's TLS shutdown.
       end.embeddedEventLoop.advanceTime(by: .hours(1))
     }
     return isDone
@@ -91,7 +91,7 @@ import X509
     return fixture
   }
 
-  @Test func serverIsFoundByNodeAndByRoleWhateverItsAddress() throws {
+  @Test func aServersCertificateMatchesTheDNSNamesOfItsNodeAndRole() throws {
     let fixture = try fixture()
     for role in [NodeIdentity.Role.worker, .manager, .admin] {
       #expect(try connects((fixture, role), (fixture, .manager), to: NodeIdentity.serverName(of: "Edge_1")))
@@ -105,24 +105,24 @@ import X509
     arguments: [
       "edge-1", "edge-1.site", "10.0.0.1", "Edge", "edge", "a_b", "a..b", "a-", String(repeating: "x", count: 63),
     ] as [String])
-  func everyNodeHasANameThatTLSTakes(_ node: String) throws {
+  func everyNodeNameGivesADNSNameThatTLSAccepts(_ node: String) throws {
     let fixture = try fixture()
     #expect(
       try connects(
         (fixture, .worker), (fixture, .worker), as: NodeID(node), to: NodeIdentity.serverName(of: NodeID(node))))
   }
 
-  @Test func namesDoNotMeet() {
+  @Test func similarNodeNamesGetDistinctDNSNames() {
     let names = ["edge", "Edge", "EDGE", "edge_", "edge.", "edge-"].map { NodeIdentity.serverName(of: NodeID($0)) }
     #expect(Set(names).count == names.count)
     #expect(names[0] == "edge.node.warren")
   }
 
-  @Test func authoritiesDoNotMix() throws {
+  @Test func aHandshakeBetweenDifferentAuthoritiesFails() throws {
     #expect(try !connects((fixture(), .worker), (fixture(), .manager), to: "manager.warren"))
   }
 
-  @Test func everyPairConnectsDuringARotation() throws {
+  @Test func oldAndNewCertificatesConnectDuringARotation() throws {
     let old = try fixture()
     var new = old
     new.authority = try old.authority.rotated(now: Timestamp(seconds: Int64(time(nil))))

@@ -14,25 +14,25 @@ import X509
     new = rotating
   }
 
-  @Test func bothRootsAreTrustedMeanwhile() async throws {
+  @Test func bothRootsAreTrustedDuringARotation() async throws {
     #expect(try await new.verifier.verify(old.issue(.worker), as: .client, now: Fixture.now).identity.role == .worker)
     #expect(try await new.verifier.verify(new.issue(.worker), as: .client, now: Fixture.now).identity.role == .worker)
   }
 
-  @Test func nodeThatKnowsOnlyTheOldRootFollowsTheLink() async throws {
+  @Test func aNodeWithOnlyTheOldRootAcceptsANewCertificateThroughTheLink() async throws {
     let verified = try await old.verifier.verify(new.issue(.manager), as: .server, now: Fixture.now)
     #expect(verified.chain.count == 3)
     #expect(verified.chain.last == old.authority.trust.roots.first)
   }
 
-  @Test func withoutTheLinkTheNewRootIsAStranger() async throws {
+  @Test func aNodeWithOnlyTheOldRootRefusesANewCertificateWithoutTheLink() async throws {
     let leaf = try #require(try new.issue(.manager).first)
     await #expect(throws: CertificateRefusal.self) {
       try await old.verifier.verify([leaf], as: .server, now: Fixture.now)
     }
   }
 
-  @Test func tokensOfBothAuthoritiesFindTheManager() async throws {
+  @Test func tokensOfBothAuthoritiesVerifyAManagerDuringARotation() async throws {
     var generator = SystemRandomNumberGenerator()
     let shown = try new.issue(.manager)
     for pin in [old.authority.pin, new.authority.pin] {
@@ -41,7 +41,7 @@ import X509
     }
   }
 
-  @Test func afterwardsTheOldRootCountsNoMore() async throws {
+  @Test func theOldRootIsNotTrustedAfterARotation() async throws {
     var finished = new
     finished.authority = try new.authority.finishedRotation()
     #expect(finished.authority.trust.pins == [new.authority.pin])
@@ -55,12 +55,12 @@ import X509
     }
   }
 
-  @Test func oneAtATime() throws {
+  @Test func aRotationCannotStartWhileAnotherIsUnderWay() throws {
     #expect(throws: WarrenError.self) { try new.authority.rotated(now: Fixture.now) }
     #expect(try new.authority.finishedRotation().rotated(now: Fixture.now).trust.isRotating)
   }
 
-  @Test func oldCertificatesAreRenewedAtOnce() throws {
+  @Test func certificatesOfTheOldRootAreDueAtOnceDuringARotation() throws {
     let key = P256.Signing.PrivateKey().publicKey
     let before = try #require(try old.authority.issue(old.identity(.worker), for: key, now: Fixture.now).first)
     let after = try #require(try new.authority.issue(old.identity(.worker), for: key, now: Fixture.now).first)

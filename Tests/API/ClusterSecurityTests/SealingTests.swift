@@ -5,7 +5,7 @@ import Glibc
 import Testing
 
 @Suite struct SealingTests {
-  @Test func opensWhatItSealed() throws {
+  @Test func aKeyringOpensWhatItSealed() throws {
     let keys = SealingKeyring()
     let box = try keys.seal([1, 2, 3], for: .nodeKey)
     #expect(try keys.open(box, for: .nodeKey) == [1, 2, 3])
@@ -13,7 +13,7 @@ import Testing
     #expect(try keys.open(keys.seal([], for: .nodeKey), for: .nodeKey) == [])
   }
 
-  @Test func anotherKeyIsNamed() throws {
+  @Test func openingABoxWithTheWrongKeyNamesBothKeys() throws {
     let (keys, others) = (SealingKeyring(), SealingKeyring())
     let box = try keys.seal([1], for: .nodeKey)
     let error = #expect(throws: WarrenError.self) { try others.open(box, for: .nodeKey) }
@@ -21,7 +21,7 @@ import Testing
     for name in [keys, others].map({ $0.keys[0].description }) { #expect(error?.message.contains(name) == true) }
   }
 
-  @Test func everyChangedByteIsFound() throws {
+  @Test func aSealedBoxWithAnyByteChangedDoesNotOpen() throws {
     let keys = SealingKeyring()
     let box = try keys.seal([1, 2, 3], for: .nodeKey)
     for position in box.indices {
@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  @Test func purposeIsPartOfTheSeal() throws {
+  @Test func aSealedBoxDoesNotOpenForAnotherPurpose() throws {
     let keys = SealingKeyring()
     let box = try keys.seal([1], for: .authorityKey(of: "c1"))
     for purpose in [SealingPurpose.nodeKey, .authorityKey(of: "c2"), .secret("s1")] {
@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func rotation() throws {
+  @Test func aRotatedKeyringOpensOldBoxesUntilItsOldKeysAreDropped() throws {
     let old = SealingKeyring()
     let box = try old.seal([7], for: .nodeKey)
     let both = old.rotated()
@@ -57,7 +57,7 @@ import Testing
     #expect(new.adopting(new) == new)
   }
 
-  @Test func textKeepsTheKeysAndNamesDoNotShowThem() throws {
+  @Test func aKeyringSurvivesAsTextAndItsDescriptionHidesTheKeys() throws {
     let keys = SealingKeyring().rotated()
     #expect(try SealingKeyring(text: keys.text) == keys)
     let shown = "\(keys) \(keys.keys) \(String(reflecting: keys.keys))"
@@ -71,7 +71,7 @@ import Testing
     }
   }
 
-  @Test func directoryMakesKeysOnceAndKeepsThemPrivate() async throws {
+  @Test func theSecurityDirectoryCreatesSealingKeysOnceAndKeepsThemPrivate() async throws {
     try await withScratch { path in
       let directory = SecurityDirectory(dataDirectory: path)
       let keys = try directory.sealingKeys()
@@ -81,13 +81,13 @@ import Testing
       #expect(try directory.sealingKeys() == keys)
       #expect(mode(directory.sealingKeysFile) == 0o600)
       try PrivateFile(directory.sealingKeysFile).write(Array("nonsense".utf8))
-      // Never replaced by new ones: what they sealed would be lost.
+      // Damaged keys are never replaced with new ones, because all that they sealed would be lost.
       let error = #expect(throws: WarrenError.self) { try directory.sealingKeys() }
       #expect(error?.message.contains(directory.sealingKeysFile) == true)
     }
   }
 
-  @Test func directoryKeepsCredentialsSealed() async throws {
+  @Test func theSecurityDirectoryStoresTheNodesKeySealed() async throws {
     try await withScratch { path in
       let directory = SecurityDirectory(dataDirectory: path)
       let (keys, key, fixture) = (try directory.sealingKeys(), P256.Signing.PrivateKey(), try Fixture())
@@ -105,12 +105,12 @@ import Testing
     }
   }
 
-  @Test func filesAreReplacedWholeOrNotAtAll() async throws {
+  @Test func aPrivateFileIsReplacedAtomically() async throws {
     try await withScratch { path in
       let file = PrivateFile("\(path)/file")
       #expect(try file.read() == nil)
       try file.write([1, 2, 3])
-      // What a crash left behind is no hindrance, nor is it followed to somewhere else.
+      // A leftover temporary file does not block the write, and is not followed if it is a symbolic link.
       #expect(symlink("/tmp/warren-security-not-made", "\(path)/file.new") == 0)
       try file.write([4])
       #expect(try file.read() == [4])

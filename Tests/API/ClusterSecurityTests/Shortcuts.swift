@@ -4,7 +4,7 @@ import Crypto
 @testable import ClusterSecurity
 
 extension AdminContext {
-  /// With a new key and certificate. In the product the client makes the key, and a manager signs it.
+  /// Creates a context with a new key and certificate. In the product, the client makes the key and a manager signs.
   static func issue(
     name: String, by authority: CertificateAuthority, addresses: [String], now: Timestamp
   ) throws -> Self {
@@ -17,11 +17,11 @@ extension AdminContext {
 }
 
 extension CertificateAuthority {
-  /// Without the old root: what only it has signed counts no more, and tokens from before the rotation neither.
+  /// The authority without its old root, whose certificates and tokens are then no longer valid.
   func finishedRotation() throws -> Self { try Self(cluster: cluster, trust: TrustBundle(roots: [root]), key: key) }
 }
 
 extension SealingKeyring {
-  /// Whether an older key sealed it.
+  /// Whether an older key sealed the box.
   func isOutdated(_ box: [UInt8]) -> Bool { !box.dropFirst().starts(with: keys[0].identifier) }
 }

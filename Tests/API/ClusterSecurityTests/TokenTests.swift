@@ -27,7 +27,7 @@ import Testing
     return nil
   }
 
-  @Test func textIsThePinAndASecret() throws {
+  @Test func aJoinTokenIsThePinFollowedByASecret() throws {
     let issue = try issue(.worker)
     let text = issue.secret.text
     #expect(text.count == 64)
@@ -37,7 +37,7 @@ import Testing
     #expect(try self.issue(.worker).secret != issue.secret)
   }
 
-  @Test func storeHasOnlyAHash() throws {
+  @Test func onlyAHashOfAJoinTokenIsStored() throws {
     let issue = try issue(.worker)
     let stored = try #require(issue.puts.first)
     #expect(stored.id == issue.secret.hash)
@@ -47,7 +47,8 @@ import Testing
     #expect(!String(reflecting: issue).contains(issue.secret.text.suffix(32)))
   }
 
-  @Test(arguments: [ClusterNode.Role.worker, .manager]) func letsItsRoleIn(_ role: ClusterNode.Role) throws {
+  @Test(arguments: [ClusterNode.Role.worker, .manager])
+  func aJoinTokenAdmitsOnlyItsOwnRole(_ role: ClusterNode.Role) throws {
     let issue = try issue(role)
     #expect(refusal(issue.secret, for: role, issue.puts) == nil)
     #expect(refusal(issue.secret, for: role, issue.puts, at: Fixture.now + Fixture.day) == nil)
@@ -57,20 +58,20 @@ import Testing
     #expect(error.message.contains("for a \(role), not for a \(other)"))
   }
 
-  @Test func runsOut() throws {
+  @Test func anExpiredJoinTokenIsRefused() throws {
     let issue = try issue(.worker, life: .seconds(60))
     let error = try #require(refusal(issue.secret, for: .worker, issue.puts, at: Fixture.now + .seconds(61)))
     #expect(error.code == .unauthenticated && error.message.contains("expired at"))
   }
 
-  @Test func unknownSecretIsRefused() throws {
+  @Test func anUnknownJoinTokenIsRefused() throws {
     let issue = try issue(.worker)
     let other = try self.issue(.worker)
     let error = try #require(refusal(other.secret, for: .worker, issue.puts))
     #expect(error.code == .unauthenticated && error.message.contains("not known here"))
   }
 
-  @Test func foreignClustersTokenIsRefused() throws {
+  @Test func aJoinTokenOfAnotherClusterIsRefused() throws {
     let other = try Fixture("c2")
     var generator = SystemRandomNumberGenerator()
     let issue = try JoinTokens([]).issue(for: .worker, pin: other.authority.pin, now: Fixture.now, using: &generator)
@@ -80,7 +81,7 @@ import Testing
         && error.message.contains(other.authority.pin.text))
   }
 
-  @Test func rotationEndsAllOfTheRoleAndNoOther() throws {
+  @Test func rotatingJoinTokensInvalidatesThoseOfOneRoleOnly() throws {
     let (first, second, manager) = (try issue(.worker), try issue(.worker), try issue(.manager))
     let before = first.puts + second.puts + manager.puts
     let rotation = try issue(.worker, rotate: true, among: before)
@@ -97,21 +98,22 @@ import Testing
     }
   }
 
-  @Test func withoutRotationEarlierOnesStillCount() throws {
+  @Test func earlierJoinTokensStayValidWithoutARotation() throws {
     let first = try issue(.worker)
     let second = try issue(.worker, among: first.puts)
     #expect(second.puts.count == 1 && second.removals.isEmpty)
     #expect(refusal(first.secret, for: .worker, first.puts + second.puts) == nil)
   }
 
-  @Test func thoseThatEndedLongAgoAreForgotten() throws {
+  @Test func joinTokensThatExpiredLongAgoAreRemoved() throws {
     let first = try issue(.worker, life: .seconds(60))
     #expect(try issue(.worker, among: first.puts, at: Fixture.now + Fixture.day).removals.isEmpty)
     #expect(
       try issue(.worker, among: first.puts, at: Fixture.now + Fixture.day + Fixture.day * 7).removals == first.puts)
   }
 
-  @Test(arguments: [Duration.zero, .seconds(-1), .milliseconds(999), .seconds(366 * 86_400)]) func lifeHasBounds(
+  @Test(arguments: [Duration.zero, .seconds(-1), .milliseconds(999), .seconds(366 * 86_400)])
+  func aTokenLifetimeOutOfRangeIsRefused(
     _ life: Duration
   ) {
     #expect(throws: WarrenError.self) { try issue(.worker, life: life) }
@@ -121,13 +123,13 @@ import Testing
     "", "abc", String(repeating: "a", count: 63), String(repeating: "A", count: 64), String(repeating: "g", count: 64),
     String(repeating: "é", count: 32),
   ])
-  func whatIsNoTokenIsNotRepeated(_ text: String) throws {
+  func aMalformedJoinTokenIsRefusedWithoutBeingQuoted(_ text: String) throws {
     let error = #expect(throws: WarrenError.self) { try JoinSecret(text) }
     #expect(error?.code == .invalidArgument)
     if text.count > 3 { #expect(error?.message.contains(text) == false) }
   }
 
-  @Test func throttleSlowsOnlyWhoFails() throws {
+  @Test func theJoinThrottleSlowsOnlySourcesThatFail() throws {
     var throttle = JoinThrottle()
     let now = ContinuousClock.now
     func fail(_ source: String) throws {
@@ -142,7 +144,7 @@ import Testing
     try throttle.began("192.0.2.3", now: now)
   }
 
-  @Test func onlySoManyOfOneSourceTryAtOnce() throws {
+  @Test func theJoinThrottleLimitsConcurrentAttemptsFromOneSource() throws {
     var throttle = JoinThrottle()
     let now = ContinuousClock.now
     for _ in 0..<JoinThrottle.mostAtOnce { try throttle.began("192.0.2.1", now: now) }

@@ -18,17 +18,18 @@ import X509
     return nil
   }
 
-  @Test(arguments: NodeIdentity.Role.allCases) func validChainIsAnIdentity(_ role: NodeIdentity.Role) async throws {
+  @Test(arguments: NodeIdentity.Role.allCases)
+  func aValidChainYieldsItsIdentity(_ role: NodeIdentity.Role) async throws {
     let verified = try await fixture.verified(role, "edge_1.Site-2")
     #expect(verified.identity == (try fixture.identity(role, "edge_1.Site-2")))
     #expect(verified.expiredAt == nil)
     #expect(verified.serial == verified.certificate.serialText)
   }
 
-  @Test func nothingShownIsNobody() async { #expect(await refusal([]) == .missing) }
+  @Test func anEmptyChainIsRefusedAsMissing() async { #expect(await refusal([]) == .missing) }
 
-  @Test func sameClaimOfAnotherAuthorityIsNobody() async throws {
-    // The other one even has the same cluster's id.
+  @Test func aCertificateFromAnotherAuthorityIsUntrusted() async throws {
+    // The other authority even has the same cluster id.
     let chain = try Fixture().issue(.manager)
     guard case .untrusted(let claims?, _)? = await refusal(chain) else {
       Issue.record("accepted")
@@ -37,7 +38,7 @@ import X509
     #expect(claims.node == "n1" && claims.role == .manager)
   }
 
-  @Test func anotherClustersIsToldApart() async throws {
+  @Test func theRefusalOfAnotherClustersCertificateNamesThatCluster() async throws {
     let chain = try Fixture("c2").issue(.worker)
     let error = await refusal(chain)
     #expect(error?.message.contains("cluster c2") == true)
@@ -51,12 +52,12 @@ import X509
     }
   }
 
-  @Test func rootOfOurNameWithAnotherKeyDoesNotHelp() async throws {
+  @Test func aForgedRootWithTheClustersNameIsNotTrusted() async throws {
     let evil = try Fixture()
     #expect(await refusal(try evil.issue(.admin) + fixture.issue(.worker).dropFirst()) != nil)
   }
 
-  @Test func selfSignedIsNobody() async throws {
+  @Test func aSelfSignedCertificateIsUntrusted() async throws {
     let key = P256.Signing.PrivateKey()
     let name = try DistinguishedName { CommonName("n1") }
     let certificate = try Certificate(
@@ -74,7 +75,7 @@ import X509
     }
   }
 
-  @Test func nodesCertificateSignsNothing() async throws {
+  @Test func aCertificateSignedByANodeIsRefused() async throws {
     let workerKey = P256.Signing.PrivateKey()
     let worker = try fixture.issue(.worker, key: workerKey)
     let leaf = try Certificate(derEncoded: try #require(worker.first))
@@ -90,14 +91,14 @@ import X509
     #expect(await refusal([try forged.der] + worker) != nil)
   }
 
-  @Test func theRootItselfIsNobody() async throws {
+  @Test func theRootCertificateIsNotAnIdentity() async throws {
     guard case .notAnIdentity? = await refusal([try #require(try fixture.issue(.worker).last)]) else {
       Issue.record("accepted")
       return
     }
   }
 
-  @Test func expiryToTheSecondAndGrace() async throws {
+  @Test func aCertificateExpiresToTheSecondAndCanBeRenewedWithinTheGrace() async throws {
     let chain = try fixture.issue(.worker)
     let end = Fixture.now + CertificateAuthority.nodeValidity
     #expect(await refusal(chain, now: end) == nil)
@@ -114,7 +115,7 @@ import X509
     }
   }
 
-  @Test func clocksMayBeMinutesApart() async throws {
+  @Test func aNewCertificateIsAcceptedByAClockUpToTenMinutesBehind() async throws {
     let chain = try fixture.issue(.worker)
     #expect(await refusal(chain, now: Fixture.now + .seconds(-599)) == nil)
     guard case .notYetValid(_, _, _)? = await refusal(chain, now: Fixture.now + .seconds(-601)) else {
@@ -123,12 +124,12 @@ import X509
     }
   }
 
-  @Test func adminsCertificateIsNoServers() async throws {
+  @Test func anAdministratorsCertificateIsRefusedForAServer() async throws {
     #expect(await refusal(try fixture.issue(.admin), .server) == .wrongPurpose(try fixture.identity(.admin)))
     #expect(await refusal(try fixture.issue(.worker), .server) == nil)
   }
 
-  @Test func boundsOnWhatIsSent() async throws {
+  @Test func anOverlongChainOrOversizedCertificateIsRefused() async throws {
     let leaf = try #require(try fixture.issue(.worker).first)
     guard case .malformed? = await refusal(Array(repeating: leaf, count: 5)) else {
       Issue.record("accepted")
@@ -140,7 +141,7 @@ import X509
     }
   }
 
-  @Test func joinerSpeaksOnlyToAManagerOfTheTokensCluster() async throws {
+  @Test func aJoiningNodeTrustsOnlyAManagerOfItsTokensCluster() async throws {
     var generator = SystemRandomNumberGenerator()
     let pinned = PinnedAuthority(JoinSecret.random(pin: fixture.authority.pin, using: &generator))
     let manager = try await pinned.manager(fixture.issue(.manager), now: Fixture.now)
@@ -162,5 +163,5 @@ import X509
     "spiffe://c1/Worker/a",
     "spiffe://c1/worker/\(String(repeating: "a", count: 64))", "spiffe://c1/worker/é",
   ])
-  func onlyExactNamesAreIdentities(_ uri: String) { #expect(NodeIdentity(uri: uri) == nil) }
+  func aMalformedURIIsNotANodeIdentity(_ uri: String) { #expect(NodeIdentity(uri: uri) == nil) }
 }

@@ -3,7 +3,7 @@ import Testing
 import WarrenAPI
 
 @Suite struct PortRangesTests {
-  @Test func aPlanShowsARangeOnOneLine() throws {
+  @Test func aPlanShowsAPortRangeOnOneLine() throws {
     var spec = ServiceSpec(name: "media", task: TaskSpec(container: ContainerSpec(image: "")))
     spec.task.ports = (1...1000).map { PublishedPort(hostPort: 2000 + $0, containerPort: $0, transport: .udp) }
     spec.task.ports.append(PublishedPort(hostIP: "127.0.0.1", hostPort: 3001, containerPort: 1001))

@@ -13,7 +13,7 @@ import Testing
     return try SpecFields.differences(old, new).map(\.description)
   }
 
-  @Test func onlyTheVariablesThatDifferAreShown() throws {
+  @Test func aSpecDiffShowsOnlyTheVariablesThatDiffer() throws {
     let found = try differences { $0.task.container.env = ["DEBUG=1", "COLOUR=green", "DB_PASSWORD=hunter3"] }
     #expect(
       found == [
@@ -22,14 +22,14 @@ import Testing
       ])
   }
 
-  @Test func aNewMountTakesOneLineAndMovesNoOther() throws {
+  @Test func aSpecDiffShowsANewMountOnOneLine() throws {
     let found = try differences {
       $0.task.container.mounts.insert(Mount(kind: .bind, source: "/srv", target: "/files", readOnly: true), at: 0)
     }
     #expect(found == ["+ volumes[/files]: /srv:ro"])
   }
 
-  @Test func keysAreThoseOfAComposeFile() throws {
+  @Test func aSpecDiffUsesComposeKeys() throws {
     let found = try differences {
       $0.task.container.image = "web:2"
       $0.task.container.args = ["serve"]
@@ -49,7 +49,7 @@ import Testing
     ("environment.SLACK_URL", "https://a.example/T1/x9Kq2mZ7pLw4Rt8Yb3Nc5Vd1", "https://a.example/T1/***"),
     ("command", "run --token=abc", "run --token=***"), ("image", "vault/password:1", "vault/password:1"),
   ])
-  func credentialsAreMasked(key: String, value: String, shown: String) {
+  func credentialsInShownSettingsAreMasked(key: String, value: String, shown: String) {
     #expect(Credentials.masking(value, named: key) == shown)
   }
 }

@@ -1,9 +1,8 @@
 import ClusterModel
 package import X509
 
-/// Names an authority by its key: the first 128 bits of SHA-256 over its public key (SubjectPublicKeyInfo, DER), as 32
-/// lower-case hexadecimal characters. Whoever wants to be taken for this authority has to find another key with the
-/// same 128 bits.
+/// Identifies an authority by its key: the first 128 bits of the SHA-256 of its public key (SubjectPublicKeyInfo, DER),
+/// as 32 lower-case hexadecimal characters. An impostor would have to find another key with the same 128 bits.
 package struct AuthorityPin: Hashable, Sendable, CustomStringConvertible {
   static let characters = 32
 
@@ -11,7 +10,7 @@ package struct AuthorityPin: Hashable, Sendable, CustomStringConvertible {
 
   package init(_ authority: Certificate) { text = String(authority.keyFingerprint.prefix(Self.characters)) }
 
-  /// Nil when the text is not one.
+  /// Returns nil if the text is not a pin.
   init?(_ text: some StringProtocol) {
     guard let bytes = Hexadecimal.bytes(text), bytes.count == Self.characters / 2 else { return nil }
     self.text = String(text)

@@ -4,7 +4,7 @@ import SwiftASN1
 package import X509
 
 extension Certificate {
-  /// What a peer may send as one certificate, in bytes of DER. Ours have under 1,000.
+  /// The size limit of a peer's certificate, in bytes of DER. Ours have under 1,000.
   package static let largestEncoding = 16 << 10
 
   package var der: [UInt8] {
@@ -15,15 +15,15 @@ extension Certificate {
     }
   }
 
-  /// SHA-256 of the public key (SubjectPublicKeyInfo, DER) in lower-case hexadecimal: what names a key in the store and
-  /// in messages.
+  /// The SHA-256 of the public key (SubjectPublicKeyInfo, DER) in lower-case hexadecimal. It identifies the key in the
+  /// store and in messages.
   package var keyFingerprint: String { Self.fingerprint(of: publicKey) }
 
   package static func fingerprint(of key: PublicKey) -> String {
     Hexadecimal.text(SHA256.hash(data: Array(key.subjectPublicKeyInfoBytes)))
   }
 
-  /// In lower-case hexadecimal: what a certificate is revoked by.
+  /// The serial number in lower-case hexadecimal, as revocations record it.
   package var serialText: String { Hexadecimal.text(serialNumber.bytes) }
 
   package var expiresAt: Timestamp { Timestamp(notValidAfter) }

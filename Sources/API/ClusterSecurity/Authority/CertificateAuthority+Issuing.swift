@@ -4,13 +4,13 @@ import SwiftASN1
 package import X509
 
 extension CertificateAuthority {
-  /// Of a node's certificate; it is renewed at half of it.
+  /// The lifetime of a node's certificate. The node renews it halfway through.
   package static let nodeValidity = Duration.seconds(90 * 86_400)
 
-  /// The chain to show in handshakes: the new certificate first, then what leads to the roots.
+  /// Issues a certificate, and returns the chain for handshakes: the new certificate, then the links and roots.
   ///
-  /// The identity is in the one URI among the alternative names (`NodeIdentity.uri`). The DNS names are for TLS
-  /// libraries that insist on checking one: they follow from node and role, not from an address.
+  /// The identity is the only URI among the alternative names (`NodeIdentity.uri`). The DNS names are for TLS libraries
+  /// that insist on checking one. They derive from the node and its role, not from an address.
   /// - Throws: `permissionDenied` for another cluster's identity.
   package func issue(
     _ identity: NodeIdentity, for publicKey: P256.Signing.PublicKey, now: Timestamp, validity: Duration = nodeValidity

@@ -2,20 +2,20 @@ package import ClusterModel
 import Crypto
 
 extension CertificateAuthority {
-  /// As it is kept in the replicated store: the key sealed.
+  /// The authority as the replicated store keeps it, with the private key sealed.
   package func record(sealedWith keys: SealingKeyring) throws -> AuthorityRecord {
     AuthorityRecord(
       roots: try trust.roots.map { try $0.der }, links: try trust.links.map { try $0.der },
       sealedKey: try keys.seal(Array(key.rawRepresentation), for: .authorityKey(of: cluster)))
   }
 
-  /// - Throws: what `SealingKeyring.open` throws; `dataLoss` when what is stored makes no authority.
+  /// - Throws: the errors of `SealingKeyring.open`; `dataLoss` if the record is not a valid authority.
   package init(_ record: AuthorityRecord, cluster: ClusterID, sealedWith keys: SealingKeyring) throws(WarrenError) {
     let trust = try TrustBundle(record)
     let raw = try keys.open(record.sealedKey, for: .authorityKey(of: cluster))
     let key: P256.Signing.PrivateKey
     do { key = try P256.Signing.PrivateKey(rawRepresentation: raw) } catch {
-      // Without the cause: it might show what the key is.
+      // The cause is omitted, because it might reveal the key.
       throw WarrenError(.dataLoss, "the authority's sealed key is not valid; restore a backup of the cluster")
     }
     try self.init(cluster: cluster, trust: trust, key: key)

@@ -3,11 +3,10 @@ import Crypto
 import X509
 
 extension CertificateAuthority {
-  /// The authority with a new root and key, in the middle of a rotation: it signs with the new key, and both roots are
-  /// trusted.
+  /// Starts a rotation: the returned authority signs with a new key, and trusts both the new and the old root.
   ///
-  /// Nodes get the new roots with their next certificate, which they ask for at once (`RenewalSchedule`). When all
-  /// have one, the leader ends it.
+  /// Nodes get the new roots with their next certificate, which they request at once (`RenewalSchedule`). When all
+  /// nodes have one, the leader ends the rotation.
   /// - Throws: `failedPrecondition` while a rotation is under way.
   package func rotated(now: Timestamp) throws -> CertificateAuthority {
     guard !trust.isRotating else {

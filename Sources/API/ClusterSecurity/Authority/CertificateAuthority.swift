@@ -4,21 +4,21 @@ import FoundationEssentials
 import SwiftASN1
 import X509
 
-/// A cluster's certificate authority (P-256, ECDSA with SHA-256): a root certificate and its key. Managers hold it, and
-/// nobody else.
+/// A cluster's certificate authority (P-256, ECDSA with SHA-256): a root certificate and its key, held only by
+/// managers.
 package struct CertificateAuthority: Sendable, CustomStringConvertible {
-  /// Longer than devices live; a rotation replaces a root at any time.
+  /// A root outlives any device. A rotation can replace it earlier.
   static let rootValidity = Duration.seconds(20 * 365 * 86_400)
-  /// Certificates are valid from so long before they were made, for machines whose clocks are behind.
+  /// How far certificates are backdated, so that machines whose clocks are behind accept them.
   package static let clockTolerance = Duration.seconds(600)
 
   package let cluster: ClusterID
   package let trust: TrustBundle
   let key: P256.Signing.PrivateKey
-  /// The first of the trusted ones.
+  /// The root that signs, which is the first in `trust`.
   let root: Certificate
 
-  /// - Throws: `dataLoss` when the key is not the first root's.
+  /// - Throws: `dataLoss` if the key does not belong to the first root.
   init(cluster: ClusterID, trust: TrustBundle, key: P256.Signing.PrivateKey) throws(WarrenError) {
     guard let root = trust.roots.first, root.publicKey == Certificate.PublicKey(key.publicKey) else {
       throw WarrenError(
@@ -30,7 +30,6 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
     self.root = root
   }
 
-  /// A new one, for a new cluster.
   package static func create(cluster: ClusterID, now: Timestamp) throws -> CertificateAuthority {
     let key = P256.Signing.PrivateKey()
     let root = try makeRoot(cluster: cluster, key: key, now: now)
@@ -39,12 +38,12 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
 
   package var pin: AuthorityPin { AuthorityPin(root) }
 
-  /// Never the key.
+  /// The description never includes the key.
   package var description: String { "authority \(pin) of cluster \(cluster)" }
 
-  /// Valid from ever: the clock of the machine that makes it may be ahead, and set right later.
+  /// Creates a root that is valid from 1970, because this machine's clock may be ahead and corrected later.
   static func makeRoot(cluster: ClusterID, key: P256.Signing.PrivateKey, now: Timestamp) throws -> Certificate {
-    // Two roots of one cluster have different names, so that it is clear which of them a certificate is from.
+    // Each root of a cluster gets a distinct name, so that a certificate's issuer identifies its root.
     let number = Hexadecimal.text(SHA256.hash(data: key.publicKey.derRepresentation).prefix(4))
     let name = try DistinguishedName {
       CommonName("Warren CA \(number)")
@@ -52,7 +51,7 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
     }
     return try certificate(
       of: name, Certificate.PublicKey(key.publicKey), signedBy: (name, key), from: .epoch, until: now + rootValidity,
-      // Room for one link below it.
+      // A path length of 1 allows for the link that a rotation adds below this root.
       extensions: authorityExtensions(of: key, below: 1))
   }
 

@@ -2,7 +2,7 @@ import ClusterModel
 import FoundationEssentials
 
 extension Timestamp {
-  /// Certificates count whole seconds; so does this.
+  /// The time as a `Date`, in whole seconds like the times in certificates.
   var date: Date { Date(timeIntervalSince1970: Double(seconds)) }
 
   init(_ date: Date) {
@@ -10,6 +10,6 @@ extension Timestamp {
     self.init(seconds: Int64(exactly: seconds) ?? (seconds < 0 ? .min : .max))
   }
 
-  /// `2026-11-21T14:00:00Z`, for messages.
+  /// The time for messages, such as `2026-11-21T14:00:00Z`.
   var text: String { date.formatted(.iso8601) }
 }

@@ -2,14 +2,13 @@ package import ClusterModel
 import SwiftASN1
 package import X509
 
-/// What a cluster trusts: one root, or two while the authority is being replaced.
+/// The roots that a cluster trusts: one, or two while the authority is being replaced.
 ///
-/// While there are two, the `links` say in the old root's name that the new one may be trusted: each is the new root's
-/// name and key, signed by the old root's key. Certificates are shown together with them, so a node that has not heard
-/// of the new root yet (it was off when the rotation began) still finds a way from what it is shown to the root that it
-/// knows.
+/// During a rotation, `links` cross-sign the new root: each has the new root's name and key, signed by the old root.
+/// Peers present the links with their certificates, so a node that was off when the rotation began can still build a
+/// chain to the old root.
 package struct TrustBundle: Sendable, Hashable {
-  /// The one that signs now is the first.
+  /// The trusted roots. The first one signs new certificates.
   package internal(set) var roots: [Certificate]
   package internal(set) var links: [Certificate]
 
@@ -18,17 +17,16 @@ package struct TrustBundle: Sendable, Hashable {
     self.links = links
   }
 
-  /// What goes behind one's own certificate in a handshake. The roots are in it for those who join: all they have is a
-  /// pin. The links stand before the roots, because OpenSSL-like verifiers take the first certificate that fits and do
-  /// not go back.
+  /// The certificates that follow one's own in a handshake. The roots are included for joining nodes, which have only a
+  /// pin. The links come first, because OpenSSL-like verifiers take the first matching issuer and never backtrack.
   package var attachments: [Certificate] { links + roots }
 
   package var isRotating: Bool { roots.count > 1 }
 
-  /// Of every root: a token that was made before a rotation began serves until it ends.
+  /// The pins of all roots, so that a token from before a rotation stays valid until the rotation ends.
   package var pins: [AuthorityPin] { roots.map(AuthorityPin.init) }
 
-  /// Whether the root that signs now has signed it. What it has not is to be renewed at once: its root will go.
+  /// Whether the current signing root issued this certificate. If not, the certificate must be renewed at once.
   package func hasSigned(_ certificate: Certificate) -> Bool {
     guard let root = roots.first else { return false }
     return certificate.issuer == root.subject
@@ -37,7 +35,7 @@ package struct TrustBundle: Sendable, Hashable {
 }
 
 extension TrustBundle {
-  /// - Throws: `dataLoss` when one of them is no certificate.
+  /// - Throws: `dataLoss` if a certificate cannot be parsed, or there is no root.
   package init(rootsDER: [[UInt8]], linksDER: [[UInt8]] = []) throws(WarrenError) {
     func parsed(_ encoded: [[UInt8]]) throws(WarrenError) -> [Certificate] {
       do { return try encoded.map { try Certificate(derEncoded: $0) } } catch {

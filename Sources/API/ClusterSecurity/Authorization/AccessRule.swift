@@ -14,9 +14,9 @@ package struct AccessRule: Sendable, Equatable {
   package var deployer: Scope?
   package var manager: Scope?
   package var worker: Scope?
-  /// Open to callers without a certificate; the handler checks their token.
+  /// Whether callers without a certificate are admitted. The handler then checks their token.
   package var allowsUnauthenticated: Bool
-  /// Open to a certificate that has expired, so that its node can renew it.
+  /// Whether an expired certificate is admitted, so that its node can renew it.
   package var allowsExpired: Bool
 
   package init(

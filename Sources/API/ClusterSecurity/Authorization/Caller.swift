@@ -1,24 +1,24 @@
 package import ClusterModel
 
-/// Who calls a method of the API.
+/// The caller of an API method.
 package enum Caller: Sendable, Equatable {
-  /// Nobody that is known: no certificate, or one that was not verified.
+  /// A caller without a verified certificate.
   case stranger
   /// Root on a manager's own machine, through the unix socket.
   case local
   case peer(VerifiedCertificate)
-  /// Somebody whose call another manager passes on.
+  /// A caller whose call another manager has forwarded.
   case forwarded(NodeIdentity, by: NodeIdentity)
 
-  /// The metadata key under which a manager passes on whose call it is.
+  /// The metadata key in which a forwarding manager names the original caller.
   package static let forwardedKey = "warren-forwarded-for"
-  /// In place of an identity: a call of somebody who has none.
+  /// The value of `forwardedKey` for a caller without an identity.
   private static let forwardedStranger = "stranger"
 
   /// - Parameters:
-  ///   - peer: nil when the connection showed no certificate that could be verified.
-  ///   - forwarded: the metadata's values of `forwardedKey`.
-  /// - Throws: `permissionDenied` when anyone but a manager says that it calls for somebody else.
+  ///   - peer: nil if the connection has no verified certificate.
+  ///   - forwarded: the metadata's values for `forwardedKey`.
+  /// - Throws: `permissionDenied` if anyone but a manager claims to forward a call.
   package init(peer: VerifiedCertificate?, forwarded: [String]) throws(WarrenError) {
     guard !forwarded.isEmpty else {
       self = peer.map { .peer($0) } ?? .stranger
@@ -43,8 +43,8 @@ package enum Caller: Sendable, Equatable {
     self = .forwarded(identity, by: peer.identity)
   }
 
-  /// What goes under `forwardedKey` beside a call that is passed on.
-  /// - Parameter manager: who passes it on; root on its machine is an administrator of that name.
+  /// The value of `forwardedKey` for this caller.
+  /// - Parameter manager: the forwarding manager. A local caller is forwarded as an administrator with its name.
   package func forwardedValue(by manager: NodeIdentity) throws(WarrenError) -> String {
     switch self {
     case .stranger: Self.forwardedStranger
@@ -54,10 +54,10 @@ package enum Caller: Sendable, Equatable {
     }
   }
 
-  /// Nil for a stranger.
+  /// The caller's role; nil for a stranger.
   package var role: NodeIdentity.Role? { self == .local ? .admin : identity?.role }
 
-  /// Nil for strangers and root, who have no certificate.
+  /// The identity in the caller's certificate; nil for strangers and local callers, who have none.
   package var identity: NodeIdentity? {
     switch self {
     case .stranger, .local: nil

@@ -4,30 +4,30 @@ import FoundationEssentials
 import SwiftASN1
 import X509
 
-/// Everything a person needs to reach a cluster from elsewhere, in one file: where its managers are, whom to believe,
-/// and a certificate.
+/// Everything a user needs to reach a cluster remotely, in one file: the managers' addresses, the trusted roots, and a
+/// certificate with its key.
 ///
-/// The file is JSON with PEM in it. Whoever has it has its role, until it expires or is revoked.
+/// The file is JSON with embedded PEM. Anyone who holds the file has the context's role until it expires or is revoked.
 package struct AdminContext: Sendable, CustomStringConvertible {
   package static let defaultValidity = Duration.seconds(90 * 86_400)
   package static let longestValidity = Duration.seconds(10 * 365 * 86_400)
 
-  /// `HOST:PORT` of managers' APIs.
+  /// The managers' API addresses, as `HOST:PORT`.
   package let addresses: [String]
   package let credentials: NodeCredentials
 
   package var cluster: ClusterID { credentials.identity.cluster }
-  /// The name it was exported under; in the certificate, so that managers' logs say who it was.
+  /// The name given at export. It is in the certificate, so that the managers' logs can name the caller.
   package var name: String { credentials.identity.node.rawValue }
   package var serial: String { credentials.certificate.serialText }
   package var expiresAt: Timestamp { credentials.certificate.expiresAt }
 
-  /// In its last two weeks, or in the last quarter of a shorter life.
+  /// Whether the context is in its last two weeks, or in the last quarter of its lifetime if that is shorter.
   package func expiresSoon(now: Timestamp) -> Bool {
     expiresAt - now < min(.seconds(14 * 86_400), credentials.certificate.validity / 4)
   }
 
-  /// What makes it count no more: to be put into the cluster (`Cluster.revoking`).
+  /// The record that revokes this context when it is added to the cluster (`Cluster.revoking`).
   package var revocation: RevokedCertificate {
     RevokedCertificate(serial: serial, subject: "\(credentials.identity)", expiresAt: expiresAt)
   }
@@ -47,7 +47,7 @@ package struct AdminContext: Sendable, CustomStringConvertible {
 
 extension AdminContext {
   private struct File: Codable {
-    /// 1.
+    /// The format version, which is 1.
     var warrenContext: Int
     var name: String
     var cluster: String
@@ -58,7 +58,7 @@ extension AdminContext {
     var key: String
   }
 
-  /// Holds the key in clear: for a file of mode 0600 (`PrivateFile`).
+  /// The context as JSON. It includes the unencrypted key, so write it with mode 0600 (`PrivateFile`).
   package func file() throws -> [UInt8] {
     let links = try credentials.trust.links.pem()
     return try PrivateFile.json(
@@ -68,9 +68,8 @@ extension AdminContext {
         certificate: try credentials.chain.pem(), key: credentials.key.pemRepresentation))
   }
 
-  /// What was exported. Its certificate is verified against the roots beside it.
-  /// - Throws: `invalidArgument` when it is no context, `unauthenticated` when it has run out; never showing what is in
-  ///   it.
+  /// Reads an exported context, and verifies its certificate against the roots in the same file.
+  /// - Throws: `invalidArgument` if the file is not a context, `unauthenticated` if it has expired. No error quotes it.
   package static func imported(_ bytes: [UInt8], now: Timestamp) async throws(WarrenError) -> AdminContext {
     let remedy = "export it again on a manager: warren context export"
     let context: AdminContext
@@ -93,7 +92,7 @@ extension AdminContext {
       }
       context = try AdminContext(addresses: file.addresses, credentials: credentials)
     } catch let error as WarrenError where error.code == .invalidArgument { throw error } catch {
-      // Without the cause: it may quote the key.
+      // The cause is omitted, because it may quote the key.
       throw WarrenError(.invalidArgument, "this is not a context that warren exported, or a damaged one; \(remedy)")
     }
     do {

@@ -3,15 +3,15 @@ package import Crypto
 import SwiftASN1
 import X509
 
-/// A PKCS #10 request: a public key, the name of the node it is of, and the proof that the sender has the private key.
+/// A PKCS #10 request: a public key, its node's name, and proof that the sender has the private key.
 package struct CertificateRequest: Sendable {
-  /// Ours have about 300 bytes.
+  /// The size limit of a request, in bytes. Ours have about 300.
   package static let largestEncoding = 4096
 
   package let node: NodeID
   package let publicKey: P256.Signing.PublicKey
 
-  /// DER, signed with the key, which stays where it is.
+  /// A DER-encoded request, signed with the private key, which is not included.
   package static func make(for node: NodeID, key: P256.Signing.PrivateKey) throws -> [UInt8] {
     let request = try CertificateSigningRequest(
       version: .v1, subject: DistinguishedName { CommonName(node.rawValue) }, privateKey: Certificate.PrivateKey(key),
@@ -21,7 +21,7 @@ package struct CertificateRequest: Sendable {
     return serializer.serializedBytes
   }
 
-  /// - Throws: `invalidArgument` when it is none, is signed with another key, or has no P-256 key.
+  /// - Throws: `invalidArgument` if the request is malformed, has a bad signature, or has no P-256 key.
   package init(der: [UInt8]) throws(WarrenError) {
     func invalid(_ why: String) -> WarrenError {
       WarrenError(
@@ -46,6 +46,6 @@ package struct CertificateRequest: Sendable {
     publicKey = key
   }
 
-  /// As `Certificate.keyFingerprint`.
+  /// The public key's fingerprint, in the form of `Certificate.keyFingerprint`.
   package var keyFingerprint: String { Certificate.fingerprint(of: Certificate.PublicKey(publicKey)) }
 }

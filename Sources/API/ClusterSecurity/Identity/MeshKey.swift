@@ -6,13 +6,13 @@ package struct MeshKey: Sendable {
   package let privateKey: [UInt8]
   package let publicKey: [UInt8]
 
-  /// Reads it. One that is missing or damaged is replaced: the cluster learns the new one from the node's next session.
+  /// Loads the key, or creates one if it is missing or damaged. The node's next session tells the cluster the new key.
   package init(dataDirectory: String) throws(WarrenError) {
     let file = PrivateFile("\(dataDirectory)/security/mesh-key")
     let stored = try file.read().flatMap { try? Curve25519.KeyAgreement.PrivateKey(rawRepresentation: $0) }
     let key = stored ?? Curve25519.KeyAgreement.PrivateKey()
     (privateKey, publicKey) = (Array(key.rawRepresentation), Array(key.publicKey.rawRepresentation))
-    // With a full disk the node still has to start. It gets another key the next time.
+    // The node must start even with a full disk, so ignore a failed write. The next start then creates another key.
     if stored == nil { try? file.write(privateKey) }
   }
 }

@@ -4,15 +4,15 @@ import FoundationEssentials
 import SwiftASN1
 package import X509
 
-/// What a node proves who it is with, and whom it believes.
+/// A node's certificate and private key, and the roots that it trusts.
 package struct NodeCredentials: Sendable, CustomStringConvertible {
   package let identity: NodeIdentity
-  /// To be shown in handshakes: the own certificate first.
+  /// The chain for handshakes, with the node's own certificate first.
   package let chain: [Certificate]
   package let key: P256.Signing.PrivateKey
   package let trust: TrustBundle
 
-  /// - Throws: `dataLoss` when the certificate is not of this key, or names nobody.
+  /// - Throws: `dataLoss` if the certificate does not match the key, or has no identity.
   package init(chain: [Certificate], key: P256.Signing.PrivateKey, trust: TrustBundle) throws(WarrenError) {
     guard let leaf = chain.first, leaf.publicKey == Certificate.PublicKey(key.publicKey) else {
       throw WarrenError(.dataLoss, "the certificate is not of the node's key; let the node join again")
@@ -26,8 +26,8 @@ package struct NodeCredentials: Sendable, CustomStringConvertible {
     self.trust = trust
   }
 
-  /// As a manager sends it.
-  /// - Throws: `dataLoss` when there is no certificate in it, or not one of this key.
+  /// Reads a chain as a manager sends it.
+  /// - Throws: `dataLoss` if the chain has no readable certificate for this key.
   package init(chainDER: [[UInt8]], key: P256.Signing.PrivateKey, trust: TrustBundle) throws(WarrenError) {
     let chain: [Certificate]
     do { chain = try chainDER.map { try Certificate(derEncoded: $0) } } catch {
@@ -39,18 +39,18 @@ package struct NodeCredentials: Sendable, CustomStringConvertible {
 
   package var certificate: Certificate { chain[0] }
 
-  /// Never the key.
+  /// The description never includes the key.
   package var description: String { "credentials of \(identity), certificate \(certificate.serialText)" }
 }
 
-/// One file for all of it, so that a crash cannot leave a certificate with another one's key.
+/// The credentials are stored in one file, so that a crash cannot leave a certificate with the wrong key.
 extension NodeCredentials {
   private struct File: Codable {
     var format: Int
     var chain: [String]
     var roots: [String]
     var links: [String]
-    /// Base 64.
+    /// The sealed private key, in Base64.
     var sealedKey: String
   }
 
@@ -62,7 +62,7 @@ extension NodeCredentials {
         sealedKey: Data(sealed).base64EncodedString()))
   }
 
-  /// Whom the file names, without its key. Nil if it cannot be read.
+  /// The identity in a credentials file, read without unsealing its key; nil if the file is unreadable.
   package static func claimedIdentity(inFile bytes: [UInt8]) -> NodeIdentity? {
     let file = try? JSONDecoder().decode(File.self, from: Data(bytes))
     return file.flatMap { try? [Certificate](pem: $0.chain).first?.claimedIdentity }

@@ -1,17 +1,17 @@
 package import ClusterModel
 import Crypto
 
-/// Who a certificate speaks for.
+/// The cluster, node and role that a certificate identifies.
 ///
 /// As text it is a SPIFFE ID, `spiffe://CLUSTER/ROLE/NODE`:
 /// https://github.com/spiffe/spiffe/blob/main/standards/SPIFFE-ID.md
 package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
   package enum Role: String, Sendable, CaseIterable {
-    /// A person, or a person's tool. Not a node: `node` is the name of the context.
+    /// A user or a user's tool. With this role, `node` holds the name of the context.
     case admin
-    /// Contexts with fewer rights. A version that does not know them refuses their certificates.
+    /// Contexts with fewer rights. Versions that predate these roles refuse their certificates.
     case viewer, deployer
-    /// Runs the cluster; runs containers too if it wants to.
+    /// A node that runs the cluster, and may also run containers.
     case manager
     case worker
 
@@ -50,7 +50,7 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
     self.role = role
   }
 
-  /// Nil when the text is not one.
+  /// Returns nil if the text is not a valid identity URI.
   package init?(uri: String) {
     guard uri.utf8.count <= 256, uri.hasPrefix("spiffe://") else { return nil }
     let parts = uri.dropFirst("spiffe://".count).fields(separator: "/").map(String.init)
@@ -62,12 +62,10 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
 
   package var uri: String { "spiffe://\(cluster)/\(role.rawValue)/\(node)" }
 
-  /// The names under which TLS clients that check one find the node, or any of its role (`role.warren`), wherever it
-  /// is.
+  /// The certificate's DNS names, for TLS clients that check one: the node's own, and its role's (`ROLE.warren`).
   package var serverNames: [String] { [Self.serverName(of: node), Self.serverName(of: role)] }
 
-  /// `node.node.warren`; for a node whose name is no lower-case DNS name, the beginning of its hash:
-  /// `hash.hash.warren`. So no two nodes have the same.
+  /// The node's unique DNS name: `NAME.node.warren`, or `HASH.hash.warren` if its name is not a lower-case DNS name.
   package static func serverName(of node: NodeID) -> String {
     let isPlain = node.rawValue == node.rawValue.lowercased()
     let labels = node.rawValue.fields(separator: ".")

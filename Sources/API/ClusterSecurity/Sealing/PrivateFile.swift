@@ -1,19 +1,19 @@
 package import ClusterModel
 import Glibc
 
-/// A file that only its owner may read, and that is never seen half written.
+/// A file that only its owner may read, and that is replaced atomically.
 package struct PrivateFile: Sendable {
   package let path: String
-  /// Nothing that is kept in one comes near; what is larger is not ours.
+  /// A size limit far above any file that Warren writes this way.
   private static let largest = 1 << 20
 
   package init(_ path: String) { self.path = path }
 
-  /// Nil when there is none. A file that others may read is closed to them.
+  /// The file's content; nil if it does not exist. If other users have access to the file, its mode is reset to 0600.
   package func read() throws(WarrenError) -> [UInt8]? {
     let file = open(path, O_RDONLY | O_CLOEXEC)
     guard file >= 0 else {
-      // A file where its directory should be is for whoever makes that to name.
+      // If a file is in the directory's place (`ENOTDIR`), the code that creates the directory reports that.
       if errno == ENOENT || errno == ENOTDIR { return nil }
       throw failure("read")
     }
@@ -36,10 +36,10 @@ package struct PrivateFile: Sendable {
     return Array(content.prefix(done))
   }
 
-  /// If there is one. It does not come back after a power cut.
+  /// Removes the file if it exists, and syncs the directory so that a power cut cannot bring it back.
   package func remove() { if unlink(path) == 0 { try? syncDirectory() } }
 
-  /// Durable when it returns. Makes the directory that it is in (mode 0700) if there is none.
+  /// Replaces the file atomically and durably. Creates its directory with mode 0700 if that is missing.
   package func write(_ bytes: [UInt8]) throws(WarrenError) {
     if mkdir(directory, 0o700) != 0, errno != EEXIST { throw failure("write") }
     let temporary = "\(path).new"

@@ -6,12 +6,12 @@ package struct SealingKey: Sendable, Equatable, CustomStringConvertible {
   static let identifierLength = 8
 
   let key: SymmetricKey
-  /// The beginning of the key's hash: tells which key a box needs.
+  /// The start of the key's hash. A sealed box includes it, to name the key that opens the box.
   let identifier: [UInt8]
 
   package init() { self.init(SymmetricKey(size: .bits256)) }
 
-  /// Nil when these are not 32 bytes.
+  /// Returns nil unless there are exactly 32 bytes.
   init?(bytes: [UInt8]) {
     guard bytes.count == 32 else { return nil }
     self.init(SymmetricKey(data: bytes))
@@ -24,7 +24,7 @@ package struct SealingKey: Sendable, Equatable, CustomStringConvertible {
 
   var bytes: [UInt8] { key.withUnsafeBytes { Array($0) } }
 
-  /// Its name, never the key.
+  /// The key's identifier, never the key itself.
   package var description: String { Hexadecimal.text(identifier) }
 
 }

@@ -2,19 +2,19 @@ package import ClusterModel
 import Crypto
 import FoundationEssentials
 
-/// The keys that seal what must not be read by whoever gets hold of the log or a backup of it. All managers of a
-/// cluster have the same.
+/// The keys that encrypt confidential values, so that a copy of the log does not reveal them. All managers of a cluster
+/// have the same keys.
 ///
-/// A box is: 1 (the format), the key's identifier (8 bytes), the nonce (12), the ciphertext, the tag (16). Format,
-/// identifier and purpose are authenticated with it.
+/// A sealed box holds the format (1), the key's identifier (8 bytes), the nonce (12), the ciphertext and the tag (16).
+/// The tag also authenticates the format, the identifier and the purpose.
 package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
   private static let format: UInt8 = 1
   private static let header = 1 + SealingKey.identifierLength
 
-  /// Seals with the first; opens with any. Never empty.
+  /// The first key seals, and any key opens. The list is never empty.
   package private(set) var keys: [SealingKey]
 
-  /// With one new key.
+  /// Creates a keyring with one new key.
   package init() { keys = [SealingKey()] }
 
   private init(_ keys: [SealingKey]) { self.keys = keys }
@@ -25,8 +25,8 @@ package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
     return head + Array(box.nonce) + Array(box.ciphertext) + Array(box.tag)
   }
 
-  /// - Throws: `failedPrecondition` when the key it was sealed with is not here, `dataLoss` when it was changed or was
-  ///   sealed for something else.
+  /// - Throws: `failedPrecondition` if the box's key is not in this keyring; `dataLoss` if the box was altered, or was
+  ///   sealed for another purpose.
   package func open(_ box: [UInt8], for purpose: SealingPurpose) throws(WarrenError) -> [UInt8] {
     let damaged = WarrenError(
       .dataLoss, "the sealed '\(purpose.text)' is damaged, or was sealed as something else; restore a backup")
@@ -44,36 +44,35 @@ package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
     } catch { throw damaged }
   }
 
-  /// With a new key that seals from now on. What the older ones sealed still opens; seal it anew, then
-  /// `withoutOldKeys`.
+  /// Adds a new key for sealing. Older boxes still open: seal them again, and then call `withoutOldKeys`.
   package func rotated() -> SealingKeyring { SealingKeyring([SealingKey()] + keys) }
 
   package func withoutOldKeys() -> SealingKeyring { SealingKeyring([keys[0]]) }
 
-  /// With another's keys first: what a node does with those of the cluster that it joins.
+  /// This keyring with another's keys in front, as when a node adopts the keys of the cluster that it joins.
   package func adopting(_ other: SealingKeyring) -> SealingKeyring {
     SealingKeyring(other.keys + keys.filter { !other.keys.contains($0) })
   }
 
-  /// The same keys, sealing with the one that sealed `box`.
+  /// The same keys, reordered so that the one that sealed `box` seals.
   package func sealing(like box: [UInt8]) -> SealingKeyring {
     let identifier = Array(box.dropFirst().prefix(SealingKey.identifierLength))
     return SealingKeyring(keys.filter { $0.identifier == identifier } + keys.filter { $0.identifier != identifier })
   }
 
-  /// Of the keys; never the keys.
+  /// The keys' identifiers, never the keys themselves.
   package var description: String { "sealing keys \(names)" }
   private var names: String { keys.map(\.description).joined(separator: ", ") }
 }
 
-/// As it is kept in a file and given to other managers.
+/// The text format, in which the keyring is stored in a file and sent to other managers.
 extension SealingKeyring {
   private static let title = "warren sealing keys 1"
 
-  /// Holds the keys in clear.
+  /// The keyring as text, with the keys unencrypted.
   package var text: String { ([Self.title] + keys.map { Hexadecimal.text($0.bytes) }).joined(separator: "\n") + "\n" }
 
-  /// - Throws: `dataLoss`; without what was in the text.
+  /// - Throws: `dataLoss`, with a message that does not quote the text.
   package init(text: String) throws(WarrenError) {
     let lines = text.split(separator: "\n")
     let keys = lines.dropFirst().compactMap { Hexadecimal.bytes($0).flatMap { SealingKey(bytes: $0) } }

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// What a box is sealed for: one that was made for something else does not open.
+/// The purpose for which a box is sealed. A box does not open for any other purpose.
 package struct SealingPurpose: Hashable, Sendable {
   let text: String
 
@@ -18,7 +18,7 @@ package struct SealingPurpose: Hashable, Sendable {
   package static let standbyPlan = SealingPurpose(text: "warren standby plan")
   package static func projectFiles(of stack: String) -> SealingPurpose { SealingPurpose(text: "warren files \(stack)") }
   package static func alertURL(_ id: AlertReceiver.ID) -> SealingPurpose { SealingPurpose(text: "warren alert \(id)") }
-  /// Not bound to one volume, because a global service's volumes copy their options.
+  /// This purpose names no volume, because a global service's volumes copy their sealed options.
   package static let volumeOptions = SealingPurpose(text: "warren volume options")
   package static func secret(_ id: SecretValue.ID) -> SealingPurpose { SealingPurpose(text: "warren secret \(id)") }
 }

@@ -1,12 +1,12 @@
 package import ClusterModel
 package import Crypto
 
-/// What a node's data directory has of keys, in `security/`:
+/// The keys in a node's data directory, under `security/`:
 ///
-///     sealing-keys   what seals the rest, and on managers the authority's key in the store; never in the log
+///     sealing-keys   seals the other files and, on managers, the authority's key in the store; never in the log
 ///     identity       this node's certificate with its key, and the roots
-///     journal-key    what seals the secrets in the worker's journal
-///     joining        while a node joins: the key that it asks with
+///     journal-key    seals the secrets in the worker's journal
+///     joining        the key of the node's join request, until it has joined
 package struct SecurityDirectory: Sendable {
   package let path: String
 
@@ -16,7 +16,7 @@ package struct SecurityDirectory: Sendable {
   private var identityFile: String { "\(path)/identity" }
   private var joining: PrivateFile { PrivateFile("\(path)/joining") }
 
-  /// New ones are made, and kept, when there are none.
+  /// The stored sealing keys. If there are none, new ones are created and stored.
   package func sealingKeys() throws(WarrenError) -> SealingKeyring {
     if let kept = try keptSealingKeys() { return kept }
     let keys = SealingKeyring()
@@ -24,8 +24,8 @@ package struct SecurityDirectory: Sendable {
     return keys
   }
 
-  /// Nil when there are none.
-  /// - Throws: `dataLoss` when they are damaged.
+  /// The stored sealing keys; nil if there are none.
+  /// - Throws: `dataLoss` if they are damaged.
   package func keptSealingKeys() throws(WarrenError) -> SealingKeyring? {
     guard let bytes = try PrivateFile(sealingKeysFile).read() else { return nil }
     do { return try SealingKeyring(text: String(decoding: bytes, as: UTF8.self)) } catch {
@@ -37,8 +37,8 @@ package struct SecurityDirectory: Sendable {
     try PrivateFile(sealingKeysFile).write(Array(keys.text.utf8))
   }
 
-  /// Nil when the node has none yet.
-  /// - Throws: `dataLoss` when it is damaged, and what `SealingKeyring.open` throws.
+  /// The stored credentials; nil if the node has none yet.
+  /// - Throws: `dataLoss` if they are damaged, and the errors of `SealingKeyring.open`.
   package func credentials(sealedWith keys: SealingKeyring) throws(WarrenError) -> NodeCredentials? {
     guard let bytes = try PrivateFile(identityFile).read() else { return nil }
     do { return try NodeCredentials(file: bytes, sealedWith: keys) } catch {
@@ -50,11 +50,11 @@ package struct SecurityDirectory: Sendable {
     try PrivateFile(identityFile).write(try credentials.file(sealedWith: keys))
   }
 
-  /// A manager issues itself new ones at its start.
+  /// Deletes the node's credentials. A manager issues itself new ones at its next start.
   package func removeCredentials() { PrivateFile(identityFile).remove() }
 
-  /// What a node joins with: the same key each time until it is done, so that a cluster that took it in without its
-  /// knowing knows it again.
+  /// The key that a node joins with. It is kept until the join is done, so that the cluster recognizes a retry after a
+  /// lost answer.
   package func joiningKey() throws -> P256.Signing.PrivateKey {
     let keys = try sealingKeys()
     if let box = try joining.read(), let bytes = try? keys.open(box, for: .nodeKey),
@@ -67,7 +67,7 @@ package struct SecurityDirectory: Sendable {
     return key
   }
 
-  /// Whether a node has begun to join, and is not done.
+  /// Whether the node has begun to join, and has not finished.
   package func isJoining() throws(WarrenError) -> Bool { try joining.read() != nil }
 
   package func hasJoined() { joining.remove() }

@@ -1,13 +1,13 @@
 package import ClusterModel
 
-/// Decides who gets a certificate of the cluster. What it says yes to, `CertificateAuthority.issue` signs, and `keys`
-/// goes into the node's record in the same transaction.
+/// Decides which nodes get a certificate. The caller signs a grant with `CertificateAuthority.issue`, and stores its
+/// `keys` in the node's record in the same transaction.
 package struct Admission: Sendable {
-  /// A yes.
+  /// An approved certificate request.
   package struct Grant: Sendable {
     package var identity: NodeIdentity
     package var request: CertificateRequest
-    /// `ClusterNode.keys` from now on.
+    /// The new value of `ClusterNode.keys`.
     package var keys: [String]
   }
 
@@ -21,14 +21,13 @@ package struct Admission: Sendable {
     self.now = now
   }
 
-  /// A stranger with a token.
+  /// Admits an unauthenticated node that has a join token.
   ///
-  /// The same node may ask again with the same key: the answer may have been lost. Under a name that is taken, another
-  /// key gets nothing.
+  /// A node may repeat its request with the same key, since the answer may be lost. Another key cannot take its name.
   /// - Parameters:
-  ///   - roles: what the node wants to be.
-  ///   - stored: the node of that name, if there is one.
-  ///   - removedKeys: of nodes that were removed. A request of theirs that is played again does not bring them back.
+  ///   - roles: the roles that the node asks for.
+  ///   - stored: the existing node of that name, if any.
+  ///   - removedKeys: the keys of removed nodes, so that replaying their requests does not bring them back.
   package func join(
     token text: String, request der: [UInt8], node: NodeID, roles: Set<ClusterNode.Role>, tokens: JoinTokens,
     stored: ClusterNode?,
@@ -55,10 +54,10 @@ package struct Admission: Sendable {
       keys: stored?.keys ?? [request.keyFingerprint])
   }
 
-  /// A node that has a certificate, also one that ran out within `RenewalSchedule.grace`: the handshake in which it was
-  /// shown has proved its key.
+  /// Renews a node's certificate, even one that expired within `RenewalSchedule.grace`. The TLS handshake has proved
+  /// that the node holds its key.
   ///
-  /// The new certificate is for the same node, in the role that it has in the store now.
+  /// The new certificate is for the same node, with the role that the store now records for it.
   package func renew(_ peer: VerifiedCertificate, request der: [UInt8], stored: ClusterNode?, standing: Standing)
     throws(WarrenError) -> Grant
   {
@@ -71,7 +70,7 @@ package struct Admission: Sendable {
     do { try standing.check(peer, mayChangeRole: true) } catch { throw error.error }
     guard let stored else { throw CertificateRefusal.unknownNode(peer.identity).error }
     let request = try request(der, of: peer.identity.node)
-    // The one it has is good until it uses the new one.
+    // The node's current key stays valid until it uses the new one.
     var keys = [request.keyFingerprint]
     if !keys.contains(peer.keyFingerprint) { keys.append(peer.keyFingerprint) }
     return Grant(

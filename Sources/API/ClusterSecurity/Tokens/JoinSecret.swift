@@ -1,8 +1,8 @@
 package import ClusterModel
 import Crypto
 
-/// A join token as people carry it: 64 lower-case hexadecimal characters, the pin of the cluster's authority and a
-/// secret of 128 bits.
+/// A join token as users see it: 64 lower-case hexadecimal characters, which are the pin of the cluster's authority and
+/// a secret of 128 bits.
 package struct JoinSecret: Sendable, Equatable, CustomStringConvertible, CustomReflectable {
   package let pin: AuthorityPin
   private let secret: [UInt8]
@@ -12,12 +12,11 @@ package struct JoinSecret: Sendable, Equatable, CustomStringConvertible, CustomR
     self.secret = secret
   }
 
-  /// A new one.
   package static func random(pin: AuthorityPin, using generator: inout some RandomNumberGenerator) -> JoinSecret {
     JoinSecret(pin: pin, secret: (0..<16).map { _ in UInt8.random(in: 0...255, using: &generator) })
   }
 
-  /// - Throws: `invalidArgument`, without showing what was given.
+  /// - Throws: `invalidArgument`, with a message that does not quote the text.
   package init(_ text: String) throws(WarrenError) {
     guard text.utf8.count == 64, let pin = AuthorityPin(text.prefix(AuthorityPin.characters)),
       let secret = Hexadecimal.bytes(text.suffix(64 - AuthorityPin.characters))
@@ -30,13 +29,13 @@ package struct JoinSecret: Sendable, Equatable, CustomStringConvertible, CustomR
     self.init(pin: pin, secret: secret)
   }
 
-  /// The token itself. Not `description`: it must not get into a log by accident.
+  /// The whole token. `description` omits the secret, so that it cannot get into a log by accident.
   package var text: String { pin.text + Hexadecimal.text(secret) }
 
-  /// What the store knows of it (`JoinToken.id`): SHA-256 of the secret's 16 bytes.
+  /// The SHA-256 of the secret's 16 bytes, which is all that the store keeps of it (`JoinToken.id`).
   package var hash: Identifier<JoinToken> { Identifier(Hexadecimal.text(SHA256.hash(data: secret))) }
 
-  /// In a time that does not depend on what is equal.
+  /// Compares the secret with a stored token in constant time.
   func matches(_ token: JoinToken) -> Bool {
     guard let stored = Hexadecimal.bytes(token.id.rawValue) else { return false }
     return SHA256.hash(data: secret) == stored

@@ -1,26 +1,25 @@
 package import ClusterModel
 
-/// Keeps strangers that are refused again and again from keeping a manager busy. A token cannot be guessed anyhow: it
-/// has 128 bits.
+/// Throttles unauthenticated callers that keep failing, so that they cannot keep a manager busy. Guessing a token is
+/// not the concern, since it has 128 bits.
 ///
-/// Each source (an address) may fail `burst` times at once and then once per `interval`; who does not fail is not
-/// slowed.
+/// Each source address may fail `burst` times at once, and then once per `interval`. Successful calls are not slowed.
 package struct JoinThrottle: Sendable {
   package static let burst = 10
   package static let interval = Duration.seconds(6)
-  /// Attempts of one source that may be under way: until they end nobody knows which of them fail.
+  /// The limit of concurrent attempts from one source, since an attempt counts as failed only once it has ended.
   package static let mostAtOnce = 32
-  /// Sources that are remembered; the one that has been quiet longest is forgotten first.
+  /// How many sources are remembered. The one that has been quiet longest is forgotten first.
   static let mostSources = 1024
 
-  /// Until when each source's failures reach, were they spread out at one per `interval`.
+  /// For each source, the time at which its failures will have drained, at one per `interval`.
   private var busyUntil: [String: ContinuousClock.Instant] = [:]
   private var underWay: [String: Int] = [:]
 
   package init() {}
 
-  /// An attempt, of which `ended` has to be told.
-  /// - Throws: `resourceExhausted` when this source has to wait; the attempt has not begun then.
+  /// Starts an attempt, which the caller must finish with `ended`.
+  /// - Throws: `resourceExhausted` if this source must wait. No attempt is started then.
   package mutating func began(_ source: String, now: ContinuousClock.Instant) throws(WarrenError) {
     let limit = Duration.nanoseconds(Self.interval.nanoseconds * Int64(Self.burst))
     if let end = busyUntil[source], end - now >= limit {

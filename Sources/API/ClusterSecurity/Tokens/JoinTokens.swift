@@ -1,10 +1,10 @@
 package import ClusterModel
 
-/// The cluster's join tokens, as they are in the store: hashes, each with role and end.
+/// The cluster's join tokens as the store keeps them: a hash, a role and an expiry time for each.
 package struct JoinTokens: Sendable {
   package static let defaultLife = Duration.seconds(86_400)
   package static let longestLife = Duration.seconds(365 * 86_400)
-  /// One that has run out or was rotated is kept so long, to be told from one that never was.
+  /// How long an expired or rotated token is kept, so that its error differs from that of an unknown token.
   static let memory = Duration.seconds(7 * 86_400)
 
   package var tokens: [JoinToken]
@@ -13,15 +13,15 @@ package struct JoinTokens: Sendable {
 
   /// A new token, and what to put into the store and to remove from it.
   package struct Issue: Sendable {
-    /// To be shown once; it is not kept.
+    /// The token to show to the user once. Only its hash is stored.
     package var secret: JoinSecret
     package var expiresAt: Timestamp
     package var puts: [JoinToken]
     package var removals: [JoinToken]
   }
 
-  /// - Parameter rotate: whether all earlier tokens of the role stop to count.
-  /// - Throws: `invalidArgument` for a life that is not between a second and a year.
+  /// - Parameter rotate: whether to invalidate all earlier tokens of the role.
+  /// - Throws: `invalidArgument` for a lifetime that is not between a second and a year.
   package func issue(
     for role: ClusterNode.Role, life: Duration = defaultLife, rotate: Bool = false, pin: AuthorityPin, now: Timestamp,
     using generator: inout some RandomNumberGenerator
@@ -46,8 +46,8 @@ package struct JoinTokens: Sendable {
     return issue
   }
 
-  /// Whether this token lets a node of this role in, at a cluster with these authorities.
-  /// - Throws: what is wrong with it and where to get another.
+  /// Checks that the token admits a node of this role to a cluster with these authorities.
+  /// - Throws: an error that says what is wrong with the token, and where to get another.
   package func check(_ secret: JoinSecret, for role: ClusterNode.Role, pins: [AuthorityPin], now: Timestamp)
     throws(WarrenError)
   {
@@ -58,12 +58,12 @@ package struct JoinTokens: Sendable {
         "the join token is of another cluster; its authority is \(secret.pin), here it is \(pins.map(\.text).joined(separator: " or ")); \(remedy)"
       )
     }
-    // All are looked at, each in constant time.
+    // Compare every token, each in constant time, so that timing reveals nothing.
     let matching = tokens.filter { secret.matches($0) }
     guard let token = matching.first else {
       throw WarrenError(.unauthenticated, "the join token is not known here; it is mistyped or was removed; \(remedy)")
     }
-    // Whatever this manager's clock says: it may be behind that of the one that replaced it.
+    // The rotation's time is not compared with `now`: this clock may be behind that of the manager that rotated.
     if let rotated = token.rotatedAt {
       throw WarrenError(.unauthenticated, "the join token was replaced by another at \(rotated.text); \(remedy)")
     }

@@ -1,8 +1,7 @@
 package import X509
 
 extension Certificate {
-  /// Whom the certificate names. A claim until its chain was validated: anyone can make a certificate that says
-  /// anything.
+  /// The identity that the certificate claims. Anyone can forge it, so do not trust it until the chain is validated.
   package var claimedIdentity: NodeIdentity? {
     guard let names = try? extensions.subjectAlternativeNames else { return nil }
     let uris = names.compactMap { name -> String? in

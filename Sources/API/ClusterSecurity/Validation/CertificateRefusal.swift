@@ -1,32 +1,32 @@
 package import ClusterModel
 
-/// Why a presented certificate is nobody's identity.
+/// The reason why a presented certificate is refused.
 package enum CertificateRefusal: Error, Sendable, Equatable {
   case missing
-  /// Not a certificate, or more and larger ones than anyone needs.
+  /// The data is not a certificate, or the chain exceeds the size limits.
   case malformed(String)
-  /// No way from it to a root of this cluster. `claims` is what it says of itself, which proves nothing.
+  /// No chain leads to a root of this cluster. `claims` is the certificate's unverified identity.
   case untrusted(claims: NodeIdentity?, issuer: String)
   case expired(NodeIdentity, at: Timestamp, now: Timestamp)
   case notYetValid(NodeIdentity, from: Timestamp, now: Timestamp)
-  /// It is of this cluster's authority, but not one of a node or admin.
+  /// The cluster's authority signed the certificate, but it identifies no node or user.
   case notAnIdentity(String)
-  /// A client's where a server's is needed, or the other way round.
+  /// A client certificate was presented by a server, or the reverse.
   case wrongPurpose(NodeIdentity)
   case foreignCluster(NodeIdentity, ClusterID)
   case revoked(NodeIdentity, serial: String)
-  /// An administrator's, signed by an authority that is being replaced since others may have its key.
+  /// A user's certificate was signed by an authority that is being replaced, whose key may be stolen.
   case outdated(NodeIdentity)
-  /// The node is not (or no more) of the cluster.
+  /// The node is not, or is no longer, in the cluster.
   case unknownNode(NodeIdentity)
   /// The cluster remembers that it removed the node.
   case removed(NodeIdentity)
-  /// The node has joined anew since, with another key.
+  /// The node has since rejoined with another key.
   case replaced(NodeIdentity)
-  /// The node's role is another by now.
+  /// The node's role has changed since the certificate was issued.
   case roleChanged(NodeIdentity)
 
-  /// What happened, why, and what to do next; without secrets, fit for both sides.
+  /// What happened, why, and what to do next. The text has no secrets, so both sides may see it.
   package var message: String {
     switch self {
     case .missing: "a client certificate is required; join the cluster, or import a context"

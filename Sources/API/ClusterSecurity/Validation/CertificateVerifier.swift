@@ -3,16 +3,16 @@ import FoundationEssentials
 import SwiftASN1
 @_spi(FixedExpiryValidationTime) package import X509
 
-/// From what a peer shows in a handshake to who it is: RFC 5280's path validation against the current roots, then what
-/// is ours.
+/// Derives a peer's identity from the chain that it presents: RFC 5280 path validation against the current roots, and
+/// then Warren's own checks.
 ///
-/// It says nothing about whether the node is still of the cluster: that is `Standing`.
+/// Whether the node still belongs to the cluster is a separate check, in `Standing`.
 package struct CertificateVerifier: Sendable {
   /// Which side showed the certificate.
   package enum Purpose: Sendable { case client, server }
 
-  /// A node's own, a link and two roots: nobody needs more. All ways through what is sent are tried, and a stranger
-  /// could send certificates that all sign one another.
+  /// A valid chain has at most a leaf, a link and two roots. The verifier tries every path, so a longer chain of
+  /// certificates that all sign one another could make it very slow.
   static let longestChain = 4
 
   package let cluster: ClusterID
@@ -24,8 +24,8 @@ package struct CertificateVerifier: Sendable {
   }
 
   /// - Parameters:
-  ///   - presented: DER, the peer's own first.
-  ///   - grace: how long ago the certificate may have run out. Only for the one call that renews it.
+  ///   - presented: the chain in DER, with the peer's own certificate first.
+  ///   - grace: how long ago the certificate may have expired. Only a renewal may accept an expired one.
   package func verify(
     _ presented: [[UInt8]], as purpose: Purpose, now: Timestamp, grace: Duration = .zero
   ) async throws(CertificateRefusal) -> VerifiedCertificate {
@@ -34,7 +34,7 @@ package struct CertificateVerifier: Sendable {
     let claim = leaf.claimedIdentity
     let start = Timestamp(leaf.notValidBefore)
     let end = leaf.expiresAt
-    // Whose certificate it is comes before whether it is old: who showed it cannot be told apart otherwise.
+    // Validate the chain at a time within its lifetime first, so that "expired" is said only of a genuine certificate.
     guard start <= end,
       let chain = await path(from: leaf, through: certificates.dropFirst(), at: min(max(now, start), end))
     else {

@@ -1,25 +1,25 @@
 package import ClusterModel
 
-/// How far the clocks of two machines are apart, in words for who has to set them right.
+/// The difference between two machines' clocks, with words for error messages.
 package struct ClockDifference: Sendable {
-  /// By how much the other one is ahead.
+  /// How far the other machine's clock is ahead.
   package let lead: Duration
   private let here: Timestamp
 
   package init(there: Timestamp, here: Timestamp) { (lead, self.here) = (there - here, here) }
 
-  /// No more than certificates allow for.
+  /// Whether the difference is within the tolerance of certificates.
   package var isBearable: Bool {
     lead <= CertificateAuthority.clockTolerance && lead >= .zero - CertificateAuthority.clockTolerance
   }
 
-  /// `3 days ahead of`.
+  /// The difference in words, such as `3 days ahead of`.
   package var words: String { "\(Self.amount(lead)) \(lead < .zero ? "behind" : "ahead of")" }
 
   /// Both times, for messages.
   package var times: (there: String, here: String) { ((here + lead).text, here.text) }
 
-  /// `50 s`, `12 min`, `5 h`, `3 days`: whole ones, rounded down.
+  /// A duration rounded down to a whole unit, such as `50 s`, `12 min`, `5 h` or `3 days`.
   static func amount(_ duration: Duration) -> String {
     let seconds = abs(duration.components.seconds)
     switch seconds {

@@ -1,15 +1,15 @@
 package import ClusterModel
 
-/// What a machine that wants to join knows of the cluster: the pin in its token. With it, it makes sure that it speaks
-/// to a manager of that cluster before it says anything.
+/// The only thing that a joining machine knows of the cluster: the pin in its token. The machine uses the pin to verify
+/// that it has reached a manager of that cluster, before it sends anything.
 package struct PinnedAuthority: Sendable {
   let pin: AuthorityPin
 
   package init(_ token: JoinSecret) { pin = token.pin }
 
-  /// - Parameter presented: what the other side showed in the handshake, DER.
-  /// - Returns: the manager, verified from the authority that the token names.
-  /// - Throws: `unauthenticated`, when nothing is to be said to the other side.
+  /// - Parameter presented: the chain that the server presented in the handshake, in DER.
+  /// - Returns: the manager's certificate, verified against the authority that the token names.
+  /// - Throws: `unauthenticated` if the server must not be trusted with the token.
   package func manager(_ presented: [[UInt8]], now: Timestamp) async throws(WarrenError) -> VerifiedCertificate {
     do {
       let certificates = try CertificateVerifier.parse(presented)
@@ -41,7 +41,7 @@ package struct PinnedAuthority: Sendable {
     }
   }
 
-  /// Who joins has no certificate that could be renewed: it is the clocks, or the manager.
+  /// Rewords an error about validity dates. A joining node has nothing to renew, so a clock or the manager is at fault.
   private static func aboutClocks(_ refusal: CertificateRefusal) -> WarrenError? {
     switch refusal {
     case .notYetValid(let manager, let start, let now):

@@ -1,13 +1,13 @@
 package import ClusterModel
 import X509
 
-/// What the store says of those who hold certificates. A certificate is valid for months; this is asked at every call.
+/// Checks against the store whether a certificate's holder still belongs to the cluster. Every call is checked.
 package struct Standing: Sendable {
   package struct Node: Sendable, Equatable {
     package var roles: Set<ClusterNode.Role>
-    /// Fingerprints of the keys whose certificates are the node's.
+    /// The fingerprints of the keys that the node's certificates may have.
     package var keys: [String]
-    /// `ClusterNode.keysSince`.
+    /// See `ClusterNode.keysSince`.
     package var keysSince: Timestamp?
 
     package init(_ node: ClusterNode) {
@@ -23,8 +23,8 @@ package struct Standing: Sendable {
   private let node: @Sendable (NodeID) -> Node?
 
   /// - Parameters:
-  ///   - restoration: which certificates the store cannot know.
-  ///   - node: nil for one that is not of the cluster, or was removed.
+  ///   - restoration: the period that a restore has lost, whose certificates the store cannot know.
+  ///   - node: looks a node up; returns nil if it is not in the cluster.
   package init(
     revoked: [RevokedCertificate], removedKeys: [String] = [], restoration: Cluster.Restoration? = nil,
     node: @escaping @Sendable (NodeID) -> Node?
@@ -35,25 +35,25 @@ package struct Standing: Sendable {
     self.node = node
   }
 
-  /// - Parameter mayChangeRole: let a node through whose role is another by now, for the renewal that says so.
-  /// - Throws: why the holder is nobody here though the certificate is valid.
+  /// - Parameter mayChangeRole: whether to accept a node whose role has changed, so that it can renew its certificate.
+  /// - Throws: the reason why the holder is refused although its certificate is valid.
   package func check(_ peer: VerifiedCertificate, mayChangeRole: Bool = false) throws(CertificateRefusal) {
     if revoked.contains(peer.serial) { throw .revoked(peer.identity, serial: peer.serial) }
     guard peer.identity.role.isNode else { return }
     let node = node(peer.identity.node)
     let isItsKey = node?.keys.contains(peer.keyFingerprint) == true
-    // What was removed may be what an attempt to join left, with this machine's key under another name.
+    // A removed key is still accepted if this node has it: a failed join may have left it under another, removed name.
     if !isItsKey, removedKeys.contains(peer.keyFingerprint) { throw .removed(peer.identity) }
     guard let node else { throw .unknownNode(peer.identity) }
     guard isItsKey || isFromTheGap(peer, of: node) else { throw .replaced(peer.identity) }
-    // A manager that runs containers has a manager's certificate; a worker's is for those that are nothing else.
+    // A node with both roles has a manager's certificate. Only pure workers have a worker's.
     let isManager = node.roles.contains(.manager)
     guard mayChangeRole || isManager == (peer.identity.role == .manager) else { throw .roleChanged(peer.identity) }
   }
 
-  /// Whether a worker's certificate was issued after the backup was made that the cluster was restored from: its key
-  /// was stored then, and forgotten by the restoration. It does not count any more once keys were stored for the node
-  /// again: of who showed such a certificate first, or of another machine that joined under its name.
+  /// Whether a worker's certificate was issued after the backup from which the cluster was restored, so that the store
+  /// has lost its key. Such a certificate stops counting once a key is stored for the node again: that of the first
+  /// such certificate presented, or of another machine that joined under the name.
   private func isFromTheGap(_ peer: VerifiedCertificate, of node: Node) -> Bool {
     guard let restoration, peer.identity.role == .worker else { return false }
     let issued = Timestamp(peer.certificate.notValidBefore) + CertificateAuthority.clockTolerance
@@ -62,11 +62,10 @@ package struct Standing: Sendable {
 }
 
 extension Cluster {
-  /// A revocation is kept so long after its certificate has run out: by the clock of one manager it may have, and by
-  /// those of others not.
+  /// How long a revocation is kept after its certificate has expired, since the managers' clocks may disagree.
   private static let memoryOfRevocations = Duration.seconds(365 * 86_400)
 
-  /// With one more certificate that counts no more; without those that ran out long ago.
+  /// The cluster with this revocation added, and without the revocations of certificates that expired long ago.
   package func revoking(_ certificate: RevokedCertificate, now: Timestamp) -> Cluster {
     var cluster = self
     cluster.revoked.removeAll { now - $0.expiresAt > Self.memoryOfRevocations || $0.serial == certificate.serial }

@@ -1,14 +1,13 @@
 package import ClusterModel
 package import X509
 
-/// A certificate whose chain was validated. Nothing makes one but `CertificateVerifier`: who holds one holds an
-/// identity.
+/// A certificate whose chain was validated. Only `CertificateVerifier` creates one, so its identity can be trusted.
 package struct VerifiedCertificate: Sendable, Hashable {
   package let identity: NodeIdentity
   package let certificate: Certificate
-  /// From the certificate to the root.
+  /// The validated chain, from the certificate to the root.
   package let chain: [Certificate]
-  /// Set when it has run out and was let through for its renewal; it is good for nothing else.
+  /// Set if the certificate has expired, and is accepted only for its own renewal.
   package let expiredAt: Timestamp?
 
   package var serial: String { certificate.serialText }

@@ -5,11 +5,10 @@ import FoundationEssentials
 import SwiftProtobuf
 package import WarrenProto
 
-/// A cluster's state with the keys that open what is sealed in it: enough to bring the cluster back on machines that
-/// have nothing of it.
+/// A cluster's state and its sealing keys, which together are enough to restore the cluster on empty machines.
 ///
-/// The file is: `warren-backup 1` and a newline; 4 bytes, the length of the header (big endian); the header
-/// (`warren.v1.BackupHeader`); the state (`warren.v1.StoreSnapshot`); the SHA-256 of all that.
+/// The file holds, in order: `warren-backup 1` and a newline; the header's length (4 bytes, big endian); the header
+/// (`warren.v1.BackupHeader`); the state (`warren.v1.StoreSnapshot`); and the SHA-256 of all these.
 package struct Backup: Sendable {
   static let magic = Array("warren-backup 1\n".utf8)
   static let digestSize = 32
@@ -25,15 +24,15 @@ package struct Backup: Sendable {
   package var cluster: ClusterID { ClusterID(header.clusterID) }
   package var madeAt: Timestamp { Timestamp(wire: header.madeAt) }
 
-  /// What is sealed in the state is opened with these.
-  /// - Throws: `dataLoss` when the backup has none that can be read.
+  /// The keys that open the sealed values in the state.
+  /// - Throws: `dataLoss` if the backup has no readable keys.
   package func sealingKeys() throws(WarrenError) -> SealingKeyring {
     do { return try SealingKeyring(text: header.sealingKeys) } catch {
       throw WarrenError(.dataLoss, "the backup has no sealing keys that can be read; take another backup")
     }
   }
 
-  /// The file, piece by piece.
+  /// Passes the file's bytes to `body` in pieces.
   package func write(pieces size: Int = 256 << 10, _ body: ([UInt8]) async throws -> Void) async throws {
     let header: [UInt8] = try header.serializedBytes()
     let length = (0..<4).reversed().map { UInt8(truncatingIfNeeded: header.count >> (8 * $0)) }

@@ -3,14 +3,14 @@ import Crypto
 import SwiftProtobuf
 import WarrenProto
 
-/// Takes a backup file in pieces, as they come, and finds whether it is one, whole and as it was written.
+/// Reads a backup file in pieces as they arrive, and checks that it is a complete and unaltered backup.
 package struct BackupReader: Sendable {
-  /// Ours have less than 1 KiB.
+  /// The size limit of the header. Ours have less than 1 KiB.
   private static let largestHeader = 64 << 10
-  /// A state is in memory as a whole, on managers that hold it and where it is restored.
+  /// The size limit of the state, which must fit in memory on the managers and during a restore.
   private static let largestState: UInt64 = 4 << 30
 
-  /// For messages.
+  /// The backup's name in error messages.
   private let name: String
   private let keepsState: Bool
   private var head: [UInt8] = []
@@ -21,14 +21,14 @@ package struct BackupReader: Sendable {
   private var digest = SHA256()
   private var count = 0
 
-  /// - Parameter keepsState: else the state is only checked, and takes no memory.
+  /// - Parameter keepsState: if false, the state is only checked, and takes no memory.
   package init(_ name: String, keepsState: Bool) {
     self.name = name
     self.keepsState = keepsState
   }
 
-  /// - Throws: `invalidArgument` for what is no backup, `failedPrecondition` for one of a later version, `dataLoss` for
-  ///   a damaged one.
+  /// - Throws: `invalidArgument` if the file is not a backup, `failedPrecondition` if a later version wrote it, and
+  ///   `dataLoss` if it is damaged.
   package mutating func add(_ piece: [UInt8]) throws(WarrenError) {
     count += piece.count
     var rest = piece[...]
@@ -47,7 +47,7 @@ package struct BackupReader: Sendable {
     guard given.count <= Backup.digestSize else { throw damaged("it has trailing data") }
   }
 
-  /// - Throws: `dataLoss` when something is missing or was changed; `invalidArgument` when it is no backup.
+  /// - Throws: `dataLoss` if the file is truncated or altered; `invalidArgument` if it is not a backup.
   package consuming func finish() throws(WarrenError) -> Backup {
     guard let header else {
       guard Backup.magic.starts(with: head.prefix(Backup.magic.count)), !head.isEmpty else { throw foreign }
@@ -58,12 +58,12 @@ package struct BackupReader: Sendable {
     return Backup(header: header, state: state)
   }
 
-  /// Returns what follows the header, once all of that is there.
+  /// Parses the header, and returns the bytes after it; nil while the header is incomplete.
   private mutating func parseHead() throws(WarrenError) -> ArraySlice<UInt8>? {
     let magic = Backup.magic
     guard head.count >= magic.count else { return nil }
     guard head.starts(with: magic) else {
-      // The same words with another number.
+      // The same magic text with another number means a later format.
       guard head.starts(with: magic.dropLast(2)) else { throw foreign }
       throw WarrenError(
         .failedPrecondition,

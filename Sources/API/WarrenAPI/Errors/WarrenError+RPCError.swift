@@ -6,7 +6,7 @@ import SwiftProtobuf
 package import WarrenProto
 
 extension RPCError {
-  /// As it goes over the wire: the status with its message, and an `ErrorDetail` among the status details.
+  /// Encodes an error for the wire: a status with the message, and an `ErrorDetail` among the status details.
   package init(_ error: WarrenError) {
     let message = error.description.clipped(toBytes: 4096)
     var detail = Warren_V1_ErrorDetail()
@@ -21,7 +21,7 @@ extension RPCError {
     self.init(code: code, message: message, metadata: status.rpcErrorMetadata)
   }
 
-  /// What the server said beyond the status; nil when the failure is the transport's own.
+  /// The server's `ErrorDetail`; nil if the failure came from the transport.
   package var detail: Warren_V1_ErrorDetail? {
     guard let status = try? unpackGoogleRPCStatus() else { return nil }
     return status.details.lazy.compactMap(\.any).compactMap { try? Warren_V1_ErrorDetail(unpackingAny: $0) }.first
@@ -29,7 +29,7 @@ extension RPCError {
 }
 
 extension WarrenError {
-  /// A server's answer. `ErrorDetail` names the exact code; a server without it is understood by its status.
+  /// Decodes a server's error. `ErrorDetail` gives the exact code; without it, the code follows from the gRPC status.
   package init(_ error: RPCError) {
     let code = error.detail.flatMap { Code(rawValue: $0.code) } ?? Code(error.code)
     self.init(code, error.message, cause: error.cause, reason: error.detail.flatMap { Reason(rawValue: $0.reason) })

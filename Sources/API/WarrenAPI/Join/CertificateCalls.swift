@@ -8,13 +8,13 @@ import GRPCNIOTransportHTTP2Posix
 import SwiftProtobuf
 import WarrenProto
 
-/// What a node asks of managers for its certificate's sake. Each call tries the managers in turn, on a connection of
-/// its own, so that it shows what the node has now.
+/// The calls that a node makes to managers to renew its certificate. Each call tries the managers in turn on a new
+/// connection, so that it presents the node's current certificate.
 package struct CertificateCalls: Sendable {
   private let tls: ManagerTLS
   private let managers: @Sendable () async -> [String]
 
-  /// - Parameter managers: `HOST:PORT` of those known now.
+  /// - Parameter managers: returns the currently known managers, as `HOST:PORT`.
   package init(
     _ credentials: CurrentCredentials, patience: Duration = ManagerTLS.usualPatience,
     now: @escaping @Sendable () -> Timestamp,
@@ -24,8 +24,8 @@ package struct CertificateCalls: Sendable {
     self.managers = managers
   }
 
-  /// The pin of the authority that signs now; nil when no manager says it, and none's when a manager does not take what
-  /// the node has: another certificate may be what is missing.
+  /// The pin of the current authority; nil if no manager tells it. If a manager refuses the node's certificate, the
+  /// result is empty, which matches no pin and so triggers a renewal.
   package func authority() async -> String? {
     do {
       let answer = try await any { client, options in
@@ -39,7 +39,7 @@ package struct CertificateCalls: Sendable {
     }
   }
 
-  /// The nodes of the cluster, for a manager that wants to know where the others are.
+  /// The cluster's nodes, from which a manager learns the addresses of the others.
   package func nodes() async throws -> [ClusterNode] {
     let answer = try await any { client, options in try await client.listNodes(.init(), options: options) }
     return try answer.nodes.map { try ClusterNode(wire: $0) }
@@ -47,16 +47,16 @@ package struct CertificateCalls: Sendable {
 
   package struct Renewed: Sendable {
     package var credentials: NodeCredentials
-    /// For a manager only, as is what follows.
+    /// Only a manager receives the sealing keys and the fields below.
     package var sealingKeys: SealingKeyring?
     package var managers: [ClusterJoin.Manager]
-    /// What the other managers have been told, nil where they do not say it.
+    /// The other managers' settings; nil if they send none.
     package var nodeDown: Duration?
     package var raftProfile: String?
   }
 
-  /// The next certificate of this node.
-  /// - Parameter asNewMember: of a manager whose log is gone, which gets a new number among the members of Raft.
+  /// Requests this node's next certificate.
+  /// - Parameter asNewMember: true for a manager that has lost its log, and so needs a new Raft member id.
   package func renew(_ request: [UInt8], _ key: P256.Signing.PrivateKey, asNewMember: Bool = false) async throws
     -> Renewed
   {

@@ -9,18 +9,18 @@ import NIOConcurrencyHelpers
 import SwiftProtobuf
 package import WarrenProto
 
-/// What a machine does once in its life: makes a key, shows a token to a manager that it has verified by that token,
-/// and gets a certificate.
+/// Joins a machine to a cluster: verifies a manager by the token's pin, presents the token and a new key, and gets a
+/// certificate.
 package struct ClusterJoin: Sendable {
-  /// What it is afterwards.
+  /// The result of a successful join.
   package struct Member: Sendable {
     package var credentials: NodeCredentials
-    /// For a manager only.
+    /// The cluster's sealing keys, which only a manager receives.
     package var sealingKeys: SealingKeyring?
     package var managers: [Manager]
-    /// The one that took it in, as it was dialled.
+    /// The address of the manager that admitted the node, as it was dialled.
     package var through: HostPort
-    /// For the person who joins it.
+    /// Notes to show to the user who joins the node.
     package var notes: [String] = []
 
     package var cluster: ClusterID { credentials.identity.cluster }
@@ -30,7 +30,7 @@ package struct ClusterJoin: Sendable {
     package var node: NodeID
     package var apiAddress: String
     package var raftAddress: String
-    /// Its number among the members of Raft; 0 for one of a version that had none.
+    /// The manager's Raft member id; 0 if its version predates member ids.
     package var memberID: UInt64 = 0
   }
 
@@ -44,15 +44,14 @@ package struct ClusterJoin: Sendable {
   private let key: P256.Signing.PrivateKey
 
   /// - Parameters:
-  ///   - addresses: of managers' APIs, `HOST:PORT`; tried in this order.
-  ///   - token: 64 hexadecimal characters.
-  ///   - node: as it wants to be registered: its id, roles, description, labels and addresses.
-  ///   - version: of this warren, for a message.
-  ///   - apiVersions: that it speaks.
-  ///   - key: the node's own. Kept on disk before it is asked with, since who asks again with the same key, because an
-  ///     answer was lost, gets the answer again.
-  ///   - patience: with each address, until a manager is found there.
-  /// - Throws: `invalidArgument` for a token or address that cannot be one.
+  ///   - addresses: the managers' API addresses as `HOST:PORT`, tried in this order.
+  ///   - token: the join token, 64 hexadecimal characters.
+  ///   - node: the node to register, with its id, roles, description, labels and addresses.
+  ///   - version: this binary's version, for an error message.
+  ///   - apiVersions: the API versions that this binary supports.
+  ///   - key: the node's key. Store it on disk first: if an answer is lost, only a retry with the same key succeeds.
+  ///   - patience: how long to try each address.
+  /// - Throws: `invalidArgument` for a malformed token or address.
   package init(
     _ addresses: [String], token: String, node: ClusterNode, version: String,
     apiVersions: ClosedRange<UInt32> = APIVersion.spoken,
@@ -69,14 +68,14 @@ package struct ClusterJoin: Sendable {
     self.key = key
   }
 
-  /// What a manager answers before it takes anybody in. Any other answer may have come after that.
+  /// The errors that a manager returns before it admits a node. After any other, the node may have been admitted.
   private static let refusals: Set<WarrenError.Code> = [
     .invalidArgument, .unauthenticated, .permissionDenied, .failedPrecondition, .alreadyExists, .notFound,
   ]
 
-  /// May be called again when it failed: the key stays the same, so that an answer that was lost is given again.
-  /// - Throws: what a manager answered; or, when none answered, one text with a line for each address. With the reason
-  ///   `notTakenIn` where no manager can have taken the node in without its knowing.
+  /// Joins the cluster. A failed join may be retried: the key stays the same, so a lost answer is given again.
+  /// - Throws: a manager's refusal or, if none answered, an error that lists each address. Its reason is `notTakenIn`
+  ///   if it is certain that no manager has admitted the node.
   package func run() async throws -> Member {
     var failures: [String] = []
     var isRefused = false
@@ -89,7 +88,7 @@ package struct ClusterJoin: Sendable {
         return try member(answer, address)
       } catch {
         switch error {
-        // Refused for what was asked for, not for where: another manager would say the same.
+        // The request itself was refused, so another manager would answer the same.
         case .answered(var error) where error.code != .unavailable && error.code != .internalError:
           if !mayBeTakenIn, Self.refusals.contains(error.code) { error.reason = error.reason ?? .notTakenIn }
           throw error
@@ -167,7 +166,7 @@ extension ClusterJoin.Manager {
 }
 
 extension NodeCredentials {
-  /// What a manager issued for this key.
+  /// Creates credentials from the certificate that a manager issued for this key.
   package init(_ issued: Warren_V1_IssuedCertificate, key: P256.Signing.PrivateKey) throws(WarrenError) {
     let trust = try TrustBundle(rootsDER: issued.roots.map { Array($0) }, linksDER: issued.links.map { Array($0) })
     try self.init(chainDER: issued.chain.map { Array($0) }, key: key, trust: trust)

@@ -4,12 +4,12 @@ package import GRPCCore
 package import GRPCNIOTransportHTTP2Posix
 import GRPCSupport
 
-/// One connection to one manager for one call, with an exact word on what went wrong.
+/// Connects to one manager for one call, and reports exactly what went wrong.
 package struct ManagerDial: Sendable {
   package typealias Client = GRPCClient<HTTP2ClientTransport.Posix>
 
   package enum Failure: Error {
-    /// A manager's own word.
+    /// The manager answered with this error.
     case answered(WarrenError)
     /// There was no answer, for this reason.
     case silent(WarrenError)
@@ -19,7 +19,7 @@ package struct ManagerDial: Sendable {
   private let tls: ManagerTLS
   private let timeout: Duration?
 
-  /// - Parameter timeout: of the call; nil for a stream that lasts as long as it lasts.
+  /// - Parameter timeout: the call's time limit; nil for an open-ended stream.
   package init(_ address: HostPort, tls: ManagerTLS, timeout: Duration? = .seconds(30)) {
     self.address = address
     self.tls = tls

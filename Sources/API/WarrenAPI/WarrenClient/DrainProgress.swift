@@ -1,13 +1,13 @@
 import ClusterModel
 import WarrenProto
 
-/// What has still to leave a node that drains, folded from the task watch. Pure: told about changes, asked for words.
+/// Tracks the tasks that have yet to leave a draining node, from the changes of a task watch. Pure.
 package struct DrainProgress: Sendable {
   let node: String
   private(set) var isSynced = false
   package private(set) var most = 0
   private var here: [String: Warren_V1_Task] = [:]
-  /// Tasks without a place: some of them may be what those here wait for.
+  /// The pending tasks. Some may be the replacements that the tasks on this node wait for.
   private var waiting: [String: Warren_V1_Task] = [:]
 
   init(node: String) { self.node = node }
@@ -27,11 +27,11 @@ package struct DrainProgress: Sendable {
   }
 
   package var left: Int { here.count }
-  /// `2 tasks left`.
+  /// The progress in words, such as `2 tasks left`.
   package var summary: String { "\(counted(left, "task")) left" }
   var isDone: Bool { isSynced && here.isEmpty }
 
-  /// Why it is not over yet: what is to take the place of a task here finds none itself.
+  /// Why the drain is not finished: a line for each replacement task that cannot be placed.
   package var reasons: [String] {
     let slots = Set(here.values.map(\.displayName))
     return waiting.values.filter { slots.contains($0.displayName) }.sorted(on: \.displayName).map {

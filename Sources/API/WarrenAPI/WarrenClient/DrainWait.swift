@@ -14,7 +14,7 @@ package struct DrainWait {
     self.report = report
   }
 
-  /// - Throws: `deadlineExceeded` with what holds it up, `failedPrecondition` when somebody has ended the drain.
+  /// - Throws: `deadlineExceeded` after the timeout; `failedPrecondition` if the node is activated meanwhile.
   package func run(timeout: Duration) async throws {
     do {
       try await withDeadline(timeout) {
@@ -28,11 +28,11 @@ package struct DrainWait {
     }
   }
 
-  /// Returns once the node drains no longer, of which the watch says nothing.
+  /// Polls the node until it is no longer draining, which the task watch does not report.
   func activation() async throws -> WarrenError {
     while true {
       try await Task.sleep(for: .seconds(1))
-      // Whether a manager answers is seen by who follows the tasks.
+      // Ignore errors here: `follow` deals with an unreachable manager.
       let found = try? await client.node(node)
       guard let found, found.availability != .drain else { continue }
       return WarrenError(
@@ -40,7 +40,7 @@ package struct DrainWait {
     }
   }
 
-  /// A lost connection is taken up again, since the watch starts with everything there is.
+  /// Watches until the drain is done, and reconnects if need be. Each watch starts with the full state.
   private func follow() async throws {
     while true {
       do {
@@ -51,7 +51,7 @@ package struct DrainWait {
     }
   }
 
-  /// False when the stream ended before.
+  /// Returns true when the drain is done, and false if the stream ends first.
   private func watch() async throws -> Bool {
     try await client.stream { stub in
       try await stub.watchTasks(.init()) { response in

@@ -5,10 +5,10 @@ import SwiftProtobuf
 package import WarrenProto
 
 extension Warren_V1_WarrenAPI.ClientProtocol {
-  /// Has the managers load an image on this node from another.
-  /// - Returns: whether the node's loaded image of that name may be used now. False when no node has the image, and
-  ///   when no manager answers soon: a site without managers must still pull.
-  /// - Throws: when a copy has begun and failed.
+  /// Asks the managers to copy a loaded image from another node to this one.
+  /// - Returns: whether the node may now use its loaded image of that name. False if no node has the image, or if no
+  ///   manager answers soon, since a node must be able to pull without managers.
+  /// - Throws: if a copy has begun and failed.
   package func loadFromPeer(_ image: MissingImage, on node: NodeID) async throws -> Bool {
     let hasBegun = NIOLockedValueBox(false)
     do {

@@ -2,11 +2,11 @@ import ClusterModel
 import Synchronization
 import WarrenProto
 
-/// How far the logs of each task were printed, so that following can go on where a lost connection broke it off.
+/// How far each task's log was printed, so that following can resume after a lost connection.
 final class LogPosition: Sendable {
   private struct State {
     var last: [String: LogMark] = [:]
-    /// Of those whose lines come once more.
+    /// The marks of the tasks whose printed lines will be sent again after a reconnect.
     var repeated: [String: LogMark] = [:]
   }
 
@@ -16,17 +16,17 @@ final class LogPosition: Sendable {
 
   private let notes = Mutex<Set<String>>([])
 
-  /// - Parameter isTail: whether the first lines are not the logs' first.
+  /// - Parameter isTail: whether the request skips the start of the logs.
   init(isTail: Bool) { self.isTail = isTail }
 
   /// When a daemon last answered; nil when none did.
   var heard: ContinuousClock.Instant? { heardAt.withLock { $0 } }
   func hear() { heardAt.withLock { $0 = .now } }
 
-  /// Whether this was not said yet: that a node is away comes again with each connection.
+  /// Whether this note is new. A note about an unreachable node is sent again on each connection.
   func isNews(_ note: String) -> Bool { notes.withLock { $0.insert(note).inserted } }
 
-  /// False for a line that was there before.
+  /// Records a line, and returns false if it was already printed.
   func advance(to entry: Warren_V1_LogEntry) -> Bool {
     let (task, time) = (entry.taskID, Timestamp(wire: entry.at))
     return state.withLock { state in
@@ -37,7 +37,7 @@ final class LogPosition: Sendable {
     }
   }
 
-  /// The request that misses nothing: the last line of the task that is furthest behind is asked for again.
+  /// The request that resumes without a gap, from the last line of the task that is furthest behind.
   func resumed(_ request: Warren_V1_ServiceLogsRequest) -> Warren_V1_ServiceLogsRequest {
     let oldest = state.withLock { state in
       state.repeated = state.last

@@ -8,7 +8,7 @@ package struct LogSubscription: Sendable {
   package typealias Connect = @Sendable (_ body: (WarrenClient) async throws -> Void) async throws -> Void
 
   let onEntry: @Sendable (Warren_V1_LogEntry) async throws -> Void
-  /// Why lines are missing.
+  /// Receives notes that explain why lines are missing.
   let onNote: @Sendable (String) async -> Void
 
   /// How long a daemon may be away before following ends.
@@ -23,7 +23,7 @@ package struct LogSubscription: Sendable {
     self.onNote = onNote
   }
 
-  /// Following goes on across a restart of the daemon.
+  /// Streams the logs. With `follow`, it reconnects after a restart of the daemon.
   package func run(_ request: Warren_V1_ServiceLogsRequest, _ options: CallOptions, connect: Connect) async throws {
     let position = LogPosition(isTail: request.hasTail)
     while true {
@@ -32,11 +32,10 @@ package struct LogSubscription: Sendable {
         return try await connect { try await stream(position.resumed(request), $0, options, position) }
       } catch let error where request.follow && Self.isUnavailable(error) {
         guard let heard = position.heard, ContinuousClock.now - heard < Self.reconnectTimeout else { throw error }
-        // A stream that ends right after it opened means that one task's log is unreachable, so the other logs are
-        // polled.
+        // A stream that ends right after it opened means that one task's log is unreachable, so poll the others.
         let isPartial = heard > begun && heard - begun < Self.brief
         if isPartial { await note("\(error)", position) }
-        // A daemon that restarts is back in less than a second; asking more often would only keep it from that.
+        // A daemon restarts in under a second, and retrying more often would only slow it down.
         try await Task.sleep(for: isPartial ? .seconds(2) : .milliseconds(300))
       }
     }
@@ -47,7 +46,7 @@ package struct LogSubscription: Sendable {
   ) async throws {
     try await client.stream { stub in
       try await stub.serviceLogs(request, options: options) { response in
-        // Not only now: the connection may be lost after hours.
+        // Record the contact at the end of the stream, since the connection may be lost after hours.
         defer { if case .success = response.accepted { position.hear() } }
         for try await entry in response.messages {
           if entry.taskID.isEmpty {

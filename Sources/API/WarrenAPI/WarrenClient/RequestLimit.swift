@@ -3,10 +3,9 @@ package import GRPCCore
 import SwiftProtobuf
 import Synchronization
 
-/// Refuses a message that is larger than a manager takes before it is sent: a manager closes the stream of such a one
-/// without a word.
+/// Refuses an oversized message before it is sent, because a manager would close the stream without an error status.
 package struct RequestLimit: ClientInterceptor {
-  /// The most bytes of one message. A service's spec may be far smaller: `ServiceSpec.mostBytes`.
+  /// The size limit of one message. A service's spec has a much lower limit, `ServiceSpec.mostBytes`.
   package static let mostBytes = 4 << 20
 
   package init() {}
@@ -27,7 +26,7 @@ package struct RequestLimit: ClientInterceptor {
             throw error
           }))
     }
-    // The stream that is given up would only say that it was cancelled.
+    // Throw the refusal itself, because the aborted stream would only report that it was cancelled.
     let response: StreamingClientResponse<Output>
     do { response = try await next(request, context) } catch { throw refusal.error.withLock { $0 } ?? error }
     if let error = refusal.error.withLock({ $0 }) { return StreamingClientResponse(of: Output.self, error: error) }

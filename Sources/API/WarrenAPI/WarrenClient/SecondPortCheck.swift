@@ -3,8 +3,8 @@ import GRPCCore
 package import WarrenProto
 
 extension Warren_V1_WarrenAPI.ClientProtocol {
-  /// Has the leader check that the other nodes reach this node's second port.
-  /// - Throws: `failedPrecondition` when the port must not be yielded.
+  /// Asks the leader to check that the other nodes can reach this node's second port.
+  /// - Throws: `failedPrecondition` if the first port must not be yielded.
   package func requireSecondPort(_ port: OwnPort, of node: NodeID) async throws {
     let options = CallOptions.limited(to: .seconds(20))
     var request = Warren_V1_CheckSecondPortRequest()

@@ -2,8 +2,7 @@ import GRPCCore
 import WarrenProto
 
 extension ServiceConfig {
-  /// Unary calls end after a while; streams last as long as they last. No call waits for a manager to appear:
-  /// `WarrenClient.call` does.
+  /// Unary calls time out after a minute, and streams never do. No call waits for a manager; `WarrenClient.call` does.
   static var warren: ServiceConfig {
     let streams = Warren_V1_WarrenAPI.Method.descriptors.filter { $0.type != .unary }
     return ServiceConfig(methodConfig: [

@@ -1,11 +1,10 @@
 package import GRPCCore
 
-/// Says with each call that it may be answered from what the asked manager knows, however old that is; for when there
-/// is no quorum.
+/// Marks each call as one that the manager may answer from its own, possibly stale state, which needs no quorum.
 package struct StaleReads: ClientInterceptor {
-  /// The metadata key, with the value `true`.
+  /// The metadata key, which is sent with the value `true`.
   package static let key = "warren-stale"
-  /// Allows it for the calls of one task, on a client that does not allow it for all.
+  /// Allows stale reads for one task's calls, on a client that does not allow them for all.
   @TaskLocal private static var isAllowedInTask = false
 
   let isAlwaysAllowed: Bool

@@ -15,7 +15,7 @@ package struct Timeline: Sendable {
   private let volumes: Set<String>
   private var nodes: Set<String>
 
-  /// - Parameter tasks: those of the services.
+  /// - Parameter tasks: the tasks of these services.
   package init(services: Set<String>, stack: String, isWholeStack: Bool, tasks: [Warren_V1_Task]) {
     self.services = services
     self.stack = stack
@@ -24,7 +24,7 @@ package struct Timeline: Sendable {
     nodes = Set(tasks.map(\.nodeID))
   }
 
-  /// - Parameter event: the next one, oldest first. A node counts once a task has been on it.
+  /// Whether the event belongs in the timeline. Pass events oldest first: a node counts once a task has been on it.
   package mutating func includes(_ event: Warren_V1_Event) -> Bool {
     switch event.kind {
     case .service, .task:
@@ -36,7 +36,7 @@ package struct Timeline: Sendable {
     case .operation: return !stack.isEmpty && event.stack == stack
     case .volume: return volumes.contains(event.id)
     case .node: return nodes.contains(event.id) && Self.nodeActions.contains(event.action)
-    // A gap in the record concerns everyone.
+    // A gap in the event log concerns every timeline.
     default: return event.kind == .cluster && event.action != "created"
     }
   }
@@ -50,7 +50,7 @@ extension Warren_V1_Event {
 }
 
 extension WarrenClient {
-  /// A service or a stack that was deleted still has its past, so an unknown name is no error.
+  /// The timeline of a service or a stack. An unknown name is no error, because a deleted object still has events.
   package func timeline(ofService service: String?, stack: String?, _ options: CallOptions) async throws -> Timeline {
     let found = try await allServices(options).filter {
       [$0.spec.name, $0.id].contains(service) || stack != nil && $0.stack == stack

@@ -11,7 +11,7 @@ package struct UsageMeter {
 
   package init() {}
 
-  /// A container has no rate until its second sample.
+  /// Adds a sample, and computes CPU rates from the previous one. A container has no rate until its second sample.
   package mutating func add(_ sample: [Warren_V1_Usage]) {
     let previous = Dictionary(rows.map { ([$0.nodeID, $0.containerID], $0) }) { first, _ in first }
     rows = sample.map { row in
@@ -26,7 +26,7 @@ package struct UsageMeter {
     }
   }
 
-  /// - Parameter services: only their tasks count. Without it, a node's CPU and memory are the whole machine's.
+  /// - Parameter services: counts only these services' tasks. If nil, a node's CPU and memory are the whole machine's.
   package func rows(by grouping: Grouping, of services: Set<String>? = nil) -> [Warren_V1_Usage] {
     let tasks = rows.filter { !$0.taskID.isEmpty && services?.contains($0.service) != false }
     switch grouping {
@@ -82,11 +82,11 @@ extension WarrenClient {
     try await call(needing: .stacks) { try await $0.listUsage(Warren_V1_ListUsageRequest(), options: options) }
   }
 
-  /// - Parameter services: empty for all, and the nodes.
+  /// - Parameter services: empty for all services and all nodes.
   package func usageHistory(
     since: Timestamp, points: Int, of services: [String], _ options: CallOptions
   ) async throws -> Warren_V1_ListUsageResponse {
-    // An older manager would answer with the present.
+    // An older manager would ignore `since`, and answer with the current usage.
     try await require(.operability, options)
     let request = Warren_V1_ListUsageRequest.with {
       $0.since = since.wire

@@ -13,9 +13,9 @@ extension WarrenClient {
     var request = request
     request.requestID = newRequestID()
     var options = options
-    // The manager runs restic several times, which may take longer than a unary call may by default.
+    // The manager runs restic several times, which may exceed the default timeout of a unary call.
     options.timeout = options.timeout ?? .seconds(600)
-    // An older manager would ignore these.
+    // An older manager would ignore these fields.
     let isNew = request.hasVerifyEvery || request.hasDrillSchedule || request.hasBandwidth
     if isNew || !request.access.caCertificates.isEmpty { try await require(.verification, options) }
     return try await call(needing: .safeguards) { try await $0.putBackupDestination(request, options: options) }

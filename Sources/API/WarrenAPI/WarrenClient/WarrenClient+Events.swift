@@ -3,8 +3,7 @@ import GRPCCore
 package import WarrenProto
 
 extension WarrenClient {
-  /// Wake-ups, several changes in one. The stream ends when the daemon cannot be reached any more; the next list says
-  /// so.
+  /// A stream of wake-ups, each for one or more changes. A lost connection also wakes the reader, and is retried.
   package func changes(kinds: [Warren_V1_ObjectKind]) -> AsyncStream<Void> {
     let (wakeUps, send) = AsyncStream.makeWakeUps()
     let reader = Task {

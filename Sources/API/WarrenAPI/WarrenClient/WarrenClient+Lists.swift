@@ -4,7 +4,7 @@ import SwiftProtobuf
 package import WarrenProto
 
 extension WarrenClient {
-  /// The items of a list, for which `fetch` is called page by page.
+  /// Collects the items of a list by calling `fetch` for each page.
   func allItems<Answer, Item>(
     of items: (Answer) -> [Item], next token: (Answer) -> String, _ fetch: (Warren_V1_Page) async throws -> Answer
   ) async throws -> [Item] {
@@ -18,15 +18,14 @@ extension WarrenClient {
     return all
   }
 
-  /// All pages of the services, by name.
+  /// All services, sorted by name.
   package func allServices(_ options: CallOptions) async throws -> [Warren_V1_Service] {
     try await allItems(of: \.services, next: \.nextPageToken) { page in
       try await call { try await $0.listServices(.with { $0.page = page }, options: options) }
     }.sorted { $0.spec.name < $1.spec.name }
   }
 
-  /// All pages of the tasks of a service (id or name), or of every service when it is empty; by service and slot,
-  /// newest first.
+  /// All tasks of a service (id or name; empty for every service), sorted by service and slot, newest first.
   package func allTasks(service: String, node: String = "", currentOnly: Bool, _ options: CallOptions) async throws
     -> [Warren_V1_Task]
   {

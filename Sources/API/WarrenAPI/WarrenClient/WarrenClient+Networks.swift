@@ -17,7 +17,7 @@ extension WarrenClient {
     return try await call { try await $0.deleteNetwork(request, options: options) }
   }
 
-  /// All pages, by name.
+  /// All networks, sorted by name.
   package func allNetworks(_ options: CallOptions) async throws -> [Warren_V1_Network] {
     try await allItems(of: \.networks, next: \.nextPageToken) { page in
       try await call(needing: .networks) { try await $0.listNetworks(.with { $0.page = page }, options: options) }

@@ -3,7 +3,7 @@ package import GRPCCore
 import SwiftProtobuf
 package import WarrenProto
 
-/// While a manager is too old for these, they throw with the reason `managersTooOld`.
+/// While a manager is too old for operations, these calls throw with the reason `managersTooOld`.
 extension WarrenClient {
   package func deleteStacks(
     _ names: [String], withVolumes: Bool, now: Bool = false, _ options: CallOptions
@@ -62,7 +62,7 @@ extension WarrenClient {
       .operation
   }
 
-  /// All pages, newest first.
+  /// All operations, newest first.
   package func allOperations(_ options: CallOptions) async throws -> [Warren_V1_Operation] {
     var request = Warren_V1_ListOperationsRequest()
     request.featureLevel = FeatureLevel.current.rawValue

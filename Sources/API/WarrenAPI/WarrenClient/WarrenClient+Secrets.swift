@@ -21,7 +21,7 @@ extension WarrenClient {
     }
   }
 
-  /// All pages, by name.
+  /// All secrets of this kind, sorted by name.
   package func allSecrets(_ kind: ClusterSecret.Kind, _ options: CallOptions) async throws -> [Warren_V1_Secret] {
     var request = Warren_V1_ListSecretsRequest.with { $0.kind = kind.wire }
     return try await allItems(of: \.secrets, next: \.nextPageToken) { page in
@@ -41,8 +41,8 @@ extension WarrenClient {
     return try await call(needing: .secrets) { try await $0.deleteSecret(request, options: options) }
   }
 
-  /// The spec as a manager would store it now, with the current version of each secret that names none.
-  /// It fails on a manager that is too old for secrets.
+  /// The spec as a manager would store it now: each unpinned secret is pinned to its current version. This fails on a
+  /// manager that is too old for secrets.
   package func pinningSecrets(of spec: ServiceSpec, _ options: CallOptions) async throws -> ServiceSpec {
     var current: [ClusterSecret.Kind: [String: ClusterSecret]] = [:]
     for (use, reference) in spec.task.container.secretReferences where !reference.isPinned {

@@ -8,8 +8,8 @@ extension WarrenClient {
   }
 
   /// - Parameters:
-  ///   - current: the deploy that the caller saw; another one by now is a conflict.
-  ///   - deploy: nil for the previous one.
+  ///   - current: the deploy that the caller saw. If another is current by now, the call fails with a conflict.
+  ///   - deploy: the deploy to return to; nil for the previous one.
   package func rollBackStack(
     _ name: String, from current: UInt64, to deploy: UInt64?, _ options: CallOptions
   ) async throws -> Warren_V1_RollBackStackResponse {
@@ -22,7 +22,7 @@ extension WarrenClient {
     return try await call(needing: .operations) { try await $0.rollBackStack(request, options: options) }
   }
 
-  /// - Throws: `notFound` when it has none.
+  /// - Throws: `notFound` if the stack has no services.
   package func services(ofStack name: String, _ options: CallOptions) async throws -> [Warren_V1_Service] {
     let services = try await allServices(options).filter { $0.stack == name }
     if services.isEmpty { throw WarrenError(.notFound, "there is no stack \(name); see: warren stack list") }

@@ -8,8 +8,8 @@ extension WarrenClient {
       .volume
   }
 
-  /// All pages, by name.
-  /// - Parameter paths: also the records of paths on nodes.
+  /// All volumes, sorted by name.
+  /// - Parameter paths: whether to include the records of paths on nodes.
   package func allVolumes(
     askNodes: Bool = false, sizes: Bool = false, paths: Bool = false, _ options: CallOptions
   ) async throws -> Warren_V1_ListVolumesResponse {
@@ -21,7 +21,7 @@ extension WarrenClient {
     return try await allPages(of: request, options)
   }
 
-  /// What is in the nodes' trash, by name. An older manager would answer with the volumes in use.
+  /// The volumes in the nodes' trash, by name. An older manager is refused, since it would list the live volumes.
   package func deletedVolumes(
     sizes: Bool = false, _ options: CallOptions
   ) async throws -> Warren_V1_ListVolumesResponse {
@@ -46,7 +46,7 @@ extension WarrenClient {
     return all
   }
 
-  /// For commands that also work with a manager that has no volumes.
+  /// All volumes, or none if the manager is too old to have volumes.
   package func volumesIfAny(paths: Bool = false, _ options: CallOptions) async throws -> [Warren_V1_Volume] {
     do { return try await allVolumes(paths: paths, options).volumes } catch let error as WarrenError
       where [.unimplemented, .failedPrecondition].contains(error.code)
@@ -55,7 +55,7 @@ extension WarrenClient {
     }
   }
 
-  /// - Parameter now: its data does not go to the trash.
+  /// - Parameter now: whether to delete the data at once, bypassing the trash.
   @discardableResult
   package func deleteVolume(
     _ volume: Warren_V1_Volume, force: Bool = false, now: Bool = false, _ options: CallOptions
@@ -69,7 +69,7 @@ extension WarrenClient {
     return try await call { try await $0.deleteVolume(request, options: options) }
   }
 
-  /// For a request with a field that an older manager would ignore.
+  /// Throws unless all managers have this level. Use it before a request with a field that older ones would ignore.
   package func require(_ level: FeatureLevel, _ options: CallOptions) async throws {
     try level.require(ofManagersAmong: await clusterNodes(options))
   }

@@ -11,9 +11,9 @@ package struct WarrenClient: Sendable {
   package typealias Stub = Warren_V1_WarrenAPI.Client<HTTP2ClientTransport.Posix>
 
   private enum Way: Sendable {
-    /// To the manager on this machine.
+    /// The unix socket of the manager on this machine.
     case socket(String, EventLoopExecutor)
-    /// To whichever manager answers.
+    /// TLS to whichever manager answers.
     case network(ManagerReach)
   }
 
@@ -23,7 +23,7 @@ package struct WarrenClient: Sendable {
   /// How long `call` goes on trying while no manager answers.
   package var patience: Duration
 
-  /// Connects to the manager on this machine for as long as `body` runs. The connection is made again when it is lost.
+  /// Connects to the manager on this machine for as long as `body` runs. A lost connection is reopened.
   package static func connected<Result: Sendable>(
     to socketPath: String, patience: Duration = .seconds(2), mayBeStale: Bool = false,
     isolation: isolated (any Actor)? = #isolation,
@@ -38,7 +38,7 @@ package struct WarrenClient: Sendable {
   }
 
   /// Connects to a manager's socket until the process ends.
-  /// - Parameter backoff: the pauses between attempts to make a lost connection again.
+  /// - Parameter backoff: the pauses between attempts to reconnect.
   package static func lasting(to socketPath: String, backoff: ClosedRange<Duration>) throws -> WarrenClient {
     let executor = EventLoopExecutor(MultiThreadedEventLoopGroup.singleton.next())
     let client = client(by: try transport(to: socketPath, on: executor, backoff: backoff), mayBeStale: false)
@@ -82,10 +82,10 @@ package struct WarrenClient: Sendable {
     GRPCClient(transport: transport, interceptors: [RequestLimit(), StaleReads(isAlwaysAllowed: mayBeStale)])
   }
 
-  /// Makes a unary call, again and again within `patience` while no manager answers.
+  /// Makes a unary call, and retries within `patience` while no manager answers.
   ///
-  /// A call may have been executed though its answer was lost: one that changes something must carry a request id, made
-  /// outside `body`.
+  /// A call may have run although its answer was lost. So a call that changes something must carry a request id that is
+  /// created outside `body`.
   package func call<Result: Sendable>(
     isolation: isolated (any Actor)? = #isolation, _ body: (Stub) async throws -> Result
   ) async throws -> Result {
@@ -104,7 +104,7 @@ package struct WarrenClient: Sendable {
     }
   }
 
-  /// Makes a streaming call, once: what was already read cannot be taken back.
+  /// Makes a streaming call without retries, because messages that were already delivered cannot be taken back.
   package func stream<Result: Sendable>(
     isolation: isolated (any Actor)? = #isolation, _ body: (Stub) async throws -> Result
   ) async throws -> Result {
@@ -115,7 +115,7 @@ package struct WarrenClient: Sendable {
     }
   }
 
-  /// A manager cuts the connection of a revoked or expired certificate without a reason, but tells the next call.
+  /// Finds out whether the certificate was refused. A manager cuts such a connection silently, but tells the next call.
   private func refusal(behind error: RPCError) async -> WarrenError? {
     guard case .network = way, error.code == .unavailable, error.detail == nil else { return nil }
     var brief = self
@@ -149,7 +149,7 @@ package struct WarrenClient: Sendable {
     }
   }
 
-  /// Where unary calls are made.
+  /// The executor on which unary calls run: the socket's event loop, or nil over the network.
   private var executor: (any TaskExecutor)? {
     guard case .socket(_, let executor) = way else { return nil }
     return executor
@@ -162,7 +162,7 @@ package struct WarrenClient: Sendable {
     }
   }
 
-  /// It was asked through a socket, which is there no more: its daemon has ended, or is a manager's no longer.
+  /// Whether the client's unix socket has disappeared, because its daemon has ended or is no longer a manager.
   package var hasLostItsManager: Bool {
     guard case .socket(let path, _) = way else { return false }
     return SocketDiagnosis(of: path) == .missing

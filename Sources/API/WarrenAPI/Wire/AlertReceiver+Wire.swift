@@ -16,7 +16,7 @@ extension AlertReceiver {
     unknown = UnknownFields(of: wire)
   }
 
-  /// Without its URL, which must be sealed.
+  /// Creates a receiver from a request, without the URL, which the caller must seal.
   package init(id: ID, _ request: Warren_V1_AddAlertRequest) throws(WarrenError) {
     self.init(id: id, name: request.name)
     format = try Format(wire: request.format, default: .json, field: "AddAlertRequest.format")

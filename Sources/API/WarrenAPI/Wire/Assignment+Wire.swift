@@ -3,7 +3,7 @@ import SwiftProtobuf
 package import WarrenProto
 
 extension Assignment {
-  /// In messages of about so many bytes each, in order; the last one says that it is the last.
+  /// Splits the assignment into messages of about `limit` bytes. All but the last have `more` set.
   package func wire(partBytes limit: Int = 1 << 20) throws -> [Warren_V1_AssignmentPart] {
     var parts: [Warren_V1_AssignmentPart] = []
     var part = Warren_V1_AssignmentPart.with { $0.complete = isComplete }
@@ -50,14 +50,14 @@ extension Assignment {
   }
 }
 
-/// Puts assignments together again from their parts.
+/// Reassembles assignments from their parts.
 package struct AssignmentAssembly: Sendable {
-  /// What the parts so far add up to; nil before the first.
+  /// The assignment so far; nil before its first part.
   private var partial: Assignment?
 
   package init() {}
 
-  /// The assignment whose last part this is; nil when there is more to come.
+  /// Adds a part, and returns the assignment if that was its last part.
   /// - Throws: `invalidArgument` for a part that does not fit those before it, or a task that this version cannot read.
   package mutating func add(_ part: Warren_V1_AssignmentPart) throws(WarrenError) -> Assignment? {
     if let partial, partial.isComplete != part.complete {

@@ -198,7 +198,7 @@ extension BackupProgress {
 }
 
 extension BackupSnapshot {
-  /// As it is listed.
+  /// The snapshot as a row of a listing.
   package func wire(at destination: String) -> Warren_V1_BackupSnapshot {
     .with {
       $0.id = id

@@ -19,7 +19,7 @@ extension Cluster {
       restoration = Restoration(from: Timestamp(wire: wire.restoredFrom), at: Timestamp(wire: wire.restoredAt))
     }
     featureLevel = FeatureLevel(rawValue: wire.featureLevel)
-    // A manager that applied such a cluster's log would ignore fields that it does not know.
+    // Refuse a newer cluster: a manager that applied its log would drop the fields that it does not know.
     if featureLevel > .current {
       throw WarrenError(
         .invalidArgument, "the cluster uses \(featureLevel.features), which this version lacks; upgrade Warren here")

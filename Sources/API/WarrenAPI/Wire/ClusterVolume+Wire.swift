@@ -178,13 +178,13 @@ extension VolumeImport {
 }
 
 extension Warren_V1_Task {
-  /// As `ClusterTask.isPinned`.
+  /// The same rule as `ClusterTask.isPinned`, on the wire message.
   package var isPinned: Bool {
     let createsPath = spec.container.mounts.contains { $0.create && !$0.readOnly }
     return slot > 0 && (spec.pin || createsPath || (volumes + paths).contains(where: \.pins))
   }
 
-  /// For people: what keeps a pinned task on its node.
+  /// The data that keeps a pinned task on its node, in words for users.
   package var pinnedData: String {
     volumes.first(where: \.pins).map { "volume \($0.name)" } ?? paths.first(where: \.pins)?.path ?? "its data"
   }

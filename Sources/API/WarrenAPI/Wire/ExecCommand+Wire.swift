@@ -42,7 +42,7 @@ extension TerminalSize {
 }
 
 extension ExecInput {
-  /// Nil for a message without input, which means nothing.
+  /// Returns nil for a message without input, which callers ignore.
   /// - Throws: `invalidArgument` for a second `start`.
   package init?(wire: Warren_V1_ExecRequest) throws(WarrenError) {
     switch wire.input {
@@ -70,7 +70,7 @@ extension ExecInput {
 }
 
 extension ExecOutput {
-  /// Nil for a message without output, which means nothing.
+  /// Returns nil for a message without output, which callers ignore.
   package init?(wire: Warren_V1_ExecResponse) {
     switch wire.output {
     case .stdout(let bytes): self = .stdout(Array(bytes))

@@ -4,7 +4,7 @@ package import WarrenProto
 extension ExitStatus {
   package init(wire: Warren_V1_ExitStatus) {
     let legacy = Cause(legacyReason: wire.reason)
-    // A cause of a later release must not make the report unreadable.
+    // An unknown cause from a later release must not make the report unreadable.
     let given = try? Cause(wire: wire.cause, default: legacy, field: "ExitStatus.cause")
     // A worker of 0.3.0 that stops a task rewrites the reason, and keeps the earlier cause as an unknown field.
     let cause = legacy == .stoppedOnRequest ? legacy : given ?? legacy

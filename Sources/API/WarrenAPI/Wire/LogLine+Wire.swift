@@ -9,7 +9,7 @@ extension LogLine {
       bytes: Array(wire.line))
   }
 
-  /// Without whose line it is.
+  /// The line as a message, without the fields that identify its task.
   package var wire: Warren_V1_LogEntry {
     .with {
       $0.at = at.wire
@@ -18,7 +18,7 @@ extension LogLine {
     }
   }
 
-  /// - Parameter task: whose line it is.
+  /// The line as a message that identifies its task.
   package func wire(of task: ClusterTask) -> Warren_V1_LogEntry {
     var message = wire
     message.taskID = task.id.rawValue

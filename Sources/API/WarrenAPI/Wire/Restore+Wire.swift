@@ -62,7 +62,7 @@ extension SnapshotFetch {
     isInTrash = wire.isInTrash
   }
 
-  /// Of the snapshot, a node needs only the id and the top entry.
+  /// The request for a node, which needs only the snapshot's id and top entry.
   package var wire: Warren_V1_SnapshotFetch {
     .with {
       $0.access = access.wire

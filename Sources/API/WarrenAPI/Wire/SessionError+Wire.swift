@@ -2,7 +2,7 @@ package import ClusterModel
 package import WarrenProto
 
 extension Warren_V1_SessionError {
-  /// An error that is not a `WarrenError` is an internal one.
+  /// Any error other than a `WarrenError` becomes an internal error.
   package init(_ error: any Error) {
     self.init()
     let error = error as? WarrenError ?? WarrenError(.internalError, "it failed unexpectedly: \(error)")

@@ -73,7 +73,7 @@ extension StandbyGroup {
 }
 
 extension PrimaryFault {
-  /// Nil also for a kind that this version does not know. The leader finds faults anew.
+  /// Returns nil if the kind is unset or unknown to this version. The leader then detects the fault again.
   init?(wire: Warren_V1_PrimaryFault) {
     guard let kind = Kind(rawValue: UInt8(clamping: wire.kind.rawValue)) else { return nil }
     self.init(kind, since: Timestamp(wire: wire.since))

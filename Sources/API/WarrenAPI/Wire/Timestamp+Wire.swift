@@ -2,9 +2,9 @@ package import ClusterModel
 package import SwiftProtobuf
 
 extension Timestamp {
-  /// Moments that 64-bit nanoseconds cannot hold (before 1677, after 2262) become the nearest that they can.
+  /// Clamps the time to the range of 64-bit nanoseconds, which is 1677 to 2262.
   package init(wire: Google_Protobuf_Timestamp) {
-    // A whole second towards zero, so that the rest cannot carry what fits out of range on the way.
+    // Round the seconds towards zero first, so that a time just inside the range does not overflow on the way.
     let backwards = wire.seconds < 0 && wire.nanos > 0
     let whole = Timestamp(seconds: backwards ? wire.seconds + 1 : wire.seconds).nanosecondsSinceEpoch
     let (sum, overflow) = whole.addingReportingOverflow(Int64(wire.nanos) - (backwards ? 1_000_000_000 : 0))
@@ -20,6 +20,6 @@ extension Timestamp {
 }
 
 extension Google_Protobuf_Timestamp {
-  /// RFC 3339 in UTC, `2026-03-01T09:00:00.250Z`.
+  /// The time as RFC 3339 in UTC, such as `2026-03-01T09:00:00.250Z`.
   package var rfc3339: String { ((try? jsonString()) ?? "").filter { $0 != "\"" } }
 }

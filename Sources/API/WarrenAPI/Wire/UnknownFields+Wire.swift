@@ -2,9 +2,8 @@ import ClusterModel
 import SwiftProtobuf
 
 extension UnknownFields {
-  /// What a newer version wrote into the message and this one does not know. Groups are left out, and all with them:
-  /// proto3 has none, so no version writes any, and nested deeply enough they make what they are stored in unreadable,
-  /// since readers count their levels.
+  /// The fields that a newer version wrote and this one does not know. If they include a protobuf group, all are
+  /// dropped: proto3 has no groups, and deeply nested ones would push the stored object past the readers' depth limit.
   init(of message: some SwiftProtobuf.Message) {
     let data = message.unknownFields.data
     var flat = BinaryDecodingOptions()

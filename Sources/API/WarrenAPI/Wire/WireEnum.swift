@@ -12,8 +12,8 @@ extension SwiftProtobuf.Enum where RawValue == Int {
 
 extension RawRepresentable where RawValue == UInt8 {
   /// - Parameters:
-  ///   - fallback: what "not given" (0) means; nil when the value must be given.
-  ///   - field: the field's path for the message, as in api/proto: `TaskSpec.network`.
+  ///   - fallback: the value for "not given" (0); nil if the field is required.
+  ///   - field: the field's path in api/proto, such as `TaskSpec.network`, for errors.
   /// - Throws: `invalidArgument` for a number this version does not know. Guessing would change what was asked for, and
   ///   would overwrite the newer value when the object is stored again.
   init(wire: some SwiftProtobuf.Enum, default fallback: Self? = nil, field: String) throws(WarrenError) {

@@ -12,10 +12,10 @@ import WarrenProto
 @Suite struct DeployerFieldTests {
   private typealias JSON = [String: Any]
 
-  /// Their fields are set one by one.
+  /// The nested messages whose fields are set one by one.
   private static let groups: Set = ["task", "container", "options", "placement"]
 
-  /// These change what a service can reach.
+  /// The fields that a deployer may not change freely, because they change what a service can reach.
   private static let refused = """
     backups container.cap_add container.hostname container.configs container.devices container.image container.mounts
     container.secret_env container.secrets container.ulimits http https name options.device_cgroup_rules
@@ -24,7 +24,7 @@ import WarrenProto
     placement.constraints standbys task.network task.network_aliases task.network_of task.networks task.ports
     options.docker_logs options.log_tag
     """
-  /// These change only what runs. `DeployerTests` has the labels that are an exception.
+  /// The fields that change only what runs. `DeployerTests` covers the labels that are an exception.
   private static let allowed = """
     container.allow_new_privileges container.args container.entrypoint container.entrypoint_set container.env
     container.cap_drop container.init container.labels container.read_only container.stop_grace container.stop_signal
@@ -57,7 +57,7 @@ import WarrenProto
     return result
   }
 
-  /// The networks and secrets that the spec names exist, and are nobody's.
+  /// The grants that the spec would gain if its networks and secrets existed outside every stack.
   private func gains(of spec: ServiceSpec, in view: StoreView) -> [Grant] {
     var view = view
     for name in spec.task.networks.map(\.name) { view.set(ClusterNetwork(id: .random(), name: name)) }
@@ -68,7 +68,7 @@ import WarrenProto
     return change.gains(of: ClusterService(id: "s", spec: spec))
   }
 
-  @Test func everyFieldIsAllowedOrRefusedOnPurpose() throws {
+  @Test func everyServiceFieldIsListedAsAllowedOrRefusedForDeployers() throws {
     var base = ServiceSpec(name: "shop_app", task: TaskSpec(container: ContainerSpec(image: "app:1")))
     base.task.container.capDrop = ["ALL"]
     base.task.placement.constraints = ["node.role==worker"]

@@ -25,12 +25,12 @@ import WarrenProto
     #expect(reached == Set(levels.keys))
   }
 
-  /// Without the fields of later releases, which JSON drops.
+  /// The message without the fields of later releases, which a round trip through JSON drops.
   private func known<Wire: SwiftProtobuf.Message>(_ message: Wire) throws -> Wire {
     try Wire(jsonString: message.jsonString())
   }
 
-  @Test func theFilterChangesNoFieldThatIsOpen() throws {
+  @Test func theFieldFilterLeavesOpenFieldsUnchanged() throws {
     for seed: UInt64 in 1...30 {
       var random = RandomModel(seed: seed)
       let service = try known(random.service().wire)
@@ -63,13 +63,13 @@ import WarrenProto
     #expect(shown.spec.labels == ["auth": "(hidden)", ServiceSpec.stackLabel: "shop"])
   }
 
-  @Test func aFieldForAdministratorsIsRefusedByName() throws {
+  @Test func aDeployerThatSetsAnAdminOnlyFieldIsRefusedWithItsName() throws {
     let request = Warren_V1_CreateVolumeRequest.with { $0.options = ["device": "/"] }
     let error = #expect(throws: WarrenError.self) { try FieldFilter.check(request: request, for: .deployer) }
     #expect(error?.code == .permissionDenied && error?.message.contains("'options'") == true)
   }
 
-  @Test func aFieldOfALaterReleaseIsRefused() throws {
+  @Test func aDeployerMayNotSetAFieldOfALaterRelease() throws {
     // Field 1000, with the value 1.
     let request = try Warren_V1_ApplyServicesRequest(serializedBytes: [0xc0, 0x3e, 1] as [UInt8])
     #expect(throws: WarrenError.self) { try FieldFilter.check(request: request, for: .deployer) }

@@ -10,7 +10,7 @@ struct PingShieldTests {
     [0, 0, 8, 6, flags, 0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, value]
   }
 
-  /// What gets through, and what is answered, when `bytes` arrive in pieces of `size`.
+  /// The bytes that the shield passes on, and those that it answers with, when `bytes` arrive in pieces of `size`.
   private func send(_ bytes: [UInt8], inPiecesOf size: Int, server: Bool, limit: Int = 100) throws -> (
     through: [UInt8], answers: [UInt8]
   ) {
@@ -38,7 +38,7 @@ struct PingShieldTests {
     #expect(server.answers == client.answers)
   }
 
-  @Test func aFloodIsLeftToTheHandlerBehind() throws {
+  @Test func pingsBeyondTheLimitArePassedToTheHTTP2Handler() throws {
     let (through, answers) = try send((0..<5).flatMap { Self.ping($0) }, inPiecesOf: 10, server: false, limit: 3)
     #expect(answers == (0..<3).flatMap { Self.ping($0, flags: 1) })
     #expect(through == (3..<5).flatMap { Self.ping($0) })

@@ -14,7 +14,7 @@ struct ExitCauseTests {
     return Exit(wire: wire).cause
   }
 
-  @Test func theTextsOfOlderReleasesGetTheirCause() {
+  @Test func anExitsCauseIsDerivedFromTheReasonOfAnOlderRelease() {
     let reasons: [Exit.Cause: [String]] = [
       .exited: ["exited", "exited with 3", "killed by SIGKILL"],
       .outOfMemory: ["out of memory", "exited with 1 after running out of memory"],
@@ -31,12 +31,12 @@ struct ExitCauseTests {
     }
   }
 
-  @Test func aKnownCauseOverridesTheText() {
+  @Test func aKnownExitCauseOverridesTheReasonText() {
     #expect(decoded(.other, "containerd: out of memory") == .other)
     #expect(decoded(.UNRECOGNIZED(99), "out of memory") == .outOfMemory)
   }
 
-  @Test func anOldWorkerMayStopATaskWithoutChangingItsCause() {
+  @Test func theReasonStoppedOnRequestOverridesAStaleExitCause() {
     #expect(decoded(.outOfMemory, "stopped on request") == .stoppedOnRequest)
   }
 }

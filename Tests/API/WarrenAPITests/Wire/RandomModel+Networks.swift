@@ -42,7 +42,7 @@ extension RandomModel {
     return pick([.range(range()), .internalNetwork(text()), .service(serviceRecord()), .endpoint(endpoint())])
   }
 
-  /// Nil when it has no block.
+  /// A random peer; nil if it would have no address block.
   mutating func meshPeer() -> MeshPeer? {
     let blocks = list { $0.subnet() }
     let lane = optional { $0.int(ClusterRange.laneNumbers) }

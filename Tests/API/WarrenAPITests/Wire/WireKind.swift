@@ -1,9 +1,9 @@
 import SwiftProtobuf
 import Testing
 
-/// A model with its generator and its wire mapping.
+/// A model type, with its random generator and its wire mapping.
 struct WireKind: Sendable, CustomTestStringConvertible {
-  /// The name of its message in the protos.
+  /// The name of the model's message in the protos.
   let message: String
   /// Checks that the value of a seed is equal after encoding and decoding, and returns its message.
   let roundTrip: @Sendable (_ seed: UInt64) throws -> any SwiftProtobuf.Message

@@ -51,7 +51,7 @@ struct WireRoundTripTests {
 
   /// The fields that no model holds.
   private static let exempt: Set = [
-    // Only responses of the API, or the CLI, fill these in.
+    // Only the API's responses or the CLI fill in these fields.
     "Node.clock_problem", "Node.network_problem", "Service.tally", "Service.waiting_for", "Secret.services",
     "Network.services", "Network.range", "Volume.services", "Volume.size_bytes", "Volume.unknown", "Volume.missing",
     "Usage.name", "Usage.cpu_percent", "Usage.tasks", "Image.recorded_at",
@@ -59,23 +59,24 @@ struct WireRoundTripTests {
     "Operation.progress", "Operation.done_bytes", "Operation.total_bytes", "StackDeploy.failed",
     "StackDeploy.changed_keys",
     "Volume.deleted_at", "Volume.empty",
-    // These hold only what a node keeps of a volume. The round trip still compares that.
+    // These fields hold only what a node keeps of a volume. The round trip still compares that part.
     "DataLocation.trashed", "Undelete.trashed", "Volume.notes",
-    // These name the task or the node that a value is for.
+    // These fields name the task or the node that a value is for.
     "LogOperation.task", "ExecStart.task", "ExecStart.service", "Image.node_id", "Peer.node_id", "Usage.node_id",
     "LogEntry.task_id", "LogEntry.service_name", "LogEntry.slot", "LogEntry.node_id",
-    // Never set: values are in SecretValue.
+    // This field is never set, because values are stored in `SecretValue`.
     "Secret.sealed_data",
   ]
 
-  @Test(arguments: kinds) func everyFieldSurvives(_ kind: WireKind) throws {
+  @Test(arguments: kinds) func everyFieldOfAModelSurvivesTheWire(_ kind: WireKind) throws {
     var coverage = FieldCoverage(try ProtoSchema())
     for seed: UInt64 in 1...200 { try coverage.record(try kind.roundTrip(seed)) }
     let untested = coverage.untestedFields(of: kind.message, except: Self.exempt)
     #expect(untested.isEmpty, "these fields are never set or never vary; add them to RandomModel and the wire mapping")
   }
 
-  @Test(arguments: ["StoreSnapshot", "AssignmentPart"]) func everyKindIsTested(in message: String) throws {
+  @Test(arguments: ["StoreSnapshot", "AssignmentPart"])
+  func everyStoredOrAssignedKindHasARoundTripTest(in message: String) throws {
     let schema = try ProtoSchema()
     let members = try #require(schema.messages[message]).map(\.type).filter { schema.messages[$0] != nil }
     #expect(!members.isEmpty)
@@ -97,14 +98,13 @@ struct WireRoundTripTests {
         == ["Meta.updated_at", "Meta.version", "Network.bindings", "Network.internal", "Network.name"])
   }
 
-  @Test func durationsThatCannotBeEndWhereProtobufsDo() {
+  @Test func aDurationOutOfRangeIsClampedToProtobufsLimits() {
     let longest = Duration(wire: Google_Protobuf_Duration(seconds: .max, nanos: .max))
     #expect(longest == Duration.seconds(315_576_000_000) + .nanoseconds(999_999_999))
     #expect(Duration(wire: Google_Protobuf_Duration(seconds: .min, nanos: .min)) == Duration.zero - longest)
   }
 
-  /// However an assignment is cut into parts.
-  @Test func assignments() throws {
+  @Test func anAssignmentSurvivesBeingSplitIntoPartsOfAnySize() throws {
     for seed: UInt64 in 1...200 {
       var random = RandomModel(seed: seed)
       let tasks = (0..<random.int(0...20)).map { _ in random.task() }
@@ -126,7 +126,7 @@ struct WireRoundTripTests {
     }
   }
 
-  @Test func partsThatDoNotFitTogetherAreRefused() throws {
+  @Test func assignmentPartsThatDoNotFitTogetherAreRefused() throws {
     var assembly = AssignmentAssembly()
     let first = try assembly.add(
       .with {
@@ -137,14 +137,14 @@ struct WireRoundTripTests {
     #expect(throws: WarrenError.self) { _ = try assembly.add(Warren_V1_AssignmentPart()) }
   }
 
-  @Test func sessionErrors() {
+  @Test func aSessionErrorKeepsAKnownCodeAndIsOtherwiseInternal() {
     let error = WarrenError(wire: Warren_V1_SessionError(WarrenError(.notFound, "no task t; look elsewhere")))
     #expect(error.code == .notFound && error.message == "no task t; look elsewhere")
     #expect(WarrenError(wire: Warren_V1_SessionError(CancellationError())).code == .internalError)
     #expect(WarrenError(wire: .with { $0.code = "later" }).code == .internalError)
   }
 
-  @Test func execMessages() throws {
+  @Test func execInputAndOutputSurviveTheWire() throws {
     for input: ExecInput in [.stdin([1, 2]), .resize(TerminalSize(columns: 80, rows: 24)), .stdinClosed] {
       #expect(try ExecInput(wire: input.wire) == input)
     }
@@ -157,8 +157,7 @@ struct WireRoundTripTests {
     #expect(throws: WarrenError.self) { try ExecInput(wire: start) }
   }
 
-  /// The numbers of the model's enums are those of the protobuf enums; this keeps them so, by their names.
-  @Test func enumNumbers() {
+  @Test func modelEnumsHaveTheNamesAndNumbersOfTheirProtobufEnums() {
     func same<Model, Wire: SwiftProtobuf.Enum>(_ model: [Model], _: Wire.Type)
     where Model: RawRepresentable<UInt8>, Wire: CaseIterable, Wire.RawValue == Int {
       #expect(model.map { "\($0)" } == Wire.allCases.dropFirst().map { "\($0)" })

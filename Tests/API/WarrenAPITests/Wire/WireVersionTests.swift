@@ -47,7 +47,7 @@ struct WireVersionTests {
     #expect(Array(again.status.lastExit.unknownFields.data) == [0xC0, 0x3E, 0x08])
   }
 
-  @Test func unknownFieldsOfANodeSurviveAChange() throws {
+  @Test func unknownFieldsOfANodeSurviveAChangeToTheNode() throws {
     var wire = Warren_V1_Node()
     try wire.merge(serializedBytes: [0xC0, 0x3E, 0x07] as [UInt8])
     try wire.description_p.merge(serializedBytes: [0xC0, 0x3E, 0x08] as [UInt8])
@@ -57,9 +57,9 @@ struct WireVersionTests {
     #expect(Array(node.wire.description_p.unknownFields.data) == [0xC0, 0x3E, 0x08])
   }
 
-  /// Each reader counts their levels, and what the field is kept in may add some: a manager that took a node's could
-  /// not read its own log.
-  @Test func groupsAreNotKept() throws {
+  /// Protobuf readers limit nesting, and storing a field adds levels. A manager that kept a node's deeply nested groups
+  /// could not read its own log.
+  @Test func unknownFieldsWithAProtobufGroupAreDropped() throws {
     let group: [UInt8] = [0xC3, 0x3E, 0xC4, 0x3E]
     var wire = Warren_V1_Node()
     try wire.merge(serializedBytes: [0xC0, 0x3E, 0x07] + group)
@@ -67,7 +67,7 @@ struct WireVersionTests {
     #expect(try ClusterNode(wire: wire).unknown.bytes.isEmpty)
   }
 
-  @Test func theSizeOfATaskIsEstimatedWithAllItsTexts() throws {
+  @Test func aTasksSizeEstimateCountsAllItsStrings() throws {
     let text = String(repeating: "x", count: 1000)
     var container = ContainerSpec(image: text)
     container.env = [text, text]
@@ -85,7 +85,7 @@ struct WireVersionTests {
     #expect(size...(size + 1000) ~= task.spec.approximateBytes + task.status.approximateBytes + 512)
   }
 
-  @Test func missingFieldsGetTheirDefaults() throws {
+  @Test func missingWireFieldsGetTheirDefaults() throws {
     var spec = Warren_V1_ServiceSpec()
     spec.name = "web"
     spec.replicated.replicas = 2
@@ -98,7 +98,7 @@ struct WireVersionTests {
     #expect(try ClusterTask(wire: Warren_V1_Task()).nodeID == nil)
   }
 
-  @Test func unknownValuesAreRefusedByName() {
+  @Test func anUnknownWireValueIsRefusedWithItsFieldsName() {
     func refusal(_ body: () throws -> Void) -> String {
       do { try body() } catch let error as WarrenError { return "\(error.code) \(error.message)" } catch {}
       return "nothing"
@@ -126,7 +126,7 @@ struct WireVersionTests {
     (9_223_372_036, 999_999_999, 9_223_372_036_000_000_000), (-1, 999_999_999, -1),
     (0, 0, 0),
   ])
-  func timesBeyondTheModelAreCut(seconds: Int64, nanos: Int32, expected: Int64) {
+  func aTimestampOutOfRangeIsClamped(seconds: Int64, nanos: Int32, expected: Int64) {
     #expect(Timestamp(wire: .init(seconds: seconds, nanos: nanos)).nanosecondsSinceEpoch == expected)
   }
 }
