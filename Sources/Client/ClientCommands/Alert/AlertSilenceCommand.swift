@@ -24,7 +24,7 @@ struct AlertSilenceCommand: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func validate() throws {
-    // Most likely a variable that is not set.
+    // An empty name most likely comes from an unset shell variable.
     if target?.isEmpty == true { throw ValidationError("the name is empty; leave it out to silence everything") }
   }
 

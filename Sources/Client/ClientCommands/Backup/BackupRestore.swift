@@ -91,8 +91,7 @@ struct BackupRestore: AsyncParsableCommand {
     return request
   }
 
-  /// Shows the plan, and asks if it replaces data.
-  /// - Returns: the request for exactly that plan.
+  /// Shows the restore's plan, asks for confirmation if it replaces data, and returns a request for exactly that plan.
   private func confirm(with client: WarrenClient) async throws -> RestoreRequest {
     let plan = try await client.startRestore(request, isDryRun: true, options.streamOptions)
     let findings = try [Finding](wire: plan.findings)

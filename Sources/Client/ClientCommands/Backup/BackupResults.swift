@@ -36,7 +36,7 @@ struct BackupResults: Sendable {
   /// A description of each change that a repair makes to the repository.
   var changes: [String] { results.map(\.change).filter { !$0.isEmpty } }
 
-  /// Shows the progress until the call ends.
+  /// Shows the call's progress until it ends, and collects the results.
   init(following response: StreamingClientResponse<Warren_V1_BackupProgress>) async throws {
     var printer = ProgressPrinter.standardError()
     defer { printer.finish() }
@@ -50,8 +50,7 @@ struct BackupResults: Sendable {
     results.sort { ($0.destination, $0.name) < ($1.destination, $1.name) }
   }
 
-  /// - Parameter noun: `backups`.
-  /// - Throws: if any failed.
+  /// Prints the results, and throws if any of them failed. The error counts them by `noun`, such as `backups`.
   func print(_ noun: String, _ format: OutputOptions) throws {
     let failed = results.filter { !$0.result.error.isEmpty }
     let rows = results.filter { !format.quiet || $0.result.error.isEmpty && !$0.result.snapshotID.isEmpty }.map(

@@ -4,7 +4,7 @@ import WarrenAPI
 import WarrenProto
 
 extension Warren_V1_BackupStatus {
-  /// Indented lines, each with its newline.
+  /// The destination's settings as indented lines, each ending in a newline.
   var settings: String {
     let schedule = destination.schedule
     let zone = schedule.timeZone.isEmpty ? "UTC" : schedule.timeZone
@@ -19,7 +19,7 @@ extension Warren_V1_BackupStatus {
       """ + upkeep.map { "  \($0)\n" }.joined()
   }
 
-  /// Empty in the answer of a manager of 0.3.0.
+  /// The lines about verification, drills, bandwidth and damage. Empty if the manager runs 0.3.0.
   private var upkeep: [String] {
     guard destination.hasVerifyEvery else { return [] }
     var lines = [

@@ -43,7 +43,7 @@ struct DestinationOptions: ParsableArguments {
     }
   }
 
-  /// A bare number would be seconds, and download everything twice a minute.
+  /// Parses `--verify-every`. A unit is required: a bare 30 would mean seconds, and download all data twice a minute.
   private static func period(_ text: String) throws -> Duration {
     if text == "never" { return .zero }
     guard text.last?.isLetter == true, let period = try? DurationText.parse(text) else {

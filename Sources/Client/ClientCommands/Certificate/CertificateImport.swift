@@ -38,10 +38,10 @@ struct CertificateImport: AsyncParsableCommand {
     try format.print(answer.certificate, id: answer.certificate.id, text: answer.certificate.confirmation("imported"))
   }
 
-  /// It reads more than the manager accepts, so a file that is too large is refused, not cut.
+  /// Reads up to a limit above the manager's, so that an oversized file is refused rather than truncated.
   private func read(_ path: String, option: String) throws -> Data {
     do { return Data(try InputFile.read(path == "-" ? nil : path, upTo: 128 << 10)) } catch {
-      // Without the path: it may be the key itself.
+      // The error omits the path, in case the user passed the key itself as the path.
       throw WarrenError.invalid(
         "the file of \(option) cannot be read", error.reason,
         "name a file, or - for standard input")

@@ -4,12 +4,12 @@ import CommandKit
 import WarrenAPI
 import WarrenProto
 
-/// Waits for the order that a command has asked for.
+/// Waits until a certificate order has finished.
 struct OrderWait {
   let client: WarrenClient
   let options: ClientSettings
 
-  /// - Throws: unless the certificate was issued.
+  /// Returns the certificate's status once it is issued. Throws if the order fails, times out or is withdrawn.
   func result(of first: Warren_V1_CertificateStatus) async throws -> Warren_V1_CertificateStatus {
     let name = "certificate \(first.name)"
     let last: Warren_V1_CertificateStatus?

@@ -36,7 +36,7 @@ struct ClusterBackup: AsyncParsableCommand {
     let backup = try await receive { try target.write($0) }
     try target.finish()
     let header = backup.header
-    // Without the keys, which are for the file only.
+    // The output omits the header's keys, which belong only in the file.
     let shown = Warren_V1_BackupHeader.with {
       ($0.clusterID, $0.madeAt, $0.nodeID, $0.version) = (
         header.clusterID, header.madeAt, header.nodeID, header.version
@@ -66,7 +66,7 @@ struct ClusterBackup: AsyncParsableCommand {
 }
 
 extension WarrenClient {
-  /// - Returns: what has come, without its state.
+  /// Streams a backup of the cluster to `take`, and returns the parsed backup without its state.
   func backUpCluster(
     _ options: CallOptions, _ take: @escaping @Sendable ([UInt8]) throws -> Void
   ) async throws -> Backup {

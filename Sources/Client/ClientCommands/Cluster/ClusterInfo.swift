@@ -18,7 +18,7 @@ struct ClusterInfo: AsyncParsableCommand {
     try format.print(info, id: info.clusterID, text: Self.text(info))
   }
 
-  /// Scripts of the Go original read these lines: they stay as they are.
+  /// Scripts written for the Go version of Warren parse this output, so its format must not change.
   static func text(_ info: Warren_V1_GetClusterInfoResponse) -> String {
     var lines = [
       "Cluster Information:", "  Leader ID: \(info.leaderID)", "  Leader Address: \(info.leaderAddress)",

@@ -11,7 +11,7 @@ struct ClusterJoinToken: AsyncParsableCommand {
     case worker, manager
 
     var wire: Warren_V1_Role { self == .worker ? .worker : .manager }
-    /// How a machine joins with the token.
+    /// Returns the command that joins a machine in this role.
     func command(_ address: String, _ token: String) -> String {
       self == .worker
         ? "warren worker start --manager \(address) --token \(token)"
@@ -48,7 +48,7 @@ struct ClusterJoinToken: AsyncParsableCommand {
     }
   }
 
-  /// Scripts of the Go original read these lines: they stay as they are.
+  /// Scripts written for the Go version of Warren parse this output, so its format must not change.
   static func text(_ token: String, _ role: Role, life: Duration, address: String) -> String {
     """
     Join token for \(role.rawValue):
@@ -63,7 +63,7 @@ struct ClusterJoinToken: AsyncParsableCommand {
     """
   }
 
-  /// `24 hours`, `90 minutes`, `1 hour`.
+  /// Spells out a token's lifetime, such as `24 hours` or `90 minutes`.
   static func words(_ life: Duration) -> String {
     let seconds = life.components.seconds
     let (count, unit) =

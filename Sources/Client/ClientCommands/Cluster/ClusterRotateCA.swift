@@ -40,12 +40,12 @@ struct ClusterRotateCA: AsyncParsableCommand {
             "nodes have no certificate of the new authority yet: \(state.waitingFor.joined(separator: ", ")); start them, or remove them; rotation continues"
           )
         }
-        // Nothing tells when nodes renew but asking again.
+        // No event reports that a node has renewed its certificate, so poll.
         try await Task.sleep(for: .seconds(1))
         do { state = try await ask(client, begin: false) } catch let error as WarrenError
           where error.code == .unauthenticated
         {
-          // It was signed by the old one.
+          // This client's own certificate was signed by the old authority, so the refusal means the rotation is over.
           Terminal.line(
             "✓ The old authority is no longer trusted, nor is the context used for this; export another on a manager")
           return

@@ -105,7 +105,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
     let running = try await tasks(on: node, client).filter { $0.status.state == .running }
     let after = try await client.withOrderedRestart(of: node.id, options.callOptions) {
       try await package.install(on: machine)
-      // The package only warns if the daemon does not start.
+      // Installing the package succeeds with a mere warning if the daemon does not start, so check the daemon.
       try await machine.run(
         "systemctl is-active --quiet warren.service || { echo 'its daemon is not running' >&2; exit 1; }",
         to: "restart Warren")
@@ -136,7 +136,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
         let progress = try await look(client).without(skipped)
         let node = progress.nodes.first { $0.id == id }
         obstacle = node?.description.warrenVersion == version ? progress.obstacle : "it does not report \(version)"
-        // Only a node with a session can answer this.
+        // Listing a worker's images succeeds only if the worker has a session.
         if obstacle == nil, node?.isWorker == true { _ = try await client.images(on: id.rawValue, options.callOptions) }
         if obstacle == nil, .now - healthySince > .seconds(5) { return progress }
       } catch let error as WarrenError { obstacle = error.message }
@@ -159,7 +159,8 @@ struct ClusterUpgrade: AsyncParsableCommand {
     try await client.allTasks(service: "", node: node.id.rawValue, currentOnly: true, options.callOptions)
   }
 
-  /// - Returns: a pattern for the files of this run and of earlier ones. The old version may restore only the first.
+  /// Backs up the cluster's state. Returns a glob for the backups of this and earlier runs, because the old version may
+  /// be able to restore only the oldest of them.
   private func backUp(_ cluster: ClusterID, before version: String, _ client: WarrenClient) async throws -> String {
     let directory = try ContextDirectory()
     try directory.prepare()

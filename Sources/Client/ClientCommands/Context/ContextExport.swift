@@ -59,7 +59,7 @@ struct ContextExport: AsyncParsableCommand {
     }
     let answer = try await options.call(needing: .verification) { stub, call in
       guard role == .admin else { return try await stub.issueContext(request, options: call) }
-      // Managers of every release have this call.
+      // Administrators use the older RPC, which managers of every release support.
       let admin = Warren_V1_IssueAdminCertificateRequest.with {
         $0.certificateRequest = request.certificateRequest
         if let validity { $0.validity = validity.wire }
@@ -72,7 +72,7 @@ struct ContextExport: AsyncParsableCommand {
     )
   }
 
-  /// `laptop` for `/root/laptop.json`.
+  /// Derives a context's name from its file: `laptop` for `/root/laptop.json`.
   static func name(of file: String) -> String {
     let last = file.split(separator: "/").last.map(String.init) ?? file
     return last.split(separator: ".").first.map(String.init) ?? last

@@ -53,13 +53,13 @@ struct ContextRevoke: AsyncParsableCommand {
       else {
         throw error
       }
-      // Its own: the connection was cut before the answer, and the next attempt was refused for it.
+      // The client revoked its own certificate: the connection was cut before the answer, and the retry was refused.
     }
     Terminal.line("✓ Certificate revoked: \(request.serial)")
   }
 
-  /// - Throws: when it is of another cluster than the one asked, which would revoke it as well, and nothing would come
-  ///   of that.
+  /// Throws if the context belongs to another cluster. The connected cluster would accept the revocation, but the
+  /// certificate would stay valid in its own.
   private func check(_ context: AdminContext, _ client: WarrenClient) async throws {
     let asked = try await client.call { try await $0.getClusterInfo(.init(), options: options.callOptions) }.clusterID
     if asked == context.cluster.rawValue { return }

@@ -56,7 +56,7 @@ struct EventsCommand: AsyncParsableCommand {
   func run() async throws {
     var request = Warren_V1_StreamEventsRequest()
     request.follow = follow
-    // A manager before 0.4.0 ignores it, and derives the past from what still exists.
+    // A manager before 0.4.0 ignores `since`, and derives past events from the objects that still exist.
     request.since = since ?? Timestamp.epoch.wire
     request.kinds = kind.map(\.wire)
     if follow { Terminal.endWithReader() }
@@ -73,7 +73,7 @@ struct EventsCommand: AsyncParsableCommand {
     }
   }
 
-  /// - Returns: the number of events that it has printed.
+  /// Prints the events that match the timeline and `--until`, and returns how many it printed.
   private func print(_ events: some AsyncSequence<Warren_V1_Event, any Error>, within timeline: Timeline?) async throws
     -> Int
   {
@@ -89,7 +89,7 @@ struct EventsCommand: AsyncParsableCommand {
     return shown
   }
 
-  /// `2026-03-01T09:00:00Z task web.1 running on edge-1 (3kq9…): message`.
+  /// Formats an event as one line: time, kind, name, action, node, caller, message and next step.
   static func text(_ event: Warren_V1_Event) -> String {
     let place = event.nodeID.isEmpty ? "" : " on \(event.nodeID)"
     let caller = event.caller.isEmpty ? "" : " by \(event.caller)"

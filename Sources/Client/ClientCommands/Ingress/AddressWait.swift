@@ -6,13 +6,13 @@ import WarrenProto
 /// Waits until exactly one node holds the floating address.
 struct AddressWait {
   private static let mostPolls = 30
-  /// Behind a firewall that drops VRRP, a second holder follows the first within this many seconds.
+  /// How many polls in a row must agree. If a firewall drops VRRP, a second holder appears within this many seconds.
   private static let steadyPolls = 5
 
   let client: WarrenClient
   let options: ClientSettings
 
-  /// - Returns: the holder.
+  /// Returns the name of the node that holds `ip`.
   func run(for ip: String) async throws -> String {
     var holders: [String] = []
     var steady = 0

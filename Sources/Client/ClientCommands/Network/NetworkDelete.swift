@@ -17,7 +17,7 @@ struct NetworkDelete: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      // A wrong name is reported before anything is deleted, and so is a network in use, which is tried first.
+      // Resolve all names first, and try networks in use first, so that errors come before anything is deleted.
       var networks: [Warren_V1_Network] = []
       for name in names { networks.append(try await client.network(name, options.callOptions)) }
       for network in networks.sorted(by: { $0.services.count > $1.services.count }) {

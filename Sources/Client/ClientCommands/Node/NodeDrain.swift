@@ -52,7 +52,7 @@ struct NodeDrain: AsyncParsableCommand {
     }
   }
 
-  /// - Returns: what was moved and what stays, once the node drains; nil when the managers go on with it alone.
+  /// Starts a drain that moves volumes, and returns which of them moved and which stay. Returns nil with `--detach`.
   private func drainWithVolumes(_ client: WarrenClient) async throws -> [Finding]? {
     let start = { try await client.startDrain(ofNode: id, grace: grace, options.callOptions) }
     if waiting.detach {
@@ -101,15 +101,15 @@ struct NodeDrain: AsyncParsableCommand {
     }
   }
 
-  /// How long a drain may last: tasks stay until its deadline, and then have their own time to stop. The rest is for
-  /// managers and workers that are slow.
+  /// How long to wait for a drain: its deadline, plus the longest stop grace period of the tasks, plus a margin for
+  /// slow managers and workers.
   static func patience(_ grace: Duration, _ tasks: [Warren_V1_Task]) -> Duration {
     grace + (tasks.map { Duration(wire: $0.spec.container.stopGrace) }.max() ?? .zero) + .seconds(300)
   }
 }
 
 extension [ClusterNode] {
-  /// A drain usually comes before a reboot. Nil if the other managers keep the quorum without this node.
+  /// Returns a warning if the managers would lose their quorum while this node is off. A reboot often follows a drain.
   func quorumWarning(forRebootOf id: NodeID) -> String? {
     let managers = filter(\.holdsLog)
     guard managers.contains(where: { $0.id == id }) else { return nil }

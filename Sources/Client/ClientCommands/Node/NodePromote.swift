@@ -39,7 +39,7 @@ struct NodePromote: AsyncParsableCommand {
       let text = waiting.detach ? "✓ Node becomes a manager: \(id)\n" : "✓ Node is a manager: \(id)\n"
       try format.print(answer.node, id: id, text: text)
     }
-    // The context must still reach a manager when its present ones are demoted.
+    // Add the new manager to the context, which must keep working after the current managers are demoted.
     guard case (let name, var context)? = try await options.settings.sshContext(), let url = context.machines[id],
       !context.ssh.contains(url)
     else { return }

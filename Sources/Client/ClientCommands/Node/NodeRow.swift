@@ -25,7 +25,7 @@ struct NodeRow: ListDisplayable {
 }
 
 extension Warren_V1_Node {
-  /// Why the status is as it is.
+  /// The text of the MESSAGE column, which explains the node's status.
   var explanation: String {
     if leaving { return "is being removed" }
     if state == .ready, hasRestartDeadline, Timestamp(wire: restartDeadline) > .now {
@@ -37,7 +37,7 @@ extension Warren_V1_Node {
     }.joined(separator: "; ")
   }
 
-  /// `manager,worker`.
+  /// The node's roles, such as `manager,worker`.
   var roleWords: String {
     roles.sorted(on: \.rawValue).map { $0 == .manager ? "manager" : "worker" }.joined(separator: ",")
   }

@@ -5,14 +5,14 @@ import Deploying
 import WarrenAPI
 import WarrenProto
 
-/// What `service stop`, `start` and `restart` share.
+/// The options and steps that `service stop`, `start` and `restart` share.
 struct ControlOptions: ParsableArguments {
   @Argument(help: "Names or ids of the services.", completion: .serviceNames) var names: [String]
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
-  /// - Parameter result: `stopped`.
+  /// Applies `action` to the services. `result` is the past participle for the output, such as `stopped`.
   func run(_ action: Warren_V1_ControlServicesRequest.Action, grace: Duration? = nil, result: String) async throws {
     try await options.withClient { client in
       let call = ServiceControlCall(client: client, options: options.settings, waits: !waiting.detach)

@@ -2,8 +2,8 @@ package import ArgumentParser
 import ClusterModel
 import CommandKit
 
-/// Reads the options of `GlobalOptions` that stand before the subcommand, as in `warren --context prod service list`.
-/// They move behind it, so that a command which lacks one, such as `leave`, refuses it.
+/// Moves the global options that precede the subcommand, as in `warren --context prod service list`, behind it. A
+/// command that lacks such an option, as `leave` does, then refuses it.
 package struct LeadingOptions {
   /// The command line to parse.
   package let arguments: [String]
@@ -15,7 +15,7 @@ package struct LeadingOptions {
     var command = root
     var path: [String] = []
     var options: [String] = []
-    // Compose reads the options before its verbs itself.
+    // `warren compose` parses the options before its verbs by itself.
     while path != ["compose"], !command.configuration.subcommands.isEmpty, let word = words.first {
       if let option = try Self.takeOption(from: &words, isDocker: path == ["docker"]) {
         options.append(option)
@@ -36,7 +36,7 @@ package struct LeadingOptions {
     arguments = path + options + words
   }
 
-  /// - Returns: the option at the front of `words` as one word, or nil if something else is there.
+  /// Removes a global option from the front of `words` and returns it as one word, or returns nil if there is none.
   private static func takeOption(from words: inout ArraySlice<String>, isDocker: Bool) throws -> String? {
     guard let word = words.first else { return nil }
     if word == "--stale" { return words.removeFirst() }

@@ -5,7 +5,7 @@ import Deploying
 import WarrenAPI
 import WarrenProto
 
-/// What `service resume` and `promote` share.
+/// The options and steps that `service resume` and `service promote` share.
 struct RolloutOptions: ParsableArguments {
   @Argument(help: "Name or id of the service.", completion: .serviceNames) var name: String
   @OptionGroup var waiting: WaitOptions

@@ -4,7 +4,7 @@ import CommandKit
 import Machines
 import SwiftProtobuf
 
-/// What `cluster create` and `node add` share.
+/// The options that `cluster create` and `node add` share.
 struct SetupOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(

@@ -8,19 +8,19 @@ struct WatchOptions: ParsableArguments {
   @Flag(name: [.customShort("w"), .long], help: "Print the list again whenever it changes.")
   var watch = false
 
-  /// Prints what `render` gives; with `--watch` again after each change to objects of these kinds.
+  /// Prints the result of `render`, and with `--watch` prints it again after each change to an object of these kinds.
   func show(_ client: WarrenClient, kinds: [Warren_V1_ObjectKind], render: () async throws -> String) async throws {
     try await LiveOutput(repeats: watch).show(after: client.changes(kinds: kinds), render)
   }
 
-  /// The same on a connection of its own.
+  /// Like `show(_:kinds:render:)` with a client, but opens its own connection.
   func show(
     _ options: ClientSettings, kinds: [Warren_V1_ObjectKind], render: (WarrenClient) async throws -> String
   ) async throws {
     try await options.withClient { client in try await show(client, kinds: kinds) { try await render(client) } }
   }
 
-  /// The same for data that no event reports, which is read again at each interval.
+  /// Prints the result of `render`, and with `--watch` polls for changes. Use this for data that no event reports.
   func poll(every interval: Duration = .seconds(1), _ render: () async throws -> String) async throws {
     try await LiveOutput(repeats: watch).poll(every: interval, render)
   }

@@ -3,10 +3,10 @@ import ClientKit
 import ClusterModel
 import CommandKit
 
-/// Secrets and configs have the same verbs, which are generic over this.
+/// The `secret` or the `config` command. Both have the same subcommands, which are generic over this protocol.
 protocol SecretNoun: AsyncParsableCommand {
   static var kind: ClusterSecret.Kind { get }
-  /// A name and a file, for examples.
+  /// The name and the file that the help's examples use.
   static var sample: (name: String, file: String) { get }
 }
 
@@ -18,7 +18,6 @@ extension SecretNoun {
     ]
   }
 
-  /// `Secret`, `Config`.
   static var title: String { kind.noun.capitalizedFirst }
 }
 

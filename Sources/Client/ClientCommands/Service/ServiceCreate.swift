@@ -43,7 +43,7 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
     }
   }
 
-  /// Everything that was asked for, as one value.
+  /// Builds the service's spec from all arguments and options.
   func spec(fileVariables: [String] = []) throws -> ServiceSpec {
     var spec = ServiceSpec(
       name: dockerName ?? name, task: TaskSpec(container: ContainerSpec(image: dockerName == nil ? "" : name)))
@@ -75,7 +75,7 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
     }
   }
 
-  /// Scripts of the Go original read these lines: they stay as they are.
+  /// Scripts written for the Go version of Warren parse this output, so its format must not change.
   static func text(_ service: Warren_V1_Service) -> String {
     let replicas = service.spec.isGlobal ? "one on every node" : "\(service.spec.replicated.replicas)"
     return """

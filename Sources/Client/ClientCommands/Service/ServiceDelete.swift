@@ -29,7 +29,7 @@ struct ServiceDelete: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      // A name that is wrong is found out before anything is deleted.
+      // Resolve all names first, so that a wrong one is reported before anything is deleted.
       var services: [Warren_V1_Service] = []
       for name in names { services.append(try await client.service(name, options.callOptions)) }
       let all = try await client.volumesIfAny(paths: true, options.callOptions)
@@ -37,7 +37,7 @@ struct ServiceDelete: AsyncParsableCommand {
         try await delete(service, client)
         let used = all.filter { $0.services.contains(service.spec.name) || $0.owner.serviceID == service.id }
         try await client.finish(used, now: now, options.callOptions) {
-          // By name, because a service that is created again takes over the anonymous volumes.
+          // Match by name, not id, because a re-created service inherits the anonymous volumes of its predecessor.
           volumes && $0.owner.serviceName.lowercased() == service.spec.name.lowercased()
         }
       }

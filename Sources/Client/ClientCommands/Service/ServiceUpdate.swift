@@ -32,7 +32,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
-  /// Another change in between is not overwritten, but read and added to.
+  /// How often to try the update. After a concurrent change, the service is read again and the options are reapplied.
   private static let tries = 5
 
   static func options(for field: ServiceField) -> [FieldOption] { FieldOption.update(field) }
@@ -67,7 +67,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     return spec
   }
 
-  /// Whether `--image` names the tag that the service is pinned for. Only a new revision asks the registry again.
+  /// Whether `--image` repeats the service's tag, which is pinned to a digest. Only a new revision resolves it again.
   private func resolvesAgain(_ old: ClusterService) throws -> Bool {
     var given = old.spec
     given.task.container.image = ""
@@ -103,7 +103,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     findings.printAboutData()
     let isRollout = service.hasRollout && service.rollout.startedAt != old.rollout?.startedAt.wire
     if let wait {
-      // One that is paused has not succeeded because it is asked for again.
+      // Repeating the update of a paused rollout must report that rollout's result, not a success.
       if isRollout || old.rollout?.state == .running || old.rollout?.state == .paused && spec == old.spec {
         service = try await wait.forRollout(of: service)
       } else if spec.mode != old.spec.mode || releasePins {

@@ -23,7 +23,7 @@ struct StackDeployCommand: AsyncParsableCommand {
   @Flag(help: "Back up, try the change on a copy of the data first, and roll back if it fails.") var rehearse = false
   @Flag(help: "Take the project over from Docker on this machine, with its images and volumes.") var fromDocker = false
   @Flag(help: "Continue although Docker has the project on this machine.") var ignoreDocker = false
-  // Logins are the cluster's, so Swarm's flag has nothing to do.
+  // Accepted for compatibility with Swarm, and ignored: registry logins are stored in the cluster.
   @Flag(help: .hidden) var withRegistryAuth = false
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions

@@ -13,7 +13,7 @@ struct StackExport: AsyncParsableCommand {
       "warren stack export shop ./shop",
       note: "These are its Compose files, .env, env files, secrets and configs, so they may hold passwords."))
 
-  /// For the files that were not below the project's directory.
+  /// The subdirectory that receives files from outside the project's directory.
   private static let outside = "outside"
 
   @Argument(help: "Name of the stack.") var name: String
@@ -52,7 +52,7 @@ struct StackExport: AsyncParsableCommand {
     return texts
   }
 
-  /// Quoted for a shell, because the stored names are untrusted input.
+  /// Returns the `stack deploy` arguments for the files, shell-quoted because the stored names are untrusted.
   private static func arguments(for files: Warren_V1_ProjectFiles) -> String {
     let words =
       files.composeFiles.flatMap { ["-c", place(of: $0)] } + files.envFiles.flatMap { ["--env-file", place(of: $0)] }

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Manifests
 
-/// Which Compose files are meant, and as which stack.
+/// The arguments that select the Compose files and name their stack.
 struct StackFiles: ParsableArguments {
   @Argument(help: "Name of the stack (default: COMPOSE_PROJECT_NAME, the file's name key, or its directory's name).")
   var name: String?

@@ -26,7 +26,7 @@ struct StackLogs: AsyncParsableCommand {
       throw WarrenError(.notFound, "stack \(name) has no service \(service); see: warren stack services \(name)")
     }
     let printer = LogPrinter(format: format.output, timestamps: logs.timestamps, prefix: true, until: logs.until)
-    // One service whose node cannot be reached does not hide the others.
+    // Keep the error until the end, so that one unreachable node does not hide the logs of the other services.
     var failure: (any Error)?
     await withThrowingTaskGroup(of: Void.self) { group in
       for service in chosen.isEmpty ? all : chosen {

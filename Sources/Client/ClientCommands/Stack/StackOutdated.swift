@@ -50,7 +50,7 @@ struct StackOutdated: AsyncParsableCommand {
     }
     let checks = answer.checks.map(ImageCheck.init(wire:))
     let outdated = checks.filter { [.outdated, .newerTag].contains($0.state) }
-    // With -q there is no column that would tell the others apart.
+    // With -q there is no status column, so list only the outdated services.
     try format.print(answer.checks, rows: (format.quiet ? outdated : checks).map(Row.init))
     for check in checks.distinct(by: \.image) {
       let problem = check.problem.isEmpty ? check.tagProblem : check.problem

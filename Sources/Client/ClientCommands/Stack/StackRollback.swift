@@ -57,7 +57,7 @@ struct StackRollback: AsyncParsableCommand {
     }
   }
 
-  /// The earlier images would otherwise run later code from `.:/code` unnoticed.
+  /// Notes that deployed local files are not rolled back: the earlier image may run newer code from `.:/code`.
   static func notes(
     onCopiesAmong volumes: [Warren_V1_Volume], mountedBy specs: [Warren_V1_ServiceSpec]
   ) throws -> [String] {

@@ -54,7 +54,7 @@ struct DfCommand: AsyncParsableCommand {
     return disks.joined() + TextTable.render(header: header, rows: rows, bold: Terminal.Stream.output.takesStyles)
   }
 
-  /// The kind's total, and below it the largest items.
+  /// Returns a row with the total of this kind, followed by rows for its largest items.
   private func rows(of kind: DiskItem.Kind, _ items: [DiskItem]) -> [[String]] {
     func row(_ title: String, _ items: [DiskItem]) -> [String] {
       [title, items.sizeText, "\(items.map(\.files).reduce(0, +))"]

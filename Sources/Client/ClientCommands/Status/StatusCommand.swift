@@ -30,7 +30,7 @@ struct StatusCommand: AsyncParsableCommand {
           if format.quiet, format.output == .table { return status.conditions.map { $0.id + "\n" }.joined() }
           return try Output.render(status, text: StatusText.render(status, all: all), format: format.output)
         } catch let error as WarrenError where last != nil && error.isOutage {
-          // A watch outlasts the restart of its manager.
+          // Keep watching while the manager restarts.
           let unknown = Warren_V1_GetStatusResponse.with { $0.healthy = false }
           return try Output.render(unknown, text: "Status unknown: \(error.message)\n", format: format.output)
         }
@@ -39,7 +39,7 @@ struct StatusCommand: AsyncParsableCommand {
     }
   }
 
-  /// Without a quorum a manager answers only a stale read, in which it reports that as a condition.
+  /// Reads the status. Without a quorum it falls back to a stale read, which reports the lost quorum as a condition.
   private func read(_ client: WarrenClient) async throws -> Warren_V1_GetStatusResponse {
     do { return try await client.status(options.callOptions) } catch let error as WarrenError where error.isOutage {
       var local = options.settings

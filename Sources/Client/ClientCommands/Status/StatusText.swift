@@ -6,7 +6,7 @@ import WarrenProto
 
 /// The output of `warren status`. It has times, not ages, so that `--watch` prints only real changes.
 enum StatusText {
-  /// These keep the conditions within 24 lines.
+  /// Limits that keep the list of conditions within 24 lines.
   private static let mostInFull = 5
   private static let mostInBrief = 10
   private static let mostIncidents = 5
@@ -52,7 +52,7 @@ enum StatusText {
       + "see 'warren events --since 24h' and 'warren stats --since 24h'"
   }
 
-  /// - Parameter inFull: false leaves the screen to the conditions.
+  /// - Parameter inFull: false prints only the number of gaps, to leave room on the screen for the conditions.
   private static func gaps(_ gaps: [Warren_V1_ProtectionGap], inFull: Bool) -> [String] {
     if gaps.isEmpty { return [] }
     guard inFull else { return ["Not protected: \(counted(gaps.count, "gap")); see: warren status --all"] }

@@ -25,7 +25,7 @@ struct TaskRow: ListDisplayable {
     return task.run.hasScheduledAt ? "for \(task.run.scheduledAt.rfc3339)" : "started by hand"
   }
 
-  /// What waits for its node's runtime, or was not heard of since its node is down, has nothing else to say.
+  /// The task's own explanation or, if it has none, a problem of its node, its network or its volumes.
   private var explanation: String {
     let words = task.status.explanation
     guard words.isEmpty, !task.status.state.isTerminal, let node else { return words }
@@ -38,7 +38,7 @@ struct TaskRow: ListDisplayable {
     return isOnBridge ? "not in the cluster network yet; 'warren service update --force' moves it" : task.volumeNote
   }
 
-  /// Why a task that runs has been restarted.
+  /// The reason for a running task's last restart.
   private var lastExit: String {
     let status = task.status
     guard status.state == .running, status.hasLastExit, status.lastExit.cause != .stoppedOnRequest else { return "" }
@@ -51,7 +51,7 @@ struct TaskRow: ListDisplayable {
     return "no service names, because node \(node.id) is outside the cluster network: \(node.networkProblem)"
   }
 
-  /// After a drain or a failover, edits that were made since the deploy are missing.
+  /// Notes that the task uses a copy of a path, as after a drain or a failover. The copy lacks edits since the deploy.
   private var copyNote: String {
     guard task.status.state == .running,
       let path = task.spec.container.options.livePaths.first(where: { $0.nodeID != task.nodeID })

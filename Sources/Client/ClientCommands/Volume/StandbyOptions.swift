@@ -28,7 +28,7 @@ struct StandbyOptions: ParsableArguments {
   @Flag(help: "End the standby. Its copy goes to the trash.") var noStandby = false
   @Flag(help: "With --no-standby: also while the volume's node is down.") var force = false
 
-  /// Any of its settings implies `--standby`.
+  /// Whether a standby is requested. Any standby setting implies `--standby`.
   var isWanted: Bool {
     standby || standbyNode != nil || failover != nil || bandwidth != nil
       || [every, maxLoss, maxFreeze].contains { $0 != nil }

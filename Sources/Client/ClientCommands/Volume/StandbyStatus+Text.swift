@@ -5,7 +5,7 @@ import WarrenAPI
 import WarrenProto
 
 extension Warren_V1_StandbyStatus {
-  /// `n2:12s`, or the state in place of an age. One word, for a table.
+  /// The standby's node and age as one word for a table, such as `n2:12s`. Without an age, its state is shown.
   var cell: String {
     [nodeID, hasAge ? DurationText.format(Duration(wire: age)) : state].filter { !$0.isEmpty }.joined(separator: ":")
   }
@@ -28,13 +28,13 @@ extension Warren_V1_StandbyStatus {
     return (sizeBytes > 0 ? size : "") + StandbyPolicy.roomNote
   }
 
-  /// Nil when all is well.
+  /// The standby's problem, or nil if it has none.
   var note: String? {
     if !reason.isEmpty { return "standby \(state): \(reason)" }
     return failoverObstacle.isEmpty ? nil : "could not fail over: \(failoverObstacle)"
   }
 
-  /// Labels and values; none for a volume without a standby.
+  /// The labels and values that describe the standby; empty if the volume has none.
   var details: [(String, String)] {
     if state.isEmpty { return [] }
     let place = nodeID.isEmpty ? "on no node yet" : "on \(nodeID)"

@@ -37,7 +37,7 @@ struct VolumeCreate: AsyncParsableCommand {
       $0.labels = label.byKey
     }
     for option in opt {
-      // Its text is not repeated: it may hold a password.
+      // The error does not quote the option, which may hold a password.
       guard option.contains("=") else {
         throw WarrenError(.invalidArgument, "an --opt has no =; write it as KEY=VALUE")
       }

@@ -22,7 +22,7 @@ struct VolumeDelete: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      // A wrong name is reported before anything is deleted, and so is a volume in use, which is tried first.
+      // Resolve all names first, and try volumes in use first, so that errors come before anything is deleted.
       var volumes: [Warren_V1_Volume] = []
       for name in names { volumes.append(try await find(name, client)) }
       for volume in volumes.sorted(by: { $0.services.count > $1.services.count }) {
@@ -58,7 +58,7 @@ struct VolumeDelete: AsyncParsableCommand {
 }
 
 extension Warren_V1_Volume {
-  /// What is printed when the record of a path is deleted or released.
+  /// The message for a path whose record was deleted or released.
   var forgottenText: String {
     SafeText.lines("✓ Path forgotten: \(name)\n  Its files stay in \(path) on node \(nodeID)\n")
   }

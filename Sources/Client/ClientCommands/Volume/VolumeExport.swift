@@ -71,7 +71,7 @@ struct VolumeExport: AsyncParsableCommand {
           for try await message in response.messages {
             if message.hasConsistency { consistency = ExportConsistency(wire: message.consistency) }
             total = max(total, message.totalBytes)
-            // In small pieces, so that a slow reader's progress shows.
+            // Write in small pieces, so that even a slow reader shows the progress that renews the lease.
             for start in stride(from: 0, to: message.chunk.count, by: 64 << 10) {
               let piece = Array(message.chunk.dropFirst(start).prefix(64 << 10))
               try take(piece)
@@ -89,7 +89,7 @@ struct VolumeExport: AsyncParsableCommand {
     }
   }
 
-  /// Renews in a task of its own, because a slow reader blocks the one that receives the archive.
+  /// Renews the export's lease while data flows. Runs in its own task, because a slow reader blocks the receiving task.
   private func renewLease(_ id: String, whileGrowing taken: Counter) async throws {
     var renewedAt: Int64 = 0
     while true {

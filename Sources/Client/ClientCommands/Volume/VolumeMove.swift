@@ -45,7 +45,7 @@ struct VolumeMove: AsyncParsableCommand {
 }
 
 extension Warren_V1_MoveVolumeProgress {
-  /// What `volume move` prints as JSON.
+  /// Builds the message that `volume move` prints as JSON.
   fileprivate init(_ operation: ClusterOperation) {
     self.init()
     names = operation.volumes

@@ -52,7 +52,7 @@ struct VolumeUpdate: AsyncParsableCommand {
       var response = try await client.call(needing: .safeguards) {
         try await $0.updateVolume(request, options: options.callOptions)
       }
-      // Before the first copy, only the data itself tells the room that it needs.
+      // Before the first copy the standby has no size, so add up the sizes of the volumes.
       let status = response.volume.standbyStatus
       for name in standby.isWanted && status.sizeBytes == 0 ? status.volumes : [] {
         response.volume.standbyStatus.sizeBytes &+=
