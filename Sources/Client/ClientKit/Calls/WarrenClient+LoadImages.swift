@@ -6,8 +6,8 @@ package import WarrenAPI
 package import WarrenProto
 
 extension WarrenClient {
-  /// Sends only the layers that the node lacks.
-  /// - Parameter node: empty means the manager that is asked.
+  /// Loads an image archive on a node, sending only the layers that the node lacks.
+  /// - Parameter node: empty means the connected manager's node.
   package func loadImages(_ archive: ArchiveFile, on node: String, _ options: CallOptions) async throws
     -> [Warren_V1_Image]
   {
@@ -26,13 +26,13 @@ extension WarrenClient {
           return found
         })
     } catch let error as WarrenError where error.code == .invalidArgument {
-      // The node may have collected a layer since it was asked.
+      // The node may have garbage-collected an omitted layer meanwhile, so retry with the whole archive.
       guard hasOmitted.load(ordering: .relaxed), archive.rewind() else { throw error }
       return try await send(archive, to: node, options, ThinArchive(digests: [:]) { _ in false })
     }
   }
 
-  /// False also if the manager is too old to say.
+  /// Whether the node has the layer. Also returns false if the call fails, as it does with an older manager.
   private func hasLayer(_ digest: Digest, on node: String) async -> Bool {
     let request = Warren_V1_FindLayerRequest.with {
       $0.nodeID = node
@@ -50,7 +50,7 @@ extension WarrenClient {
           var thin = thin
           try await writer.write(.with { $0.nodeID = node })
           while let chunk = try archive.read() {
-            // The node explains what is wrong with an archive that ends here.
+            // Stop at a damaged archive. The node then reports what is wrong with it.
             guard let bytes = try? await thin.rewrite(chunk) else { return }
             if !bytes.isEmpty { try await writer.write(.with { $0.chunk = .init(bytes) }) }
           }

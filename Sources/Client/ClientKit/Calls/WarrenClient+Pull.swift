@@ -5,7 +5,7 @@ package import WarrenAPI
 package import WarrenProto
 
 extension WarrenClient {
-  /// - Parameter services: those whose next deploy takes the image.
+  /// - Parameter services: the services whose next deploy should use the pulled image.
   package func pull(
     _ image: String, on nodes: [NodeID], for services: [String], isQuiet: Bool, _ options: ClientSettings
   ) async throws {

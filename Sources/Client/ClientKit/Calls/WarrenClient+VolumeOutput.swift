@@ -5,7 +5,7 @@ package import WarrenAPI
 package import WarrenProto
 
 extension WarrenClient {
-  /// Deletes some of the volumes of what has been deleted, and lists the others.
+  /// Deletes the unwanted volumes of a deleted service, and prints for each volume whether it was deleted or kept.
   package func finish(
     _ volumes: [Warren_V1_Volume], now: Bool = false, _ options: CallOptions,
     deleting isUnwanted: (Warren_V1_Volume) -> Bool
@@ -22,7 +22,7 @@ extension WarrenClient {
 
 extension Warren_V1_DeleteVolumeResponse {
   package func printNotes(about volume: Warren_V1_Volume) {
-    // Several unknown volumes may have one name, and so may the volume that is in use.
+    // An unknown volume may share its name with other volumes, so the advice uses its id in the trash.
     let name = volume.unknown ? "\(trashID) --name NAME" : volume.name
     let days = VolumeCopy.trashPeriod.components.seconds / 86400
     let wayBack =

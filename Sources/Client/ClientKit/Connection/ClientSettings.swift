@@ -8,7 +8,7 @@ package struct ClientSettings: Sendable {
   package var socket: String?
   package var manager: String?
   package var context: String?
-  /// Reads may come from a manager that has no quorum.
+  /// Whether reads may be answered by a manager that has no quorum.
   package var mayBeStale = false
   package var timeout: Duration?
 
@@ -46,10 +46,10 @@ package struct ClientSettings: Sendable {
     }
   }
 
-  /// For calls that answer at once.
+  /// The options for unary calls, which time out after a minute by default.
   package var callOptions: CallOptions { .limited(to: timeout ?? .seconds(60)) }
 
-  /// For streams, which last as long as they last unless a limit was given.
+  /// The options for streams, which have no time limit unless `timeout` is set.
   package var streamOptions: CallOptions { .limited(to: timeout) }
 
   /// How long to wait for a service to converge.

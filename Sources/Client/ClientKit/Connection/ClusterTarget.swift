@@ -10,16 +10,16 @@ package import WarrenAPI
 package enum ClusterTarget: Sendable {
   /// Unix sockets of daemons on this machine, best first.
   case sockets([String])
-  /// Managers elsewhere, with the certificate that is shown to them.
+  /// The addresses of remote managers, and the client's credentials for them.
   case managers([String], NodeCredentials)
-  /// The sockets of managers elsewhere, and the name under which that context is kept.
+  /// Remote managers whose sockets are reached through SSH, and the name of the saved context, if there is one.
   case ssh(SSHContext, name: String? = nil)
 
-  /// The context of `warren docker`, whose subcommands have only Docker's options.
+  /// The context given to `warren docker`. It is passed this way because the subcommands have only Docker's options.
   @TaskLocal package static var dockerContext: String?
 
-  /// What was given with the command counts before what the environment says, and that before the context in use.
-  /// - Returns: also the name of the context that says where the managers are, if one does.
+  /// Chooses the cluster. Options take precedence over the environment, and the environment over the current context.
+  /// - Returns: the target, and the name of the context that it came from, if any.
   package static func find(
     socket: String? = nil, manager: String? = nil, context: String?
   ) async throws -> (target: ClusterTarget, context: String?) {
@@ -42,7 +42,7 @@ package enum ClusterTarget: Sendable {
     return .managers(known.addresses, known.credentials)
   }
 
-  /// A daemon on this machine is reached by its socket; others through SSH, or with the certificate of a context.
+  /// Resolves `--manager`: a local daemon is reached by its socket, a remote one by SSH or a context's certificate.
   private static func target(at addresses: String, _ named: String?) async throws -> ClusterTarget {
     if addresses.hasPrefix(SSHDestination.scheme) {
       return .ssh(SSHContext(ssh: try SSHDestination.list(addresses).map(\.url)))
@@ -50,7 +50,7 @@ package enum ClusterTarget: Sendable {
     let directory = try? ContextDirectory()
     if named == nil, let sockets = try? DaemonSocket.find(addresses) { return .sockets(sockets) }
     guard let directory, let name = named ?? directory.current, name != ContextDirectory.none else {
-      // It says which daemons there are.
+      // The error of `find` lists the daemons on this machine.
       do { return .sockets(try DaemonSocket.find(addresses)) } catch let error as WarrenError {
         throw WarrenError(error.code, "\(error.message); or name a context for managers elsewhere with --context")
       }
@@ -79,7 +79,7 @@ package enum ClusterTarget: Sendable {
     case .ssh(var context, let name):
       let connection = try await SSHConnection.shared(to: context, loginTimeout: loginTimeout)
       let manager = connection.tunnel.manager
-      // Otherwise each command would wait for a manager that is off.
+      // Move the manager that answered to the front, so that later commands do not wait for one that is off.
       if let name, manager != context.managers.first {
         context.ssh = ([manager.url] + context.ssh).distinct(by: \.self)
         try? ContextDirectory().keep(context, as: name)
@@ -92,7 +92,7 @@ package enum ClusterTarget: Sendable {
 extension ContextDirectory {
   private static let hasWarned = Atomic(false)
 
-  /// Nothing renews a context, so a CI job would otherwise just fail one day.
+  /// Loads a context, and warns once if it expires soon. Contexts are not renewed, so a CI job would fail unannounced.
   fileprivate func contextInUse(_ name: String) async throws -> AdminContext {
     let context = try await context(name)
     if context.expiresSoon(now: .now), !Self.hasWarned.exchange(true, ordering: .relaxed) {

@@ -6,7 +6,7 @@ import ProgramSupport
 
 /// The contexts that this user has imported, and the one that is used when no other is named.
 package struct ContextDirectory {
-  /// Means the manager on this machine; not a file.
+  /// The reserved name for the manager on this machine. No context file has this name.
   static let none = "default"
 
   package let path: String
@@ -32,7 +32,7 @@ package struct ContextDirectory {
     }.sorted()
   }
 
-  /// Nil: none was chosen.
+  /// The name of the current context, or nil if none was chosen.
   package var current: String? {
     guard let bytes = try? PrivateFile(currentFile).read() else { return nil }
     let name = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace).first.map(String.init)
@@ -61,7 +61,7 @@ package struct ContextDirectory {
     if current == name { unlink(currentFile) }
   }
 
-  /// - Throws: `notFound`; `unauthenticated` when it has run out.
+  /// - Throws: `notFound`, or `unauthenticated` if the context has expired.
   package func context(_ name: String) async throws(WarrenError) -> AdminContext {
     if try sshContext(name) != nil {
       throw WarrenError(.failedPrecondition, "context \(name) uses SSH, and has no certificate; name another context")

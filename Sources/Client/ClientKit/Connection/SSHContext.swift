@@ -9,13 +9,13 @@ package struct SSHContext: Codable, Equatable, Sendable {
   package var ssh: [String]
   /// Nil while `cluster create` has yet to start the cluster.
   package var cluster: String?
-  /// Until then `cluster create` knows its own cluster by this: see `Machine.setupID`.
+  /// The id by which `cluster create` recognises its own cluster while `cluster` is nil; see `Machine.setupID`.
   package var setupID: String?
-  /// By node: the URL of each machine that `cluster create` or `node add` has set up.
+  /// The SSH URL of each machine that `cluster create` or `node add` has set up, by node id.
   package var machines: [String: String] = [:]
   /// True once `--open-firewall` was given, after which promotions and removals change ufw's rules too.
   package var opensFirewall: Bool?
-  /// The workers that `node add` has given other addresses of managers than the managers' own.
+  /// The workers that reach the managers at other addresses than the managers' own, as they do through a NAT.
   package var outsideWorkers: [String]?
 
   package init(ssh: [String]) {
@@ -24,7 +24,7 @@ package struct SSHContext: Codable, Equatable, Sendable {
 
   package var managers: [SSHDestination] { ssh.compactMap { try? SSHDestination($0) } }
 
-  /// The cluster knows only its managers' own addresses, so it cannot tell such a worker of another manager.
+  /// Warns that outside workers cannot learn of new managers, since the cluster knows only the managers' own addresses.
   package func warnOfOutsideWorkers() {
     for node in outsideWorkers ?? [] {
       Terminal.warn(
@@ -44,7 +44,7 @@ extension ClientSettings {
 }
 
 extension ContextDirectory {
-  /// Nil for a context with a certificate.
+  /// Returns the SSH context of this name, or nil if that context uses a certificate.
   /// - Throws: `notFound`.
   package func sshContext(_ name: String) throws(WarrenError) -> SSHContext? {
     let file = Data(try bytes(name))

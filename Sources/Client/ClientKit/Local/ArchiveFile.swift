@@ -5,7 +5,7 @@ import Synchronization
 
 /// An archive that a command sends: a file, or - for standard input.
 package final class ArchiveFile: Sendable {
-  /// 0 when it is not known.
+  /// The size in bytes, or 0 if it is unknown.
   let size: Int64
   private let name: String
   private let descriptor: Int32
@@ -27,7 +27,7 @@ package final class ArchiveFile: Sendable {
 
   package func rewind() -> Bool { lseek(descriptor, 0, SEEK_SET) == 0 }
 
-  /// Nil at the end.
+  /// Returns the next chunk, or nil at the end of the archive.
   func read() throws(WarrenError) -> [UInt8]? {
     while true {
       var code: Int32 = 0
@@ -43,7 +43,7 @@ package final class ArchiveFile: Sendable {
     }
   }
 
-  /// A call whose request could not be read would only say that it was broken.
+  /// Runs `send`. If reading the archive failed, throws that error in place of the call's generic one.
   func reportingReadErrors<Result>(_ send: () async throws -> Result) async throws -> Result {
     do { return try await send() } catch { throw failure.withLock { $0 } ?? error }
   }

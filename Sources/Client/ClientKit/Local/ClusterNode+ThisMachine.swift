@@ -3,7 +3,7 @@ import Glibc
 import NIOCore
 
 extension ClusterNode {
-  /// A host name alone could be that of a machine elsewhere.
+  /// Whether this node is a worker on this machine. Addresses are compared too, since host names are not unique.
   package var runsTasksOnThisMachine: Bool {
     var buffer = [CChar](repeating: 0, count: 256)
     guard isWorker, gethostname(&buffer, 255) == 0,
@@ -21,7 +21,7 @@ extension [ClusterNode] {
 
   package func managersSupport(_ level: FeatureLevel) -> Bool { (try? level.require(ofManagersAmong: self)) != nil }
 
-  /// Where an image goes when no node is named: this machine's, if it has one.
+  /// Returns the default node for loaded images: this machine's if it is a ready worker, or else any ready worker.
   package func imageNode() throws(WarrenError) -> ClusterNode {
     if let node = readyWorkers.first(where: \.runsTasksOnThisMachine) ?? readyWorkers.first { return node }
     throw WarrenError(

@@ -20,10 +20,10 @@ package enum LocalProgram {
 
   package static func isInstalled(_ name: String) -> Bool { find(name) != nil }
 
-  /// Runs a program out of the reach of the terminal's Ctrl-C, and returns what it prints.
+  /// Runs a program in its own process group, where Ctrl-C does not reach it, and returns its standard output.
   /// - Parameters:
-  ///   - tolerated: exit statuses that are no failure.
-  ///   - what: for the error, which has the program's last words.
+  ///   - tolerated: the nonzero exit statuses that count as success.
+  ///   - what: completes "cannot …" in the error, which also quotes the end of the program's standard error.
   @discardableResult
   package static func output(
     _ name: String, _ arguments: [String], tolerating tolerated: Set<Int32> = [], to what: String
@@ -75,7 +75,7 @@ package enum LocalProgram {
     throw WarrenError(.failedPrecondition, "cannot \(what); \(words.joined(separator: " ").clipped(toBytes: 1024))")
   }
 
-  /// - Parameter what: for the error: `build the image of web`.
+  /// - Parameter what: completes "cannot …" in the error, such as `build the image of web`.
   package static func run(
     _ name: String, _ arguments: [String], environment: [String: String] = [:], input: some InputProtocol = .none,
     to what: String
@@ -97,7 +97,7 @@ package enum LocalProgram {
     }
   }
 
-  /// Only this user can enter it.
+  /// Runs `body` with a temporary directory that only this user can enter, and then removes the directory.
   package static func withTemporaryDirectory<Result>(
     in parent: String = FileManager.default.temporaryDirectory.path, _ body: (String) async throws -> Result
   ) async throws -> Result {

@@ -11,13 +11,13 @@ package enum SecretInput {
     if isInput, Terminal.Stream.input.isTerminal { Terminal.note("Type the value, and end it with Ctrl-D.") }
     let bytes: [UInt8]
     do { bytes = try InputFile.read(isInput ? nil : path, upTo: kind.maximumBytes + 1) } catch {
-      // Without the path: it may be the value, given in the wrong place.
+      // The error omits the path, in case the user passed the secret's value as the path.
       throw WarrenError(
         .invalidArgument,
         "the file for the \(kind.noun) cannot be read; \(error.reason); name a file, or - for standard input")
     }
     try kind.validate(size: bytes.count)
-    // Most likely a command that failed, or a variable that is not set.
+    // An empty value most likely comes from a failed command or an unset variable.
     if bytes.isEmpty, kind != .config {
       throw WarrenError(
         .invalidArgument, "\(isInput ? "standard input" : path) is empty; nothing was stored; give a value")

@@ -7,19 +7,19 @@ import struct Crypto.SHA256
 /// Rewrites an uncompressed image archive as it is read, without the layers that the node has.
 struct ThinArchive {
   private enum Member {
-    /// Its header is held back until its first bytes show whether it is a layer.
+    /// The member's header is held back until its first bytes show whether it is a layer.
     case undecided(TarMember, head: [UInt8])
     case copied(TarMember, bytesLeft: Int)
     case omitted
   }
 
-  /// By member name, for archives whose names are not digests.
+  /// The digest of each member by its name, for archives whose member names are not digests.
   private let digests: [[UInt8]: Digest]
   private let isOnNode: @Sendable (Digest) async -> Bool
   private var scanner = TarScanner()
   private var member = Member.omitted
   private var isFirstChunk = true
-  /// It is compressed, or damaged in a way that the node will name.
+  /// Whether the archive is passed on unchanged, because it is compressed or damaged. The node reports any damage.
   private var isOpaque = false
 
   init(digests: [[UInt8]: Digest], isOnNode: @escaping @Sendable (Digest) async -> Bool) {
@@ -27,7 +27,7 @@ struct ThinArchive {
     self.isOnNode = isOnNode
   }
 
-  /// Reads the archive to its end, or until it turns out not to be a plain tar archive.
+  /// Hashes the members whose names are not digests. Stops early if the input is not a plain tar archive.
   static func digests(reading next: () throws -> [UInt8]?) rethrows -> [[UInt8]: Digest] {
     var scanner = TarScanner()
     var hashes: [[UInt8]: SHA256] = [:]
@@ -45,7 +45,7 @@ struct ThinArchive {
     return hashes.compactMapValues { try? Digest(hex: Hexadecimal.text($0.finalize())) }
   }
 
-  /// - Returns: what is to be sent for this chunk.
+  /// Returns the bytes to send in place of this chunk.
   mutating func rewrite(_ chunk: [UInt8]) async throws -> [UInt8] {
     if exchange(&isFirstChunk, with: false) {
       var probe = scanner
@@ -65,7 +65,7 @@ struct ThinArchive {
     return output
   }
 
-  /// Nothing if the archive was cut off, which the node then reports.
+  /// The end-of-archive marker. Empty for an opaque archive, and for a truncated one, which the node then reports.
   var end: [UInt8] { isOpaque || (try? scanner.finish()) == nil ? [] : TarMember.endOfArchive }
 
   private mutating func decide(_ file: TarMember, head: [UInt8]) async -> [UInt8] {
@@ -73,7 +73,7 @@ struct ThinArchive {
       member = .undecided(file, head: head)
       return []
     }
-    // The leader reads the manifests itself, so every JSON document travels.
+    // The leader reads the manifests itself, so JSON documents are always sent.
     let isDocument = file.size < 32 || "{[ \n".utf8.contains(head[0])
     guard file.kind == .file, !isDocument, let digest = Self.digest(inName: file.name) ?? digests[file.name],
       await isOnNode(digest)

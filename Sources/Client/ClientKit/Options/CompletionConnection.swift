@@ -1,4 +1,4 @@
-/// The options of the line so far that say which cluster is meant.
+/// Extracts the options that select the cluster from a command line that is being completed.
 enum CompletionConnection {
   static func arguments(_ line: [String]) -> [String] {
     line.enumerated().flatMap { index, argument in

@@ -3,7 +3,7 @@ package import ClusterModel
 import GRPCCore
 import WarrenAPI
 
-/// Completion of names asks the daemon; one that does not answer at once yields none.
+/// Shell completions that ask the daemon for names. If the daemon does not answer promptly, there are no suggestions.
 extension CompletionKind {
   package static var serviceNames: CompletionKind {
     names { client, call in try await client.allServices(call).map(\.spec.name) }
@@ -39,7 +39,7 @@ extension CompletionKind {
       guard let options = try? GlobalOptions.parse(CompletionConnection.arguments(arguments) + ["--timeout", "500ms"])
       else { return [] }
       let names = try? await SudoPassword.$mayAsk.withValue(false) {
-        // A login through SSH often takes longer than a call may.
+        // An SSH login often takes longer than the call's timeout, so it gets its own.
         try await options.settings.target().withClient(patience: .zero, loginTimeout: .seconds(5)) {
           try await fetch($0, options.callOptions)
         }

@@ -1,7 +1,7 @@
 import ArgumentParser
 package import Manifests
 
-/// What decides how a Compose file is read.
+/// The options that affect how a Compose file is read.
 package struct ComposeOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(

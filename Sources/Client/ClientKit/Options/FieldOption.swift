@@ -4,7 +4,7 @@ package import Manifests
 
 /// One command-line option derived from a `ServiceField`.
 package struct FieldOption: Sendable {
-  /// What the user gave for it.
+  /// Returns the changes that the user requested with an option.
   typealias Given = @Sendable () throws -> [ServiceField.Change]
 
   let name: String
@@ -22,14 +22,14 @@ package struct FieldOption: Sendable {
     }
   }
 
-  /// The options of `service update` for a field. A list has one to remove elements and one to add them, in that order.
+  /// The options of `service update` for a field. A list gets two: one removes elements, and the other adds them.
   package static func update(_ field: ServiceField) -> [FieldOption] {
     if field.traits.contains(.immutable) { return [] }
     switch field.shape {
     case .value(let parse): return [value(field, parse)]
     case .flag, .arguments: return create(field)
     case .list(let list):
-      // Docker's names: `--cap-add` and `--cap-drop` are verbs already.
+      // Docker's `--cap-add` and `--cap-drop` are verbs already, so they get no `-add` suffix.
       let add = field.name.hasPrefix("cap-") ? field.name : "\(field.name)-add"
       let help = ArgumentHelp("Remove what --\(add) adds.", valueName: list.identityName)
       let options = [
@@ -41,7 +41,7 @@ package struct FieldOption: Sendable {
 
   private static func value(_ field: ServiceField, _ parse: @escaping ServiceField.Parser) -> FieldOption {
     let names = names(field.name, field.shortName)
-    // So that `--cpus -1` is reported as an invalid value and not as an unknown option.
+    // A numeric option always takes the next word, so that `--cpus -1` is an invalid value, not an unknown option.
     let isNumber = ["n", "ratio", "cores", "size", "duration"].contains(field.valueName)
     let parsing: SingleValueParsingStrategy = isNumber ? .unconditional : .next
     return FieldOption(field.name, changes: { $0.wrappedValue.map { [$0] } ?? [] }) {
@@ -72,7 +72,7 @@ package struct FieldOption: Sendable {
   ) -> FieldOption {
     let names = names(name, short)
     if field.traits.contains(.sensitive) {
-      // Parsed afterwards: ArgumentParser repeats the whole value that a transform refuses.
+      // Parse a sensitive value later, because ArgumentParser prints any value that a transform refuses.
       return FieldOption(name, changes: { try $0.wrappedValue.map(parse) }) {
         Option<[String]>(wrappedValue: [], name: names, help: help)
       }

@@ -5,7 +5,7 @@ package import GRPCCore
 import ProgramSupport
 package import WarrenAPI
 
-/// What every command that talks to a cluster takes.
+/// The options of every command that talks to a cluster.
 package struct GlobalOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
@@ -58,7 +58,7 @@ extension GlobalOptions {
 }
 
 extension ClientSettings {
-  /// Throws a usage error that names the flags which these values came from.
+  /// Throws a usage error, naming the flags, if the settings are invalid or contradict each other.
   package func validateFlags() throws {
     if socket?.isEmpty == true {
       throw ValidationError("--socket names no path; leave it out for \(DaemonSocket.defaultPath)")

@@ -10,7 +10,7 @@ package struct RegistryArgument: ParsableArguments {
 
   package init() {}
 
-  /// Without the scheme and the path that `docker login` accepts, too.
+  /// The registry's host, without the scheme and the path that `docker login` also accepts.
   package var host: String {
     let address = text.firstRange(of: "://").map { text[$0.upperBound...] } ?? text[...]
     return ImageReference.loginName(of: String(address.prefix { $0 != "/" }))

@@ -46,7 +46,7 @@ package protocol OptionTable: Sendable {
   static var options: [FieldOption] { get }
 }
 
-/// The options of all fields, as far as `ParseScope` needs them.
+/// The options of the service fields, narrowed to those that the command line in `ParseScope` may use.
 package enum AllFields<Verb: ServiceVerb>: OptionTable {
   package static var options: [FieldOption] {
     if ParseScope.showsTitles { return sections }
@@ -59,7 +59,7 @@ package enum AllFields<Verb: ServiceVerb>: OptionTable {
     }.flatMap(Verb.options)
   }
 
-  /// ArgumentParser takes a title only from a group, and a group's options only from its type.
+  /// One group for each section. ArgumentParser gives titles only to groups, and each group needs a type of its own.
   private static var sections: [FieldOption] {
     [
       SectionFields<Verb, 0>.group, SectionFields<Verb, 1>.group, SectionFields<Verb, 2>.group,

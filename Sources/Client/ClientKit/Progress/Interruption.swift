@@ -4,11 +4,11 @@ import CommandKit
 import ServiceLifecycle
 import UnixSignals
 
-/// Ends a wait with `error` at SIGINT or SIGTERM.
+/// Runs `wait`, and throws `error` if SIGINT or SIGTERM arrives first.
 ///
-/// Once a process has trapped a signal, Dispatch never gives it its default action back. So every later wait has to
-/// trap it too, or it cannot be interrupted.
-/// - Parameter reportsSignal: exits as a process that the signal killed would, and not with the error's own status.
+/// Once a process has trapped a signal, Dispatch never restores its default action. So every later wait has to trap the
+/// signal too, or it cannot be interrupted.
+/// - Parameter reportsSignal: whether SIGTERM exits with the shell's status for that signal, instead of the error's.
 package func untilInterrupted<Value: Sendable>(
   with error: WarrenError, reportsSignal: Bool = true, _ wait: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
@@ -21,7 +21,7 @@ package func untilInterrupted<Value: Sendable>(
 }
 
 extension WarrenError {
-  /// Shells report a death by SIGTERM as 143.
+  /// Returns this error or, for SIGTERM, prints it and returns exit code 143, which shells report for that signal.
   func exiting(for signal: UnixSignal) -> any Error {
     guard signal == .sigterm else { return self }
     Terminal.safeNote("error: \(message)")

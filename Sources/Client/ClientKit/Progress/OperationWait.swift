@@ -6,10 +6,10 @@ import UnixSignals
 package import WarrenAPI
 package import WarrenProto
 
-/// Follows an operation with a progress bar. The operation does not depend on it.
+/// Follows an operation with a progress bar. The operation continues even if this client exits.
 package struct OperationWait {
   let client: WarrenClient
-  /// Nil waits for as long as it takes.
+  /// The time limit for the wait; nil means none.
   let timeout: Duration?
   /// The lines to print for a state of the operation. Each is printed once.
   package var notes: @Sendable (ClusterOperation) -> [String] = { _ in [] }
@@ -19,11 +19,11 @@ package struct OperationWait {
     self.timeout = timeout
   }
 
-  /// For how long no manager may answer. An election takes far less; a restart of the only manager may not.
+  /// How long to keep trying while no manager answers. An election is far shorter; a sole manager's restart may not be.
   private static let outageLimit = Duration.seconds(60)
 
-  /// For an operation that goes on after Ctrl-C and after the timeout.
-  /// - Returns: the operation when it has finished, whatever its result.
+  /// Waits for an operation. Ctrl-C and the timeout end only the wait, not the operation.
+  /// - Returns: the finished operation, whatever its result.
   package func wait(for started: Warren_V1_Operation) async throws -> ClusterOperation {
     let operation = try ClusterOperation(wire: started)
     let stopped = Self.stoppedWaiting(for: operation, .cancelled, "stopped waiting")
@@ -34,9 +34,9 @@ package struct OperationWait {
     }
   }
 
-  /// For an operation that Ctrl-C and the timeout cancel.
+  /// Starts an operation and waits for it. Ctrl-C and the timeout cancel the operation.
   /// - Parameter start: called once the signals are trapped, so that none is missed.
-  /// - Returns: the operation when it has finished, whatever its result.
+  /// - Returns: the finished operation, whatever its result.
   package func run(_ start: () async throws -> Warren_V1_Operation) async throws -> ClusterOperation {
     let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm)
     let started = try await start()
@@ -75,7 +75,7 @@ package struct OperationWait {
     }
   }
 
-  /// For a caller that handles SIGINT and SIGTERM itself.
+  /// Follows the operation without trapping SIGINT and SIGTERM, which the caller handles.
   /// - Throws: `DeadlineExceeded` after the timeout.
   package func followInTime(_ first: Warren_V1_Operation) async throws -> ClusterOperation {
     guard let timeout else { return try await follow(first) }
@@ -120,7 +120,7 @@ package struct OperationWait {
 }
 
 extension ClusterOperation {
-  /// Prints what it has deleted, kept and left behind.
+  /// Prints what the operation has deleted, kept and left behind.
   /// - Parameter isText: false keeps standard output free for JSON or ids.
   package func printCleanup(isText: Bool) {
     for finding in findings {

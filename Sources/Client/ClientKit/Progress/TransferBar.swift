@@ -9,7 +9,7 @@ package final class TransferBar: Sendable {
 
   package init(_ name: String) { self.name = name }
 
-  /// - Parameter total: an estimate; 0 when it is not known.
+  /// - Parameter total: the estimated total in bytes, or 0 if it is unknown.
   package func show(_ step: String, _ done: Int64, of total: Int64) {
     printer.withLock {
       $0.show(

@@ -1,8 +1,8 @@
 import Foundation
 
-/// Copies between descriptors, whose calls block.
+/// Copies bytes between blocking file descriptors.
 package enum ByteRelay {
-  /// Until `source` ends or `destination` fails.
+  /// Copies until `source` ends or a write to `destination` fails.
   package static func copy(from source: Int32, to destination: Int32) {
     var buffer = [UInt8](repeating: 0, count: 128 << 10)
     while true {
@@ -31,7 +31,7 @@ package enum ByteRelay {
     }
   }
 
-  /// - Parameter onCancel: must make `work` return.
+  /// Runs blocking `work` on a thread of its own. `onCancel` must make `work` return.
   package static func onThread<Result: Sendable>(
     _ work: @escaping @Sendable () -> Result, onCancel: @Sendable () -> Void
   ) async -> Result {

@@ -11,13 +11,13 @@ struct SSHConnection: Sendable {
   private let path: String
   private let client: WarrenClient
 
-  /// Logs in, unless this process has already done so.
+  /// Returns the process's connection to the context's managers, and logs in if there is none yet.
   static func shared(to context: SSHContext, loginTimeout: Duration?) async throws -> SSHConnection {
     let managers = Set(context.managers)
     if let known = opened.withLock({ $0[managers] }) { return known }
     let tunnel = SSHTunnel(context, timeout: loginTimeout)
     let path = try await tunnel.open()
-    // Attempts to reconnect are logins too, so they slow down to fewer than ufw admits.
+    // Each reconnection is a login too, so the backoff keeps their rate below ufw's limit.
     let client = try WarrenClient.lasting(to: path, backoff: .seconds(1)...(.seconds(8)))
     let connection = SSHConnection(tunnel: tunnel, path: path, client: client)
     opened.withLock { $0[managers] = connection }
@@ -28,7 +28,7 @@ struct SSHConnection: Sendable {
     patience: Duration, mayBeStale: Bool, _ body: (WarrenClient) async throws -> Result
   ) async throws -> Result {
     var client = client
-    // A lost connection needs a new login.
+    // Wait long enough for the new login that a lost connection needs.
     client.patience = max(patience, .seconds(10))
     do {
       return try await mayBeStale ? StaleReads.allowed { try await body(client) } : body(client)

@@ -7,7 +7,7 @@ import SystemPackage
 /// A machine that the system's `ssh` reaches, with the user's configuration, agent and known hosts.
 package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
   static let scheme = "ssh://"
-  /// A login script may print before a command does.
+  /// Marks the start of a command's output, because a login script may print before it.
   private static let outputMarker = "-- warren output --\n"
 
   package let user: String?
@@ -20,7 +20,7 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
   package init(_ text: String) throws(WarrenError) {
     let form = #/(?:ssh://)?(?:(\w[\w.@-]*)@)?(\w[\w.-]*|\[[0-9A-Fa-f:]+\])(?::([0-9]{1,5}))?(/[\w./-]*)?/#
     guard text.utf8.count <= 400, let match = text.wholeMatch(of: form), match.3.map({ UInt16($0) ?? 0 }) != 0 else {
-      // It is not quoted, because it may hold a password.
+      // The error does not quote the text, which may hold a password.
       throw .invalid(
         "an SSH destination is not valid", "it is not [ssh://][USER@]HOST[:PORT]",
         "put keys, passwords and other options into ~/.ssh/config or the agent")
@@ -38,7 +38,7 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
   package var description: String { (user.map { "\($0)@" } ?? "") + host + (port.map { ":\($0)" } ?? "") }
   package var url: String { Self.scheme + description + (socket ?? "") }
 
-  /// Options that would break a command's streams are turned off. No agent or port is forwarded.
+  /// Returns ssh's arguments. They disable all forwarding, and any configured option that would break the streams.
   func arguments(running command: [String], options more: [String] = []) -> [String] {
     let options = [
       "ClearAllForwardings=yes", "RemoteCommand=none", "ConnectTimeout=15", "ServerAliveInterval=5",
@@ -52,7 +52,7 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
       + ["--", host.filter { $0 != "[" && $0 != "]" }]
   }
 
-  /// The user's login shell parses the command, and fish and csh quote differently from sh. In base64 it has no
+  /// Wraps a command so that any login shell can parse it. fish and csh quote differently from sh, and base64 has no
   /// quote, backslash or line feed.
   private static func forAnyShell(_ command: [String]) -> String {
     let encoded = Data("exec \(command.map(\.shellQuoted).joined(separator: " "))".utf8).base64EncodedString()
@@ -67,7 +67,7 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
     return match.map { String($0.1) } ?? host.filter { $0 != "[" && $0 != "]" }
   }
 
-  /// The steps of a setup share one login, since `ufw limit` admits only six in 30 s.
+  /// The ssh options that let the steps of a setup share one login, since `ufw limit` admits only six in 30 s.
   private static var sharedLogin: [String] {
     guard let directory = try? ContextDirectory(), (try? directory.prepare()) != nil else { return [] }
     // ssh expands %C to 40 characters and adds 17, and a socket's path has at most 107.
@@ -80,10 +80,10 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
     throw WarrenError(.failedPrecondition, "ssh is not installed; install it: apt-get install openssh-client")
   }
 
-  /// Runs a shell script as root. It waits for one that an interrupted command has left running.
+  /// Runs a shell script as root, after waiting for any script that an interrupted command has left running.
   /// - Parameters:
-  ///   - input: the only way for a secret, since other users can read a command's arguments.
-  ///   - what: for the error: `install Warren`.
+  ///   - input: the script's standard input. Pass secrets here, since other users can read a command's arguments.
+  ///   - what: completes "cannot …" in the error, such as `install Warren`.
   @discardableResult
   package func run(_ script: String, input: ScriptInput = ScriptInput(), to what: String) async throws -> String {
     let password = SudoPassword.line(for: self)
@@ -144,6 +144,6 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension String {
-  /// One word for a POSIX shell.
+  /// The string quoted as one word for a POSIX shell.
   package var shellQuoted: String { "'\(replacing("'", with: #"'\''"#))'" }
 }

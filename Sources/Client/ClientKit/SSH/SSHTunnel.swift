@@ -9,16 +9,16 @@ import SystemPackage
 /// A socket on this machine that leads to a manager's socket. Each connection is the standard input and output of one
 /// `ssh`, so no port is opened or forwarded.
 package final class SSHTunnel: Sendable {
-  /// The manager's end prints it once it is connected. What a login script prints before it is dropped.
-  /// The two have the same length.
+  /// The lines with which the manager's end reports that it is connected. A login script's output before them is
+  /// dropped. Both greetings must have the same length.
   package static let greeting = "warren: connected\n"
   package static let leaderlessGreeting = "warren: no leader\n"
-  /// Long enough to type a passphrase.
+  /// The longest time that a login may take, which is enough to type a passphrase.
   private static let longestLogin = Duration.seconds(60)
   /// O_PATH, which Swift does not import.
   private static let openPathOnly: Int32 = 0o10000000
 
-  /// Releases before 0.4.0 lack `dial-stdio`, which is then a usage error. Debian and Ubuntu always have this Perl.
+  /// A Perl relay for releases before 0.4.0, where `dial-stdio` is a usage error. Debian and Ubuntu always have Perl.
   private static let olderManagerRelay = [
     #"use IO::Socket::UNIX; $s = IO::Socket::UNIX->new(Peer => shift) or die "no manager answers: $!\n";"#,
     #"$| = 1; print "warren: connected\n"; $child = fork; ($in, $out) = $child ? ($s, *STDOUT) : (*STDIN, $s);"#,
@@ -66,7 +66,7 @@ package final class SSHTunnel: Sendable {
   }
 
   private struct State {
-    /// The one that answered last comes first.
+    /// The managers, starting with the one that answered most recently.
     var destinations: [SSHDestination]
     var failure: WarrenError?
   }
@@ -75,7 +75,7 @@ package final class SSHTunnel: Sendable {
   private let cluster: String
   private let loginTimeout: Duration
 
-  /// - Parameter timeout: for each login. A long one is meant for a deploy, and must not hold up the next manager.
+  /// - Parameter timeout: limits each login. It is capped, so that a long one does not delay trying the next manager.
   init(_ context: SSHContext, timeout: Duration?) {
     loginTimeout = min(timeout ?? Self.longestLogin, Self.longestLogin)
     state = Mutex(State(destinations: context.managers))
@@ -90,7 +90,7 @@ package final class SSHTunnel: Sendable {
   /// Logs in, and serves the local socket until the process ends.
   /// - Returns: the socket's path.
   func open() async throws -> String {
-    // Before the client starts, so that ssh has the time to ask for a passphrase.
+    // Log in before the gRPC client starts, so that ssh has time to ask for a passphrase.
     let first = try await connect()
     // The socket is reached through a descriptor, so that a command that is killed leaves no file.
     let (listener, handle) = try await LocalProgram.withTemporaryDirectory(in: "/tmp") { directory in
@@ -121,7 +121,7 @@ package final class SSHTunnel: Sendable {
     }
   }
 
-  /// Takes the first manager that knows a leader, or else the first that answers.
+  /// Connects to the first manager that knows a leader, or else to the first that answers.
   private func connect() async throws -> Session {
     var reasons: [String] = []
     var code = WarrenError.Code.deadlineExceeded
@@ -166,7 +166,7 @@ package final class SSHTunnel: Sendable {
     let password = SudoPassword.line(for: destination)
     let script = Self.dial(sudo: password == nil ? "$S" : SudoPassword.command)
     let remote = ["sh", "-c", script, socket, Self.olderManagerRelay, cluster]
-    // A command may need the connection after Ctrl-C. ssh keeps a signal ignored, and ends with its input.
+    // Ignore SIGINT, as a command may need the connection after Ctrl-C. ssh inherits that, and ends with its input.
     let arguments =
       ["-c", #"trap '' INT; exec "$@""#, "ssh", try SSHDestination.program()] + destination.arguments(running: remote)
     var pair: [Int32] = [0, 0]
@@ -191,7 +191,7 @@ package final class SSHTunnel: Sendable {
     return Session(socket: pair[0], process: process)
   }
 
-  /// Reads single bytes, because the manager's first frame follows at once.
+  /// Reads up to the greeting one byte at a time, so as not to consume the manager's first frame.
   private static func awaitGreeting(on socket: Int32) -> String? {
     var tail: [UInt8] = []
     var byte: UInt8 = 0

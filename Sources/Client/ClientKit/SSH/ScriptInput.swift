@@ -11,7 +11,7 @@ package struct ScriptInput: InputProtocol {
     self.file = file
   }
 
-  /// A command that ends early says why through its status, so a write that fails is no error here.
+  /// Writes the input. Failed writes are ignored: a command that exits early reports why through its status.
   func write(with writer: StandardInputWriter) async throws {
     if !text.isEmpty { _ = try? await writer.write(Array(text.utf8)) }
     guard let file else { return }

@@ -6,19 +6,19 @@ import Synchronization
 /// The passwords for which sudo asks on machines that SSH reaches. They stay in this process's memory, and travel as
 /// the first line of a command's standard input.
 package enum SudoPassword {
-  /// With `-k` sudo reads that line even if it remembers an earlier login.
+  /// The sudo command that reads the password from standard input. `-k` makes it read even with cached credentials.
   static let command = "sudo -S -k --prompt="
-  /// Off while the shell completes a word.
+  /// Whether the user may be prompted. False during shell completion.
   @TaskLocal static var mayAsk = true
 
   private static let accepted = Mutex<[SSHDestination: String]>([:])
 
-  /// The line for standard input; nil unless sudo has accepted a password there.
+  /// Returns the password line for standard input, or nil if sudo has not accepted a password on the machine.
   static func line(for machine: SSHDestination) -> String? { accepted.withLock { $0[machine] }.map { $0 + "\n" } }
 
-  /// For a machine on which `sudo -n` may have failed. It tries the passwords of the same user on other machines first,
-  /// so that one which all share is typed once.
-  /// - Returns: whether the command is worth repeating, with `line`.
+  /// Finds sudo's password for a machine on which `sudo -n` may have failed. The user's passwords on other machines are
+  /// tried before prompting, so that a shared one is typed only once.
+  /// - Returns: whether a password was accepted, so that the command is worth repeating with `line`.
   static func obtain(for machine: SSHDestination) async throws -> Bool {
     guard mayAsk, PasswordPrompt.hasTerminal, line(for: machine) == nil else { return false }
     let asks = "command -v sudo && ! sudo -n true"
@@ -33,7 +33,7 @@ package enum SudoPassword {
       .permissionDenied, "sudo on \(machine) did not accept the password; check it, and that the user may use sudo")
   }
 
-  /// Alone on standard input, because after a wrong password sudo would read the command's input as the next try.
+  /// Checks a password with no other input, because after a wrong one sudo would read that input as the next try.
   private static func tryPassword(_ password: String, on machine: SSHDestination) async throws -> Bool {
     let check = ["sh", "-c", "\(command) true"]
     guard try await machine.runAsUser(check, input: ScriptInput(text: password + "\n")).status.isSuccess else {
@@ -43,7 +43,7 @@ package enum SudoPassword {
     return true
   }
 
-  /// Says how to do without the password, if one of these managers has needed it.
+  /// Prints how to avoid the password prompt, if any of these managers has needed a password.
   package static func noteContext(of managers: [SSHDestination]) {
     let asking = managers.filter { line(for: $0) != nil }
     if asking.isEmpty { return }

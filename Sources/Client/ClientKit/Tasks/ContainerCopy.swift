@@ -7,16 +7,16 @@ import Synchronization
 package import WarrenAPI
 import WarrenProto
 
-/// A copy from the first task of a service, or to all of them.
+/// Copies files out of the first task of a service, or into all of its tasks.
 package struct ContainerCopy: Sendable {
   package var service: String
   package var choice = TaskChoice.any
-  /// `-a`: the container's user owns what is copied to it.
+  /// Whether the container's user owns the uploaded files (`-a`).
   package var archive = false
   package var followsLink = false
   let isUpload: Bool
   let remotePath: String
-  /// `-` for a tar archive on a standard stream.
+  /// The path on this machine, or `-` for a tar archive on standard input or output.
   let localPath: String
 
   package init(source: String, destination: String) throws(WarrenError) {
@@ -121,7 +121,7 @@ package struct ContainerCopy: Sendable {
       }
     }
     if localPath == "-" { return try await receive() }
-    // So that the part of a file is removed.
+    // Trap interruptions, so that a partly written file is removed.
     try await untilInterrupted(with: WarrenError(.cancelled, "the copy was interrupted; it is incomplete"), receive)
   }
 

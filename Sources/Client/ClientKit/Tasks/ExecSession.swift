@@ -38,7 +38,7 @@ package struct ExecSession: Sendable {
           try await writer.write(.with { $0.start = start })
           try await send(input, to: writer)
         } onResponse: { response in
-          // A slow reader blocks the write, and the connection has to be served meanwhile.
+          // A slow reader blocks the write, so use a separate thread and keep the connection served.
           try await BlockingExecutor.run { try await Self.receive(response) }
         }
       }
@@ -64,7 +64,7 @@ package struct ExecSession: Sendable {
     Terminal.size(of: .output).map { TerminalSize(columns: UInt32($0.columns), rows: UInt32($0.rows)).wire }
   }
 
-  /// Input and window sizes.
+  /// Sends standard input and changes of the window size to the command.
   private func send(_ input: StandardInput, to writer: RPCWriter<Warren_V1_ExecRequest>) async throws {
     try await withThrowingDiscardingTaskGroup { group in
       if tty {

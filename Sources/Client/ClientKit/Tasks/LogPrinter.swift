@@ -3,13 +3,13 @@ package import CommandKit
 import WarrenAPI
 package import WarrenProto
 
-/// Prints log lines: what a container wrote to its standard error goes to ours.
+/// Prints log lines. A container's standard error goes to this process's standard error.
 package struct LogPrinter: Sendable {
   let format: OutputFormat
   let timestamps: Bool
-  /// Start each line with the name of its task.
+  /// Whether each line starts with the name of its task.
   let prefix: Bool
-  /// Later lines are left out.
+  /// The time after which lines are left out.
   let until: Timestamp?
 
   package init(format: OutputFormat, timestamps: Bool, prefix: Bool, until: Timestamp? = nil) {
@@ -29,7 +29,7 @@ package struct LogPrinter: Sendable {
     }.run(request, options.streamOptions) { try await options.withClient($0) }
   }
 
-  /// The container's bytes as they are: they need not be text.
+  /// Formats a log entry. In text output the container's bytes pass unchanged, since they need not be text.
   func line(_ entry: Warren_V1_LogEntry) throws -> [UInt8] {
     guard format == .table else { return Array(try Output.renderItem(entry, text: "", format: format).utf8) }
     let task = entry.slot > 0 ? "\(entry.serviceName).\(entry.slot)" : "\(entry.serviceName).\(entry.nodeID)"

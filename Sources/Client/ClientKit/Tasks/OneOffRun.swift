@@ -5,11 +5,11 @@ import Manifests
 package import WarrenAPI
 package import WarrenProto
 
-/// One task with a service's template: `service run` and `compose run`. Texts are as the user typed them.
+/// Runs one task from a service's template, for `service run` and `compose run`. Strings are as the user typed them.
 package struct OneOffRun {
   let service: String
   let options: ClientSettings
-  /// The deploy whose template the run gets, in place of the stored one. It is not carried out.
+  /// A deploy that supplies the run's template in place of the stored service. The deploy itself is not applied.
   package var declared: Warren_V1_ApplyServicesRequest?
   package var command: [String] = []
   package var entrypoint: String?
@@ -23,7 +23,7 @@ package struct OneOffRun {
   package var detach = false
   package var removes = false
   package var passesInput = true
-  /// A detached command waits for input, and does not see its end.
+  /// Whether a detached command's standard input stays open, so that the command never reads end-of-file.
   package var keepsInputOpen = false
   package var tty = false
 
@@ -96,7 +96,7 @@ package struct OneOffRun {
   }
 
   private func printNotes(about task: Warren_V1_Task, _ request: Warren_V1_StartRunRequest) {
-    // Users of Compose expect new anonymous volumes.
+    // Compose users expect new anonymous volumes, so only `service run` prints this note.
     if declared == nil, !task.volumeNote.isEmpty {
       Terminal.safeNote("note: \(task.displayName) \(task.volumeNote)")
     }
@@ -112,7 +112,7 @@ package struct OneOffRun {
   private func attach(_ watch: RunWatch) async throws -> Int32 {
     let attachment = RunAttachment(watch: watch, tty: tty, passesInput: passesInput)
     let code = try await attachment.run()
-    // Its ports and data are free only then. The status holds even if no manager answers any more.
+    // Wait for the task to end, which frees its ports and data. If no manager answers, the exit code still holds.
     guard let task = try? await withDeadline(.seconds(30), { try await watch.wait(until: .complete) }) else {
       return code
     }
@@ -121,14 +121,14 @@ package struct OneOffRun {
 }
 
 extension Warren_V1_Task {
-  /// Says why it has ended, unless its command did so by itself.
-  /// - Parameter seen: the status that an attached client has got.
+  /// Returns the run's exit status, and reports why the run ended unless its command exited by itself.
+  /// - Parameter seen: the status that the attached client received.
   fileprivate func exitStatus(seen: Int32?) throws -> Int32 {
     let reason = status.message.isEmpty ? "it was stopped" : status.message
     let cause = ExitStatus(wire: status.lastExit).cause
     guard let seen, cause != .couldNotStart else {
       let message = "\(displayName) could not start; \(reason)"
-      // As a shell does. The words are those of runc and crun.
+      // Exit with 126 or 127, as a shell does. The patterns match the messages of runc and crun.
       guard reason.contains(/exec: "|executable file/) else { throw WarrenError(.failedPrecondition, message) }
       Terminal.safeNote("error: \(message)")
       return reason.contains(/not found|no such file/) ? 127 : 126

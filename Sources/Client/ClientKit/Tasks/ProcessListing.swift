@@ -22,7 +22,7 @@ package enum ProcessListing {
     }
   }
 
-  /// Prints the processes of each running task. It fails afterwards if a node could not be asked.
+  /// Prints the processes of each running task, and then throws if a node could not be asked.
   package static func show(
     of services: [String], format: OutputFormat = .table, quiet: Bool = false, client: WarrenClient,
     options: ClientSettings

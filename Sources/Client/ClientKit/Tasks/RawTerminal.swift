@@ -1,10 +1,10 @@
 import Glibc
 
-/// The user's terminal in raw mode while a remote one is shown on it; put back on `restore`.
+/// Keeps the user's terminal in raw mode for a remote terminal session, until `restore` is called.
 struct RawTerminal {
   private let saved: termios
 
-  /// Nil when standard input is no terminal.
+  /// Fails if standard input is not a terminal.
   init?() {
     var attributes = termios()
     guard tcgetattr(0, &attributes) == 0 else { return nil }

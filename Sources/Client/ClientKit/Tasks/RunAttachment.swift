@@ -15,17 +15,17 @@ struct RunAttachment {
   let passesInput: Bool
   private let input = StandardInput()
 
-  /// - Returns: the exit status of its process.
+  /// - Returns: the exit status of the run's process.
   func run() async throws -> Int32 {
     let raw = tty && passesInput ? RawTerminal() : nil
     defer { raw?.restore() }
-    // Not SIGHUP: it ends this process, and so the run, unless nohup has said otherwise.
+    // SIGHUP is not forwarded: it ends this process, and with it the run, except under nohup.
     let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm, .sigquit, .sigusr1, .sigusr2)
     do {
       return try await withCancellation(when: { await forward(signals) }) {
         try await watch.client.stream { stub in
           try await stub.attachRun(options: watch.options.streamOptions, requestProducer: send) { response in
-            // A slow reader blocks the write, and the connection has to be served meanwhile.
+            // A slow reader blocks the write, so use a separate thread and keep the connection served.
             try await BlockingExecutor.run { try await receive(response) }
           }
         }
@@ -42,8 +42,8 @@ struct RunAttachment {
     }
   }
 
-  /// By a call of their own, because input that the process does not read would hold them up. Process 1 ignores a
-  /// signal that it has no handler for, so the third request to end gives up.
+  /// Forwards signals in separate calls, so that unread input cannot delay them. Process 1 ignores a signal that it has
+  /// no handler for, so the third SIGINT or SIGTERM abandons the run.
   private func forward(_ signals: UnixSignalsSequence) async -> any Error {
     var interruptions = 0
     for await signal in signals {
@@ -58,7 +58,7 @@ struct RunAttachment {
           _ = try await watch.client.stream { try await $0.signalTask(request, options: watch.options.callOptions) }
           break
         } catch {
-          // The managers may not have heard yet that it runs.
+          // Retry, because the managers may not know yet that the task is running.
           guard (error as? WarrenError)?.code == .failedPrecondition else { break }
           try? await Task.sleep(for: .milliseconds(100))
         }
@@ -67,7 +67,7 @@ struct RunAttachment {
     return WarrenError(.cancelled, "interrupted three times; \(watch.first.displayName) is being stopped")
   }
 
-  /// Until the call ends.
+  /// Sends the start message, and then input, window sizes and keepalives until the call ends.
   @Sendable private func send(to writer: RPCWriter<Warren_V1_ExecRequest>) async throws {
     var start = Warren_V1_ExecRequest()
     start.start.task = watch.first.id
@@ -95,7 +95,7 @@ struct RunAttachment {
   private func receive(_ response: StreamingClientResponse<Warren_V1_ExecResponse>) async throws -> Int32 {
     for try await message in response.messages {
       switch ExecOutput(wire: message) {
-      // The run is cut short when its output has no reader, which is no success. A shell reports SIGPIPE as 141.
+      // Losing the reader cuts the run short, so exit with 141, as a shell does for SIGPIPE.
       case .stdout(let bytes): do { try Terminal.show(bytes: bytes) } catch { throw ExitCode(141) }
       case .stderr(let bytes): Terminal.write(bytes: bytes, to: .error)
       case .exit(let code): return code

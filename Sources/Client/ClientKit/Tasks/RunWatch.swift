@@ -16,7 +16,7 @@ package struct RunWatch {
     self.first = first
   }
 
-  /// - Returns: the task in that state or a later one.
+  /// Waits until the task has reached `goal` or a later state, and returns the task.
   package func wait(until goal: TaskState) async throws -> Warren_V1_Task {
     let name = first.displayName
     do {
@@ -29,7 +29,7 @@ package struct RunWatch {
     }
   }
 
-  /// The node and the leader do the same by themselves, only later, so a failure here does not matter.
+  /// Asks the leader to end the run. Errors are ignored, because the node and the leader end it later anyway.
   func end() async {
     let request = Warren_V1_EndRunRequest.with {
       $0.task = first.id

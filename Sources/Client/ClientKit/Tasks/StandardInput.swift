@@ -6,21 +6,21 @@ import Synchronization
 /// Standard input as a stream of chunks. A read blocks, so it has a thread of its own; the process ends without waiting
 /// for it.
 package final class StandardInput: Sendable {
-  /// For chunks that were read and not sent on yet: a disk is faster than the network, and all of a large file would be
-  /// in memory.
+  /// Limits the chunks that were read but not yet sent. A disk is faster than the network, so a large file would
+  /// otherwise end up in memory.
   private let room = DispatchSemaphore(value: 0)
-  /// The errno that ended the chunks.
+  /// The errno of the read that failed, or 0.
   private let failure = Atomic<Int32>(0)
 
   init(mostChunks: Int = 8) {
-    // libdispatch ends the process when a semaphore goes with less than its first value, so that is 0.
+    // The semaphore starts at 0, because libdispatch traps if one is freed with less than its initial value.
     for _ in 0..<mostChunks { room.signal() }
   }
 
-  /// A chunk was sent on, and another may be read.
+  /// Records that a chunk was sent, so that another may be read.
   func sent() { room.signal() }
 
-  /// Why the chunks ended before the input did.
+  /// The error that cut the input short, if any.
   var readError: WarrenError? {
     let code = failure.load(ordering: .relaxed)
     if code == 0 { return nil }
@@ -28,7 +28,7 @@ package final class StandardInput: Sendable {
     return WarrenError(.failedPrecondition, "cannot read standard input; \(reason); not all of it was sent")
   }
 
-  /// Returns only when all of the input was written.
+  /// Passes all input to `write`. Throws if a read fails or the task is cancelled first.
   func forward(_ descriptor: Int32 = 0, to write: ArchiveWriter) async throws {
     for await chunk in chunks(of: descriptor) {
       try await write(chunk)
@@ -38,7 +38,7 @@ package final class StandardInput: Sendable {
     if let readError { throw readError }
   }
 
-  /// Whether a file or pipe has data for this process, or may get some. It reads nothing.
+  /// Whether the descriptor is a file or a pipe that has data for this process, or may get some. Consumes no input.
   package static func isRedirected(_ descriptor: Int32 = 0) -> Bool {
     var own = stat()
     guard fstat(descriptor, &own) == 0 else { return false }

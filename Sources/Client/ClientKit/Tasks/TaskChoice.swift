@@ -7,10 +7,10 @@ package import WarrenProto
 package enum TaskChoice: Sendable, Equatable {
   case any
   case slot(Int)
-  /// An id or its first characters.
+  /// The task with this id or id prefix.
   case task(String)
 
-  /// In the order of their slots. Empty only for `any`.
+  /// Returns the chosen tasks, ordered by slot. The result can be empty only for `any`.
   func tasks(of service: String, client: WarrenClient, options: ClientSettings) async throws -> [Warren_V1_Task] {
     let call = options.callOptions
     let advice = "see: warren service ps \(service)"
@@ -23,7 +23,7 @@ package enum TaskChoice: Sendable, Equatable {
     }
     let tasks = try await client.allTasks(service: service, currentOnly: true, call).filter { !$0.hasRun }
     guard case .slot(let slot) = self else { return tasks }
-    // During an update a slot may have two. A global service has no slots.
+    // During an update a slot may have two tasks. A global service has no slots, so its tasks count by position.
     let matches = tasks.enumerated().filter { slot == ($1.slot == 0 ? $0 + 1 : Int($1.slot)) }.map(\.element)
     if let task = matches.first(where: { $0.status.state == .running }) ?? matches.first { return [task] }
     throw WarrenError(.notFound, "service \(service) has no replica \(slot); \(advice)")

@@ -1,7 +1,7 @@
 package import WarrenProto
 
 extension Warren_V1_Node {
-  /// `degraded`: its worker is there, but its container runtime cannot be used.
+  /// The node's status in one word. `degraded` means that the worker is up but its container runtime is unusable.
   package var statusWord: String {
     if hasRebootDeadline { return "rebooting" }
     return state != .ready ? "down" : runtimeProblem.isEmpty ? "ready" : "degraded"

@@ -5,14 +5,14 @@ import WarrenAPI
 package import WarrenProto
 
 extension Warren_V1_Service {
-  /// Nil unless it is a job with a time to come. A time that has passed waits for the run before it.
+  /// Says when a job runs next, or is nil if no run is scheduled. An overdue run is waiting for the previous one.
   package var nextRunWords: String? {
     guard scheduleState.hasNextRunAt else { return nil }
     let left = scheduleState.nextRunAt.seconds - TimeText.now().seconds
     return left > 0 ? "next run in \(DurationText.format(.seconds(left)))" : "next run is due"
   }
 
-  /// Why it has no tasks yet; empty when it does not wait.
+  /// Names the dependencies that the service is waiting for; empty if there are none.
   package var waitingWords: String { waitingFor.isEmpty ? "" : "starts after \(waitingFor.joined(separator: ", "))" }
 }
 
