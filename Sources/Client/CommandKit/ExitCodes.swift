@@ -13,7 +13,7 @@ package enum ExitCodes {
   static let unavailable: Int32 = 5
   static let timedOut: Int32 = 6
   static let denied: Int32 = 7
-  /// As shells report a death by SIGINT.
+  /// The status that shells report for a process killed by SIGINT.
   package static let interrupted: Int32 = 130
 
   static func code(of code: WarrenError.Code) -> Int32 {
@@ -31,7 +31,7 @@ package enum ExitCodes {
 
   static func code(of code: RPCError.Code) -> Int32 { self.code(of: WarrenError.Code(code)) }
 
-  /// What to print (nil: nothing) and the status to exit with. `root` formats errors of the argument parser.
+  /// Returns an error's message, if it has one, and its exit status. `root` formats the argument parser's errors.
   package static func outcome(of error: any Error, root: any ParsableCommand.Type) -> (message: String?, code: Int32) {
     switch error {
     case let error as WarrenError: return ("error: \(flat(error.description))", code(of: error.code))
@@ -44,11 +44,11 @@ package enum ExitCodes {
     let parsed = root.exitCode(for: error)
     if parsed == .success { return (root.fullMessage(for: error), 0) }
     guard parsed == .validationFailure else { return ("error: \(flat(root.message(for: error)))", failed) }
-    // The first line says what is wrong; usage and suggestions would make several lines of it.
+    // Keep the error to one line: leave out the parser's usage text, and take only its pointer to the help.
     let lines = root.fullMessage(for: error).split(separator: "\n").map(String.init)
     var message = root.message(for: error)
     if message.hasSuffix(".") { message.removeLast() }
-    // The parser suggests the nearest spelling, but who types `--env` wants to add a variable.
+    // The parser suggests `--env-rm` as the nearest spelling, but a user who types `--env` wants `--env-add`.
     if let guess = message.firstMatch(of: /Unknown option '(--[a-z-]+)'\. Did you mean '\1-rm'/) {
       message.replace("'\(guess.1)-rm'", with: "'\(guess.1)-add'")
     }
@@ -57,7 +57,7 @@ package enum ExitCodes {
       ?? "'\(root._commandName) --help' for more"
     // The URL of an alert is a credential.
     if help.hasPrefix("'warren alert") { message.replace(/:\/\/[^\s']+/, with: "://***") }
-    // What was typed may be one half of a token that was copied with a blank in it.
+    // Hide shorter hex strings too: an argument may be half of a token that was pasted with a space in it.
     return ("error: \(flat(message, hiding: 16)); see \(help)", usage)
   }
 
@@ -65,10 +65,8 @@ package enum ExitCodes {
     withoutTokens(TextTable.singleLine(text).split(separator: " ").joined(separator: " "), from: length)
   }
 
-  /// A join token that was given in the wrong place, or copied badly, is not shown. It looks like a digest
-  /// but for what stands around that.
-  /// - Parameter length: of the shortest hexadecimal number that is taken for one. Serial numbers have up to 40
-  ///   characters.
+  /// Hides join tokens that were misplaced or pasted badly. Only the surrounding text tells a token from a digest.
+  /// - Parameter length: the shortest hexadecimal string that counts as a token. Serial numbers have up to 40 digits.
   private static func withoutTokens(_ text: String, from length: Int) -> String {
     func isDigest(_ number: Substring) -> Bool {
       let before = text[..<number.startIndex]

@@ -1,8 +1,8 @@
 /// The command line that is being parsed, so that only the commands and options that it names are built. Building all
 /// of them takes longer than most commands run.
 package enum ParseScope {
-  /// Nil builds everything, as help, completion and the suggestions of an error need it.
+  /// The arguments being parsed. If nil, everything is built, as help, completion and an error's suggestions require.
   @TaskLocal package static var arguments: [String]?
-  /// Options are put under titles only for help: a debug build is five times slower to validate nested groups.
+  /// Whether options are grouped under titles. Only help does so, as nested groups validate five times slower in debug.
   @TaskLocal package static var showsTitles = false
 }

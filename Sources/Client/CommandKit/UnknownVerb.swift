@@ -10,7 +10,7 @@ package enum UnknownVerb {
     var path = root._commandName
     for word in arguments {
       let children = command.configuration.subcommands
-      // Anything but a word may be a token, which is never shown.
+      // An argument that is not a plain word may be a token, which must never be shown.
       guard !children.isEmpty, word != "help", word.wholeMatch(of: /[A-Za-z][A-Za-z-]{0,23}/) != nil else { return nil }
       guard let child = command.subcommand(named: word) else {
         let guesses = guesses(for: word.lowercased(), under: command, at: path).map { "'\($0)'" }
@@ -46,7 +46,7 @@ package enum UnknownVerb {
 }
 
 extension ParsableCommand {
-  /// By its name or an alias.
+  /// Returns the subcommand with this name or alias.
   package static func subcommand(named name: String) -> (any ParsableCommand.Type)? {
     configuration.subcommands.first { $0._commandName == name || $0.configuration.aliases.contains(name) }
   }

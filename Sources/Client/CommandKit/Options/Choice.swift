@@ -1,4 +1,4 @@
 package import ArgumentParser
 
-/// What an option takes one of a few words for.
+/// An option value that is one of a few fixed words.
 package protocol Choice: ExpressibleByArgument, CaseIterable, RawRepresentable, Sendable where RawValue == String {}

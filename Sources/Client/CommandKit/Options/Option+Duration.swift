@@ -3,7 +3,7 @@ import ClusterModel
 import Manifests
 
 extension Option where Value == Duration? {
-  /// It takes the next word even if that begins with a dash, so that `-1s` is an invalid value and no unknown option.
+  /// A duration option that always takes the next word, so that `-1s` is an invalid value, not an unknown option.
   package init(durationHelp: String) {
     let help = ArgumentHelp(durationHelp, valueName: "duration")
     self.init(wrappedValue: nil, parsing: .unconditional, help: help, transform: DurationText.parse)

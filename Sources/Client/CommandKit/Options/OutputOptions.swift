@@ -15,12 +15,12 @@ package struct OutputOptions: ParsableArguments {
   /// Whether standard output is for people, and not for JSON, YAML or ids.
   package var isText: Bool { output == .table && !quiet }
 
-  /// A list, with a bold header on a terminal.
+  /// Renders a list, with a bold header on a terminal.
   package func render(_ messages: [some Message], rows: [some ListDisplayable]) throws -> String {
     try Output.render(messages, rows: rows, format: output, quiet: quiet, bold: Terminal.Stream.output.takesStyles)
   }
 
-  /// The same with one row for each message.
+  /// Renders a list with one row for each message.
   package func render<Item: Message, Row: ListDisplayable>(_ items: [Item], as row: (Item) -> Row) throws -> String {
     try render(items, rows: items.map(row))
   }
@@ -35,7 +35,7 @@ package struct OutputOptions: ParsableArguments {
     try print(message, id: id, text: isText ? Details.text(message, head: head) : "")
   }
 
-  /// Prints one object: its id with `--quiet`, `text` in a table's place, and the message as JSON or YAML.
+  /// Prints one object: its id with `--quiet`, the message as JSON or YAML with `--output`, and otherwise `text`.
   package func print(_ message: some Message, id: String, text: String) throws {
     Terminal.write(quiet && output == .table ? id + "\n" : try Output.render(message, text: text, format: output))
   }

@@ -33,7 +33,7 @@ package struct RepositoryOptions: ParsableArguments {
 
   package var isEmpty: Bool { [passwordFile, envFile, sshKey, knownHosts, caFile].allSatisfy { $0 == nil } }
 
-  /// Complete and validated.
+  /// Returns the complete, validated credentials for the repository.
   package func access(to repository: String) throws -> BackupAccess {
     if passwordFile == nil {
       throw WarrenError.invalid("--password-file is missing", "backups are encrypted", "name a file with the password")
@@ -44,7 +44,7 @@ package struct RepositoryOptions: ParsableArguments {
     return access
   }
 
-  /// With empty fields for the options that were not given.
+  /// Reads the files that were given, and leaves the other fields empty.
   package func given() throws -> BackupAccess {
     var access = BackupAccess(repository: "", password: try Self.text(of: passwordFile))
     access.sshKey = try Self.text(of: sshKey).replacing("\r\n", with: "\n")
@@ -54,7 +54,7 @@ package struct RepositoryOptions: ParsableArguments {
     return access
   }
 
-  /// Without a byte order mark and white space at its ends, which is how restic reads a password file.
+  /// Reads a file without its byte order mark and surrounding white space, as restic reads a password file.
   private static func text(of path: String?) throws -> String {
     guard let path else { return "" }
     let bytes: [UInt8]

@@ -1,4 +1,4 @@
-/// The few escape sequences used; callers send them to terminals only.
+/// The escape sequences that the client uses. Callers must send them only to terminals.
 package enum ANSI {
   package static let clearScreen = "\u{1B}[H\u{1B}[2J"
   static let clearLine = "\r\u{1B}[K"

@@ -1,6 +1,6 @@
 import SwiftProtobuf
 
-/// One object for people: the few facts one looks for first, then all of it.
+/// Formats one object for `inspect`: the key facts first, then the whole object as YAML.
 enum Details {
   static func text(_ message: some Message, head: [(String, String)]) throws -> String {
     let width = head.map(\.0.count).max() ?? 0

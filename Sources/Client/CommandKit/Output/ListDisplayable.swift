@@ -1,15 +1,15 @@
 /// One row of a list a command prints.
 package protocol ListDisplayable: Sendable {
   static var header: [String] { get }
-  /// What is printed when there is nothing: `No services found`.
+  /// The text for an empty list, such as `No services found`.
   static var emptyText: String { get }
   /// One cell per column of `header`.
   var cells: [String] { get }
-  /// What `-q` prints.
+  /// The value that `-q` prints for this row.
   var identifier: String { get }
 }
 
 extension String {
-  /// For a cell, which scripts could not count if it were empty.
+  /// The string, or `-` if it is empty, so that scripts can count a table's columns.
   package var orDash: String { isEmpty ? "-" : self }
 }

@@ -3,8 +3,8 @@ import Glibc
 import Manifests
 import NIOConcurrencyHelpers
 
-/// A file that is not there before it is whole: readable by its owner only, on the disk when `finish` returns, and
-/// never in the place of another one.
+/// Writes a file that appears under its name only once it is complete. The file is readable only by its owner, is on
+/// disk when `finish` returns, and never replaces another file.
 package final class NewFile: Sendable {
   private struct State {
     var descriptor: Int32
@@ -21,20 +21,20 @@ package final class NewFile: Sendable {
 
   package var size: Int { state.withLockedValue { $0.size } }
 
-  /// - Parameter openFiles: the folder in which the kernel shows a process its open files.
-  /// - Throws: `alreadyExists` when there is something of that name.
+  /// - Parameter openFiles: the directory in which the kernel lists this process's file descriptors.
+  /// - Throws: `alreadyExists` if the path exists.
   package init(_ path: String, openFiles: String = "/proc/self/fd") throws(WarrenError) {
     self.path = path
     self.openFiles = openFiles
     temporary = "\(path).unfinished"
     var info = stat()
     if lstat(path, &info) == 0 { throw Self.taken(path) }
-    // Left by one that was killed.
+    // Remove any temporary file that a killed process has left.
     unlink(temporary)
-    // Without a name nothing of it, and of the keys in it, outlives this process, whatever ends that. Not every file
-    // system has such files.
+    // Prefer an unnamed file, so that the keys in it cannot outlive this process, however it ends. Not every file
+    // system supports unnamed files.
     var descriptor = open(ApplyFiles.directory(of: path), Self.nameless | O_DIRECTORY | O_WRONLY | O_CLOEXEC, 0o600)
-    // Its name comes through /proc: without that it could never get one.
+    // An unnamed file is linked through /proc, so without /proc fall back to a named one.
     if descriptor >= 0, access("\(openFiles)/\(descriptor)", F_OK) != 0 {
       Glibc.close(descriptor)
       descriptor = -1
@@ -60,7 +60,7 @@ package final class NewFile: Sendable {
     if !isWritten { throw Self.failure(path) }
   }
 
-  /// Gives it its name.
+  /// Syncs the file to disk and gives it its final name.
   package func finish() throws(WarrenError) {
     let descriptor = state.withLockedValue { $0.descriptor }
     guard fsync(descriptor) == 0 else { throw Self.failure(path) }
@@ -68,7 +68,7 @@ package final class NewFile: Sendable {
       unlink(temporary)
     } else {
       if errno == EEXIST { throw Self.taken(path) }
-      // A file system without links: nobody else makes a file of this name in this moment, most probably.
+      // Without hard links, check and then rename. Another process is unlikely to create the file in between.
       guard access(path, F_OK) != 0 else { throw Self.taken(path) }
       guard rename(temporary, path) == 0 else { throw Self.failure(path) }
     }
@@ -80,7 +80,7 @@ package final class NewFile: Sendable {
     guard fsync(parent) == 0 else { throw Self.failure(directory) }
   }
 
-  /// Leaves nothing behind.
+  /// Closes the file, and removes it unless it was finished.
   package func discard() {
     close()
     unlink(temporary)

@@ -4,13 +4,13 @@ import Yams
 
 /// The one place that turns API messages into what is printed.
 package enum Output {
-  /// A list. JSON and YAML are arrays of the API's messages; `quiet` prints one identifier a line.
+  /// Renders a list. JSON and YAML are arrays of the API's messages; `quiet` prints one identifier per line.
   package static func render<Row: ListDisplayable>(
     _ payload: [some Message], rows: [Row], format: OutputFormat, quiet: Bool = false, bold: Bool = false
   ) throws -> String {
     switch format {
     case .json: return PrettyJSON.format(try array(payload)) + "\n"
-    // Item by item: Yams takes quadratic time for one long document.
+    // Convert item by item, because Yams takes quadratic time for one long document.
     case .yaml: return try payload.isEmpty ? yaml("[]") : payload.map { try yaml(try array([$0])) }.joined()
     case .table where quiet: return rows.map { $0.identifier + "\n" }.joined()
     case .table where rows.isEmpty: return Row.emptyText + "\n"
@@ -18,7 +18,7 @@ package enum Output {
     }
   }
 
-  /// One object; `text` is its form for people.
+  /// Renders one object. `text` is its human-readable form.
   package static func render(_ message: some Message, text: String, format: OutputFormat) throws -> String {
     switch format {
     case .json: PrettyJSON.format(try json(message)) + "\n"
@@ -27,7 +27,7 @@ package enum Output {
     }
   }
 
-  /// One item of a stream: JSON in one line, YAML as a document of its own.
+  /// Renders one item of a stream: JSON as one line, YAML as a document of its own.
   package static func renderItem(_ message: some Message, text: String, format: OutputFormat) throws -> String {
     switch format {
     case .json: try json(message) + "\n"
@@ -61,7 +61,7 @@ package enum Output {
 
   /// YAML is a superset of JSON, so the JSON form is read as YAML and written again in block style.
   package static func yaml(_ json: String) throws -> String {
-    // No tag is written, so none has to be resolved.
+    // The output has no tags, so the basic resolver is enough.
     guard let node = try Yams.compose(yaml: json, .basic) else { return "" }
     return SafeText.escaped(try Yams.serialize(node: blockStyle(node), width: -1, allowUnicode: true))
   }
@@ -92,8 +92,8 @@ package enum Output {
   }
 
   private static func isReadAsString(_ text: String) -> Bool {
-    // The resolver tries seven regular expressions. Those for text that begins with a letter match only words such as
-    // "yes", "null" and "false", with or without a final line break.
+    // Skip the resolver's seven regular expressions where possible. Among texts that begin with a letter, they match
+    // only short words such as "yes", "null" and "false", with or without a final line break.
     if let first = text.first, first.isLetter, text.count > 6 || !"fnotyFNOTY".contains(first) { return true }
     return Resolver.default.resolveTag(of: .scalar(.init(text, .implicit, .plain))) == .str
   }

@@ -27,7 +27,7 @@ package enum PasswordPrompt {
     tcsetattr(terminal, TCSAFLUSH, &silent)
     defer { tcsetattr(terminal, TCSAFLUSH, &saved) }
     _ = write(terminal, prompt, prompt.utf8.count)
-    // A terminal's line has at most this many bytes: termios(3).
+    // A terminal's line has at most 4096 bytes; see termios(3).
     var line = [UInt8](repeating: 0, count: 4096)
     var count: Int
     repeat { count = read(terminal, &line, line.count) } while count < 0 && errno == EINTR

@@ -1,7 +1,7 @@
 /// Lays compact JSON out over lines, two spaces a level, keeping the order of keys. The input must be valid JSON.
 package enum PrettyJSON {
   package static func format(_ compact: String) -> String {
-    // Not a UnicodeScalarView, which copies itself whenever a sequence is appended.
+    // The output is a String, because a UnicodeScalarView copies itself whenever a sequence is appended.
     var output = ""
     var depth = 0
     var inString = false
@@ -9,7 +9,7 @@ package enum PrettyJSON {
     var previous: Unicode.Scalar = " "
     var isFirst: Bool { previous == "{" || previous == "[" }
     func newline() -> String { "\n" + String(repeating: "  ", count: depth) }
-    // Not by characters: a quote and an accent behind it are one, which is no quote.
+    // Iterate over scalars: a quote followed by a combining accent is one Character, which does not equal a quote.
     for scalar in compact.unicodeScalars {
       if inString {
         output.unicodeScalars.append(scalar)

@@ -13,7 +13,7 @@ package enum Terminal {
 
     package var isTerminal: Bool { isatty(rawValue) == 1 }
 
-    /// Whether escape sequences are welcome; see https://no-color.org and terminfo(5).
+    /// Whether the stream accepts escape sequences; see https://no-color.org and terminfo(5).
     package var takesStyles: Bool {
       let environment = Environment.process
       return isTerminal && environment["NO_COLOR"] == nil && environment["TERM"] != "dumb"
@@ -22,11 +22,11 @@ package enum Terminal {
 
   package static var isInteractive: Bool { Stream.input.isTerminal && Stream.output.isTerminal }
 
-  /// The error that standard output was given up for; 0 before.
+  /// The errno of the first failed write to standard output, or 0.
   private static let failure = Atomic<Int32>(0)
 
-  /// Writes all of `text`. From the first of it that standard output does not take, what goes there is dropped: a
-  /// change that was begun is not left half done because nobody reads about it any more.
+  /// Writes all of `text`. After a write to standard output has failed, further output to it is dropped silently, so
+  /// that a command does not abandon a change halfway because its reader has gone.
   package static func write(_ text: String, to stream: Stream = .output) { write(bytes: Array(text.utf8), to: stream) }
 
   package static func write(bytes: [UInt8], to stream: Stream = .output) {
@@ -46,8 +46,8 @@ package enum Terminal {
     }
   }
 
-  /// The same for what only shows something, however long it lasts: that is over when standard output takes no more.
-  /// - Throws: `ExitCode`, then.
+  /// Like `write`, for commands that only display data and so should stop when standard output fails.
+  /// - Throws: `ExitCode.success` once a write to standard output has failed.
   package static func show(bytes: [UInt8], to stream: Stream = .output) throws(ExitCode) {
     write(bytes: bytes, to: stream)
     if failure.load(ordering: .relaxed) != 0 { throw ExitCode.success }
@@ -55,8 +55,8 @@ package enum Terminal {
 
   package static func show(_ text: String) throws(ExitCode) { try show(bytes: Array(text.utf8)) }
 
-  /// What the process ends with when its work did with `code`. Output that was lost is told and is a failure, but not
-  /// that its reader had enough.
+  /// Returns the process's exit status, given the command's `code`. Lost output is reported and counts as a failure,
+  /// unless the reader merely closed the pipe.
   package static func exitCode(after code: Int32) -> Int32 {
     let reason = failure.load(ordering: .relaxed)
     if reason == 0 || reason == EPIPE { return code }
@@ -66,21 +66,21 @@ package enum Terminal {
 
   package static func line(_ text: String, to stream: Stream = .output) { write(text + "\n", to: stream) }
 
-  /// For people; what is read by programs goes to the standard output.
+  /// Prints a line for people on standard error. Standard output is for what programs read.
   package static func note(_ text: String) { line(text, to: .error) }
 
-  /// Ends the process quietly as soon as nobody reads standard output any more. For commands that wait for news: by
-  /// writing alone they would learn of it with the next.
+  /// Ends the process quietly as soon as standard output has no reader. A command that waits for events would otherwise
+  /// notice only at its next write.
   package static func endWithReader() {
     DispatchQueue(label: "stdout").async {
-      // Asks for nothing: a reader's end is told in any case.
+      // No events are requested, because poll always reports POLLERR and POLLHUP.
       var descriptor = pollfd(fd: Stream.output.rawValue, events: 0, revents: 0)
       while poll(&descriptor, 1, -1) < 0 { if errno != EINTR { return } }
       if descriptor.revents & Int16(POLLERR | POLLHUP) != 0 { exit(0) }
     }
   }
 
-  /// Columns and rows of the terminal on `stream`; nil when it is none.
+  /// The columns and rows of the terminal on `stream`, or nil if the stream is not a terminal.
   package static func size(of stream: Stream) -> (columns: UInt16, rows: UInt16)? {
     var size = winsize()
     guard ioctl(stream.rawValue, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else { return nil }
@@ -88,7 +88,7 @@ package enum Terminal {
   }
 }
 
-/// For text from files, nodes and containers: each prints single lines without control characters.
+/// Printers for untrusted text from files, nodes and containers. They print single lines without control characters.
 extension Terminal {
   package static func safeLine(_ text: String) { line(TextTable.singleLine(text)) }
 

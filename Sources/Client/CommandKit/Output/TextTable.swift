@@ -18,8 +18,8 @@ package enum TextTable {
     return ([bold ? ANSI.bold(head) : head] + rows.map(line)).map { $0 + "\n" }.joined()
   }
 
-  /// Control characters (line feeds, escape sequences from a registry's or container's words) would break rows or the
-  /// terminal.
+  /// Makes text safe for one cell. Line feeds or escape sequences from a registry or a container would break the row or
+  /// the terminal.
   package static func singleLine(_ text: String) -> String { SafeText.singleLine(text) }
 
   private static func width(_ text: String) -> Int {

@@ -5,21 +5,21 @@ import ProgramSupport
 package import SwiftProtobuf
 import WarrenAPI
 
-/// Times for people and scripts.
+/// Formats and parses times and ages.
 package enum TimeText {
-  /// RFC 3339 without a fraction.
+  /// Formats a time as RFC 3339, without fractional seconds.
   package static func wholeSeconds(_ time: Google_Protobuf_Timestamp) -> String {
     Google_Protobuf_Timestamp(seconds: time.seconds).rfc3339
   }
 
-  /// How long ago: `5m`; `-` for a time that was never set.
+  /// Formats the time since `time`, such as `5m`, or `-` if the time was never set.
   package static func age(of time: Google_Protobuf_Timestamp, now: Google_Protobuf_Timestamp = now()) -> String {
     time.seconds == 0 ? "-" : DurationText.format(.seconds(now.seconds - time.seconds))
   }
 
   package static func now() -> Google_Protobuf_Timestamp { Timestamp.now.wire }
 
-  /// A moment given as RFC 3339 or as an age (`10m` = ten minutes ago).
+  /// Parses a time given as RFC 3339 or as an age, where `10m` means ten minutes ago.
   package static func parse(_ text: String, now: Google_Protobuf_Timestamp = now()) throws -> Google_Protobuf_Timestamp
   {
     if let time = try? Google_Protobuf_Timestamp(jsonString: "\"\(text.filter { $0 != "\"" && $0 != "\\" })\"") {

@@ -1,13 +1,13 @@
 import Synchronization
 
-/// Several lines of progress at once on a terminal, one for each that is waited for, drawn by whoever has news.
+/// Shows several progress lines at once on a terminal, one for each wait. Any of the waits may redraw them.
 package final class ProgressBoard: Sendable {
   private struct State {
     var lines: [String]
     var isDrawn = false
   }
 
-  /// Nil where nothing is redrawn: no terminal, or one with fewer rows than lines.
+  /// The terminal's width, or nil if lines cannot be redrawn because there is no terminal or it has too few rows.
   let terminalWidth: Int?
   let write: @Sendable (String) -> Void
   private let state: Mutex<State>
@@ -31,7 +31,7 @@ package final class ProgressBoard: Sendable {
     }
   }
 
-  /// A line that stays, above the others.
+  /// Prints a permanent line above the progress lines.
   func tell(_ text: String) { state.withLock { redraw(&$0, above: [text]) } }
 
   private func redraw(_ state: inout State, above: [String]) {

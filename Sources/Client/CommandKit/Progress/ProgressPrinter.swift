@@ -2,7 +2,7 @@
 package struct ProgressPrinter {
   private let terminalWidth: Int?
   private let write: (String) -> Void
-  /// Where its line is, if there are others beside it.
+  /// The board and the row that this printer draws on, if it shares the terminal with other printers.
   private let lane: (board: ProgressBoard, index: Int)?
   private var drawn = ""
   private var lastCount = ""
@@ -25,7 +25,7 @@ package struct ProgressPrinter {
     return ProgressPrinter(terminalWidth: width) { Terminal.write($0, to: .error) }
   }
 
-  /// The state as a whole.
+  /// Shows the overall progress: as a bar on a terminal, and elsewhere as a line whenever `count` changes.
   package mutating func show(name: String, done: Int, of total: Int, count: String, reason: String?) {
     guard let terminalWidth else {
       if count != lastCount { write("\(name): \(count)\n") }
@@ -39,7 +39,7 @@ package struct ProgressPrinter {
     redraw(String(TextTable.singleLine(line).prefix(max(20, terminalWidth - 1))))
   }
 
-  /// What happened to one task; the bar already says it on a terminal unless it `matters`.
+  /// Prints what happened to one task. On a terminal the bar is enough, so the text appears only if `matters` is set.
   package mutating func change(_ text: String, matters: Bool = false) {
     if terminalWidth == nil {
       write(TextTable.singleLine(text) + "\n")
