@@ -4,17 +4,17 @@ import CommandKit
 package import WarrenAPI
 package import WarrenProto
 
-/// Shows how a committed deploy or rollback goes. The managers finish it whether or not this is watching.
+/// Reports the progress of a committed deploy or rollback. The managers finish it even if the client exits.
 package struct DeployReport {
   let client: WarrenClient
   let options: ClientSettings
   let waits: Bool
   let isText: Bool
-  /// The command that undoes it, if there is one.
+  /// The command that undoes the deploy, if there is one.
   package var wayBack: String?
-  /// Waits for rollouts, and otherwise only until the containers have started.
+  /// Whether the wait ends as soon as the containers have started. Rollouts are still waited for.
   package var untilStarted = false
-  /// Without `isText`, it reports the ends of rollouts on standard error.
+  /// Whether finished rollouts are reported on standard error when `isText` is false.
   package var notesRollouts = false
 
   package init(client: WarrenClient, options: ClientSettings, waits: Bool, isText: Bool) {
@@ -28,7 +28,7 @@ package struct DeployReport {
     for change in changes { Terminal.safeLine("✓ \(change.capitalizedFirst)") }
   }
 
-  /// A service whose tasks are replaced gets its line when that is over.
+  /// Prints a line for each service. When waiting, a service with a rollout gets its line later, as the rollout ends.
   package func printServices(_ results: [ApplyResult]) {
     guard isText else { return }
     for result in results where !waits || !result.isRolling {
@@ -37,7 +37,7 @@ package struct DeployReport {
     for line in results.flatMap(\.service.assignedPortLines) { Terminal.line(line) }
   }
 
-  /// Waits for the services, for those of other stacks that it rolls, and for the prune.
+  /// Waits for the deployed services, for services of other stacks that the deploy updates, and for the prune.
   /// - Parameter operation: the id of the prune; empty when there is none.
   package func finish(_ results: [ApplyResult], findings: [Finding], operation: String) async throws {
     var isAtRest = false
@@ -75,7 +75,7 @@ package struct DeployReport {
     for result in all where !untilStarted { result.service.printWhyIdle() }
   }
 
-  /// A port on one address answers only on the node where its task runs.
+  /// Prints the nodes of ports that are bound to one address, since such a port answers only where its task runs.
   private func noteAddressBoundPorts(of services: [Warren_V1_Service]) async throws {
     let bound = try services.map { try ServiceSpec(wire: $0.spec) }.filter { !$0.task.addressBoundPorts.isEmpty }
     if bound.isEmpty { return }
@@ -90,7 +90,7 @@ package struct DeployReport {
     }
   }
 
-  /// The prune waits for a rollout that is staged or keeps old tasks aside, which may take days.
+  /// Whether all rollouts are over. The prune waits for them, and one that is staged or keeps old tasks may take days.
   private func haveEndedRollouts(_ results: [ApplyResult]) async throws -> Bool {
     let ids = Set(results.map(\.service.id))
     return try await client.allServices(options.callOptions).allSatisfy {
@@ -100,7 +100,7 @@ package struct DeployReport {
 }
 
 extension Warren_V1_ApplyServicesResponse {
-  /// What a deploy has changed, on standard error, as Compose prints it.
+  /// Prints a deploy's changes on standard error, as Compose does.
   package func printNotes() {
     for change in changes { Terminal.safeNote("✓ \(change.capitalizedFirst)") }
     for result in results {

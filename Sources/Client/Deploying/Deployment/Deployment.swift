@@ -20,15 +20,15 @@ package struct Deployment {
     try FeatureLevel.verification.require(ofManagersAmong: nodes)
   }
 
-  /// Asks the leader what it would make of the request, and prints nothing.
-  /// - Throws: what the leader would refuse it with, unless that is a missing external object, which is a finding.
+  /// Returns the leader's findings from a dry run of the request, and prints nothing.
+  /// - Throws: the error with which the leader would refuse the request. A missing external object is only a finding.
   package func findings(about request: DeployRequest) async throws -> [Finding] {
     let paths = try await readPaths(of: request.documents)
     let wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
     return try await findings(about: wire)
   }
 
-  /// The same for services without files.
+  /// Returns the leader's findings from a dry run of services that have no files.
   package func findings(about specs: [ServiceSpec]) async throws -> [Finding] {
     var request = Warren_V1_ApplyServicesRequest()
     request.intent.services = specs.map { spec in .with { $0.spec = spec.wire } }
@@ -83,7 +83,7 @@ package struct Deployment {
     return plan
   }
 
-  /// Reads the relative paths that travel as configs. One that has data in the cluster does not.
+  /// Reads the relative paths, and converts suitable ones to configs, except those that have data in the cluster.
   private func readPaths(of documents: DocumentSet) async throws -> LocalPaths {
     var set = documents
     let local = nodes.first(where: \.runsTasksOnThisMachine)
@@ -131,7 +131,7 @@ package struct Deployment {
     try await LocalFileSender(client: client, options: options).preview(plan, isText: isText)
   }
 
-  /// Sends this machine's files, and then the one write.
+  /// Sends this machine's files, and then commits the deploy.
   package func commit(_ plan: ApplyPlan) async throws -> Warren_V1_ApplyServicesResponse {
     try await LocalFileSender(client: client, options: options).send(plan)
     return try finish(plan, with: await send(plan.commit, isDryRun: false))
@@ -154,8 +154,7 @@ package struct Deployment {
     return response
   }
 
-  /// Prints the findings.
-  /// - Returns: the plan's answer, with what the commit knows better.
+  /// Prints the findings, and returns the dry run's answer updated with the results of the commit.
   private func finish(
     _ plan: ApplyPlan, with committed: Warren_V1_ApplyServicesResponse
   ) throws -> Warren_V1_ApplyServicesResponse {

@@ -3,6 +3,6 @@ package import Manifests
 
 extension DeclaredService {
   package var image: String { spec.task.container.image }
-  /// False when it has only a `build`.
+  /// Whether the service has an `image` key, and not only `build`.
   package var namesImage: Bool { image != build?.repository }
 }

@@ -6,11 +6,11 @@ package import Manifests
 import Subprocess
 package import WarrenAPI
 
-/// `--build`: runs the builder that is installed, and loads its images on one node. The others get them from there.
+/// Builds images with the installed builder, and loads them on one node. The other nodes fetch them from that node.
 package struct ImageBuilder {
   let client: WarrenClient
   let options: ClientSettings
-  /// For the builder, after those of the file.
+  /// Extra flags for the builder, passed after those from the Compose file.
   package var flags: [String] = []
   /// Build arguments that override those of the file.
   package var variables: [String: String] = [:]
@@ -37,7 +37,7 @@ package struct ImageBuilder {
     return images
   }
 
-  /// - Parameter name: makes the image's name from the beginning of its id.
+  /// - Parameter name: makes the image's name from the first digits of its id.
   package func build(
     _ build: ImageBuild, of subject: String, _ nodes: [ClusterNode], name: (String) -> String
   ) async throws -> String {
@@ -62,8 +62,8 @@ package struct ImageBuilder {
     }
   }
 
-  /// The file, the builder's settings and the base image all have a say in the platform, so the nodes decide.
-  /// - Returns: the architecture of the node that has taken the archive.
+  /// Offers the archive to each node until one accepts it, and returns that node's architecture. The platform is hard
+  /// to predict: it depends on the Compose file, the builder's settings and the base image.
   private func load(_ path: String, onOneOf nodes: [ClusterNode]) async throws -> String {
     var refusals: [String] = []
     for node in nodes {
@@ -77,7 +77,7 @@ package struct ImageBuilder {
     throw WarrenError(.failedPrecondition, refusals.joined(separator: "; "))
   }
 
-  /// Leaves `image.tar` in the directory.
+  /// Builds the image, saves it as `image.tar` in `directory`, and returns its name.
   private func build(
     _ build: ImageBuild, of service: String, with tool: String, in directory: String, _ name: (String) -> String
   ) async throws -> String {
@@ -113,8 +113,8 @@ package struct ImageBuilder {
     return image
   }
 
-  /// Docker from the snap has a `/tmp` of its own, so no argument names a temporary file.
-  /// - Returns: the image's name.
+  /// Builds with Docker, and returns the image's name. No argument names a temporary file, because Docker's snap has a
+  /// `/tmp` of its own.
   private func buildWithDocker(
     _ build: ImageBuild, _ arguments: [String], _ environment: [String: String], to what: String,
     _ name: (String) -> String

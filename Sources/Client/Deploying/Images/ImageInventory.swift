@@ -5,11 +5,11 @@ import OCI
 package import WarrenAPI
 package import WarrenProto
 
-/// The images on the nodes that answer.
+/// The images that the reachable nodes have reported.
 package struct ImageInventory {
   package var images: [Warren_V1_Image] = []
 
-  /// One for each node that has it.
+  /// Returns the image's copies, one for each node that has it.
   package func copies(of reference: String) -> [Warren_V1_Image] {
     guard let wanted = try? ImageReference(reference) else { return [] }
     return images.filter { (try? ImageReference($0.reference)) == wanted }
@@ -18,12 +18,12 @@ package struct ImageInventory {
   /// The image that the last build of a service has loaded.
   package func lastBuild(of repository: String, deployed: Warren_V1_Service? = nil) -> String? {
     var builds = images.filter { $0.reference.hasPrefix(repository + ":") && !$0.reference.contains("@") }
-    // A worker can list any name and time. Only builds from before there were records depend on its word.
+    // Prefer the times in the cluster's records, since a worker can report any name and time. Older builds have none.
     if builds.contains(where: \.hasRecordedAt) {
       builds = builds.filter(\.hasRecordedAt)
       for index in builds.indices { builds[index].createdAt = builds[index].recordedAt }
     }
-    // The deployed one may be on a node that is down, and must not give way to an older build.
+    // The deployed image may be on a node that is down, and an older build must not replace it.
     if let deployed, copies(of: deployed.spec.task.container.image).isEmpty {
       var image = Warren_V1_Image()
       image.reference = deployed.spec.task.container.image
@@ -34,7 +34,7 @@ package struct ImageInventory {
       .max { Timestamp(wire: $0.createdAt) < Timestamp(wire: $1.createdAt) }?.reference
   }
 
-  /// A name keeps the time of its first load. So a build that returns to an earlier image needs a new name to be last.
+  /// Names a build. A name keeps the time of its first load, so an earlier image needs a new name to become the latest.
   package func reference(forBuild id: String, of repository: String) -> String {
     let plain = "\(repository):\(id)"
     if let last = lastBuild(of: repository), last.hasPrefix(plain) { return last }

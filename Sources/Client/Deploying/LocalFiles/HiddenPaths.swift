@@ -2,16 +2,16 @@ import ClusterModel
 
 /// The paths of a volume that no container sees, because each mount of them has another mount on top. Pure.
 struct HiddenPaths {
-  /// One mount of the volume. Paths begin at the volume's top, which is the empty path, and have a leading slash.
+  /// One mount of the volume. Paths are relative to the volume's root, with a leading slash; the root itself is empty.
   private struct View {
     let top: String
     let covered: [String]
     let isReadOnly: Bool
   }
 
-  /// With a leading slash.
+  /// All hidden paths, each with a leading slash.
   let all: Set<String>
-  /// Those below a read-only mount, where the runtime cannot create a mount point.
+  /// The hidden paths below a read-only mount, where the runtime cannot create a mount point.
   let readOnly: Set<String>
 
   init(of volume: String, in containers: [ContainerSpec]) {

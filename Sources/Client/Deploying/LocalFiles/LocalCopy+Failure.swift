@@ -1,8 +1,8 @@
 import ClusterModel
 
 extension LocalCopy {
-  /// For changes that could not be sent.
-  /// - Throws: the same as an error, when `--use-local` asks for them.
+  /// Returns the warning for local changes that could not be sent.
+  /// - Throws: an error instead, if `--use-local` requires those changes.
   func warning(for error: WarrenError, isDryRun: Bool) throws(WarrenError) -> String {
     let paths = roots.map(\.path.origin.path).joined(separator: ", ")
     let text = "\(paths): local changes \(isDryRun ? "would not be" : "were not") sent to volume \(volume.name)"
@@ -10,7 +10,7 @@ extension LocalCopy {
     throw WarrenError(error.code, "\(text), and --use-local requires them; no service was changed; \(error.message)")
   }
 
-  /// A database is sent whole, so `--use-local` for a path inside it does not resolve its conflict.
+  /// Throws if a `--use-local` path lies inside a conflict: a database is sent whole, so a part cannot be forced.
   func requireForcedParts(outside conflicts: [String]) throws(WarrenError) {
     for part in forcedParts {
       let above = part.subpath.treePaths

@@ -7,20 +7,20 @@ import WarrenProto
 struct LocalCopy {
   struct Part {
     let path: RelativePath
-    /// Where in the volume it is; empty for all of it.
+    /// The part's path within the volume; empty if the part is the whole volume.
     let subpath: String
     let useLocal: Bool
     let hasContent: Bool
   }
 
   var volume: Warren_V1_Volume
-  /// One for each subpath, sorted by it.
+  /// One part for each subpath, sorted by subpath.
   let parts: [Part]
   let hidden: HiddenPaths
-  /// With `--use-local` it takes the place of a directory on a node.
+  /// Whether the copy replaces a directory on a node, because of `--use-local`.
   var replacesDirectory = false
 
-  /// The copies among the plan's resolved paths. Those for which this machine has nothing are included.
+  /// Returns the copies among the plan's resolved paths, including those for which this machine has no files.
   static func all(in plan: ApplyPlan) -> [LocalCopy] {
     let paths = Dictionary(plan.paths.map { ([$0.serviceName.lowercased(), $0.mount.target], $0) }) { $1 }
     let resolved = plan.preview.resolvedPaths.filter(\.volume.path.isEmpty)
@@ -50,12 +50,12 @@ struct LocalCopy {
     }
   }
 
-  /// The parts whose files must arrive.
+  /// The parts that `--use-local` requires to be sent.
   var forcedParts: [Part] { parts.filter { $0.useLocal && $0.hasContent } }
 
   func tree(of root: Part) -> LocalTree { LocalTree(root.path.mount.source, hiding: Set(leftOut(of: root).keys)) }
 
-  /// - Throws: a `DocumentError` when it is too large, or cannot be read.
+  /// - Throws: a `DocumentError` if the local files are too large or cannot be read.
   func checkFirstCopy() throws {
     for root in roots {
       guard let problem = tree(of: root).problem else { continue }
@@ -63,7 +63,7 @@ struct LocalCopy {
     }
   }
 
-  /// Why the files are not sent, and what to do.
+  /// Explains why the files cannot be sent, and what to do about it.
   func explain(_ problem: LocalTree.Problem) -> String {
     let limit: String
     switch problem {
@@ -75,21 +75,21 @@ struct LocalCopy {
     let text =
       "it is too large to send (over \(limit)); "
       + "move away what no service needs, or hide such a directory behind an anonymous volume"
-    // The managers would not take an imported volume in the place of a directory.
+    // Do not suggest an import here: the managers would not accept an imported volume in place of a directory.
     if roots.isEmpty || replacesDirectory { return text }
     guard volume.hasData_p else { return "\(text); or import it first: \(importCommand)" }
     return "\(text); or replace the whole volume, which restarts its tasks and moves all that they wrote to the trash: "
       + "\(importCommand) --replace"
   }
 
-  /// The directory on this machine that the volume's top stands for.
+  /// The directory on this machine that corresponds to the volume's root.
   var directory: String {
     guard let first = roots.first else { return "/" }
     let depth = first.subpath.split(separator: "/").count
     return "/" + first.path.mount.source.split(separator: "/").dropLast(depth).joined(separator: "/")
   }
 
-  /// For a tar that writes the first copy to this file, or to standard output for `-`.
+  /// Returns the arguments with which tar writes the first copy to `archive`, or to standard output for `-`.
   func tarArguments(writingTo archive: String) -> [String] {
     let members = roots.map { $0.path.isFile ? $0.subpath : $0.subpath.isEmpty ? "." : "\($0.subpath)/." }
     var arguments = ["-C", directory, "-cf", archive] + (roots.allSatisfy(\.path.isFile) ? ["--dereference"] : [])
@@ -108,8 +108,8 @@ struct LocalCopy {
     return "tar \(arguments) | warren volume import \(volume.name) -"
   }
 
-  /// The hidden paths below the root that this machine has, and whether each is a directory. A directory itself is
-  /// sent as the mount point, and so is a file below a read-only mount.
+  /// Returns the hidden paths below `root` that exist on this machine, and whether each is a directory. A directory is
+  /// still sent, empty, as a mount point. A file below a read-only mount is needed as one too, so it is not listed.
   private func leftOut(of root: Part) -> [String: Bool] {
     let top = root.subpath.isEmpty ? "" : "/\(root.subpath)"
     var paths: [String: Bool] = [:]

@@ -15,7 +15,7 @@ package struct LocalFileSender {
     self.options = options
   }
 
-  /// Says what `send` would do.
+  /// Prints what `send` would do.
   /// - Parameter isText: false keeps standard output free for JSON or ids.
   func preview(_ plan: ApplyPlan, isText: Bool) async throws {
     for copy in try await copies(in: plan) {
@@ -31,10 +31,10 @@ package struct LocalFileSender {
   }
 
   package func send(_ plan: ApplyPlan) async throws {
-    // With something missing the deploy fails, and should leave no volume behind.
+    // A missing object or image will fail the deploy, which should leave no volume behind.
     if plan.findings.contains(where: { [.missingExternal, .notBuilt].contains($0.kind) }) { return }
     let copies = try await self.copies(in: plan)
-    // One that is too large fails the deploy before anything is sent.
+    // Check all first copies now, so that an oversized one fails the deploy before anything is sent.
     for copy in copies where !copy.volume.hasData_p { try copy.checkFirstCopy() }
     for copy in copies {
       if copy.volume.hasData_p {
@@ -42,13 +42,13 @@ package struct LocalFileSender {
       } else if !copy.roots.isEmpty {
         try await fill(copy)
         Terminal.notes(copy.roots.map { "\($0.path.origin.path) was copied to volume \(copy.volume.name)" })
-        // This records the base. Without one the next deploy reports conflicts, or why it cannot compare.
+        // Record the base for later comparisons. If this fails, the next deploy reports conflicts or the reason.
         _ = try? await client.syncFiles(LocalSnapshot(copy).sync, to: copy.volume.name, options.streamOptions)
       }
     }
   }
 
-  /// Those with `--use-local` come first, because their failure ends the deploy.
+  /// Returns the plan's copies, starting with those that `--use-local` forces, because their failure ends the deploy.
   private func copies(in plan: ApplyPlan) async throws -> [LocalCopy] {
     var copies = LocalCopy.all(in: plan)
     for (index, copy) in copies.enumerated() where try await replacesDirectory(copy) {
@@ -58,7 +58,7 @@ package struct LocalFileSender {
     return copies.filter { !$0.forcedParts.isEmpty } + copies.filter(\.forcedParts.isEmpty)
   }
 
-  /// With `--use-local` a copy takes the place of a directory on a node, whose record has the name until the commit.
+  /// Whether `--use-local` makes the copy replace a directory on a node, whose record holds the name until the commit.
   private func replacesDirectory(_ copy: LocalCopy) async throws -> Bool {
     guard !copy.volume.hasData_p, copy.parts.contains(where: \.useLocal) else { return false }
     let records = try await client.allVolumes(paths: true, options.callOptions).volumes

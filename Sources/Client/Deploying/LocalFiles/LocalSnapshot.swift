@@ -8,7 +8,7 @@ struct LocalSnapshot {
   private(set) var sync = FileSync()
   private var contents: [String: Data] = [:]
 
-  /// - Throws: when they are over the limits, or cannot be read.
+  /// - Throws: if the files exceed the limits or cannot be read.
   init(_ copy: LocalCopy) throws {
     for part in copy.parts {
       sync.rules[part.subpath] = !part.hasContent ? .skip : part.useLocal ? .overwrite : .merge
@@ -24,13 +24,13 @@ struct LocalSnapshot {
         do { try add(item, at: source + item.path, as: path) } catch { throw refusal(.unreadable(source + item.path)) }
       }
     }
-    // Several roots share the limits.
+    // The limits apply to all roots together.
     if sync.files.count > LocalTree.mostItems { throw refusal(.tooManyItems) }
     if contents.values.reduce(0, { $0 + $1.count }) > LocalTree.mostBytes { throw refusal(.tooManyBytes) }
     try sync.validate()
   }
 
-  /// Sockets, pipes and devices are left out.
+  /// Adds a directory, a file or a link. Sockets, pipes and devices are left out.
   private mutating func add(_ item: LocalTree.Item, at source: String, as path: String) throws {
     let mode = item.status.st_mode & 0o777
     if item.isDirectory {
@@ -45,6 +45,6 @@ struct LocalSnapshot {
     }
   }
 
-  /// The bytes of these files, one after another.
+  /// Returns the contents of these files, concatenated.
   func bytes(of paths: [String]) -> [UInt8] { paths.reduce(into: []) { $0 += contents[$1] ?? Data() } }
 }

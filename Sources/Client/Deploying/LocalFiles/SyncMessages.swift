@@ -10,7 +10,7 @@ struct SyncMessages {
 
   private static let mostNames = 10
 
-  /// - Parameter files: this machine's.
+  /// - Parameter files: the files on this machine.
   init(_ answer: Warren_V1_SyncFilesResponse, for copy: LocalCopy, files: FileTree, isDryRun: Bool) {
     let report = answer.report
     let volume = "volume \(copy.volume.name)"
@@ -52,7 +52,7 @@ struct SyncMessages {
     notes += answer.notes
   }
 
-  /// Nil when none of them is in this part.
+  /// Lists the paths that lie below `root` for a message, or returns nil if there are none.
   private static func names(_ paths: [String], below root: LocalCopy.Part) -> String? {
     let names = paths.filter { $0.treePaths.contains(root.subpath) }.map { path in
       if path == root.subpath || path == "." { return root.path.origin.path }

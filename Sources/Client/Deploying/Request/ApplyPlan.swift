@@ -11,7 +11,7 @@ package struct ApplyPlan {
   let paths: [RelativePath]
   package let preview: Warren_V1_ApplyServicesResponse
   let findings: [Finding]
-  /// As they would be stored.
+  /// The services' specs as the leader would store them.
   let specs: [ServiceSpec]
 
   init(_ request: Warren_V1_ApplyServicesRequest, paths: [RelativePath], preview: Warren_V1_ApplyServicesResponse)
@@ -24,8 +24,8 @@ package struct ApplyPlan {
     specs = try preview.services.map { try ServiceSpec(wire: $0.spec) }
   }
 
-  /// The request once the files have been sent. The preview may have made an empty copy a file, and since that copy is
-  /// no longer empty, the commit has to ask for it.
+  /// The request to commit after the files have been sent. The dry run may have turned an empty copy into a file. That
+  /// copy is no longer empty by then, so the commit must set `useLocal` to get the same result.
   package var commit: Warren_V1_ApplyServicesRequest {
     var request = request
     for path in preview.resolvedPaths where path.volume.path.isEmpty && path.volume.hasData_p && !path.subpath.isEmpty {
@@ -41,7 +41,7 @@ package struct ApplyPlan {
 
   var serviceWarnings: [String] { findings.filter(\.isServiceWarning).map(\.text) }
 
-  /// Where data will live.
+  /// The lines that say where the data will live.
   var dataLines: [String] {
     let volumes = preview.volumes.map { volume in
       let options = VolumeOptions(volume.options)

@@ -4,7 +4,7 @@ package import Manifests
 import WarrenAPI
 package import WarrenProto
 
-/// What `apply`, `stack deploy` and `compose up` ask of the leader.
+/// A request to the leader from `apply`, `stack deploy` or `compose up`.
 package struct DeployRequest {
   package var documents: DocumentSet
   package var isDryRun = false
@@ -12,16 +12,16 @@ package struct DeployRequest {
   /// The relative paths for which this machine's files win, as the user wrote them.
   var useLocal: [String] = []
   package var prunes = false
-  /// The deploy is backed up and rehearsed first, and rolled back if it fails.
+  /// Whether the deploy is preceded by a backup and a rehearsal, and rolled back if it fails.
   package var rehearses = false
   package var reportsOrphans = true
-  /// Docker's copy of the project on this machine is no reason to stop.
+  /// Whether to deploy even if Docker has the same project on this machine.
   package var ignoresDocker = false
   /// The images that were built, by service.
   package var images: [String: String] = [:]
   /// The names of the services that are created stopped.
   package var stoppedServices: Set<String> = []
-  /// Without the services.
+  /// The deploy's intent without its services, which `wire` adds.
   package var intent = Warren_V1_DeployIntent()
 
   package init(
@@ -38,7 +38,7 @@ package struct DeployRequest {
 
   private func sources(named text: String) throws(WarrenError) -> [String] {
     if let source = documents.source(named: text) { return [source] }
-    // The managers' advice names the recorded directory, of which the file may mount only parts by now.
+    // The managers' advice names the recorded directory, but the Compose file may now mount only parts of it.
     let parts = documents.relativePaths.filter { text.contains("/") && $0.origin.path.hasPrefix("\(text)/") }
     if !parts.isEmpty { return parts.map(\.mount.source) }
     let paths = Set(documents.relativePaths.map(\.origin.path)).sorted()
@@ -48,8 +48,8 @@ package struct DeployRequest {
         + (paths.isEmpty ? "it mounts none, so leave the option out" : "use one of \(paths.joined(separator: ", "))"))
   }
 
-  /// Reports what can be found without a cluster.
-  /// - Throws: `invalidArgument` when something would be lost.
+  /// Reports the problems that can be found without a cluster.
+  /// - Throws: `invalidArgument` if the files use unsupported features, unless those are ignored.
   package func check() throws {
     _ = try useLocal.map(sources(named:))
     Self.print(documents.notes, as: "note: ")

@@ -5,12 +5,12 @@ import Foundation
 enum GitCommit {
   private static let length = 12
 
-  /// - Returns: such as `1a2b3c4d5e6f`, followed by `-dirty` if tracked files in the directory have changes. Empty if
-  ///   git cannot tell.
+  /// Returns the short commit id, followed by `-dirty` if tracked files in the directory have changed. Returns an empty
+  /// string if git cannot tell.
   static func of(directory: String) async -> String {
     let ancestors = sequence(first: URL(filePath: directory)) { $0.path == "/" ? nil : $0.deletingLastPathComponent() }
     guard ancestors.contains(where: { FileManager.default.fileExists(atPath: "\($0.path)/.git") }) else { return "" }
-    // It writes nothing, since root would leave an index that its owner cannot change.
+    // `--no-optional-locks` keeps git from writing: root would leave an index that the owner cannot change.
     // https://git-scm.com/docs/git-status#_porcelain_format_version_2
     let arguments = [
       "-C", directory, "-c", "core.fsmonitor=false", "--no-optional-locks", "status", "--porcelain=v2", "--branch",
@@ -21,7 +21,7 @@ enum GitCommit {
     else { return "" }
     let isDirty = exit.output.split(separator: "\n").contains { line in
       guard line.hasPrefix("? ") else { return !line.hasPrefix("#") }
-      // Data directories are often untracked. A Compose file, or the whole project, is not in the commit then.
+      // Data directories are often untracked, so only an untracked Compose file or project counts as dirty.
       return line.contains(/\.ya?ml"?$/) || line == "? ./" || "\(directory)/".hasSuffix("/\(line.dropFirst(2))")
     }
     return commit.prefix(length) + (isDirty ? "-dirty" : "")

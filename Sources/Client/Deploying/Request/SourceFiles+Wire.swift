@@ -4,7 +4,7 @@ import Manifests
 import WarrenProto
 
 extension SourceFiles {
-  /// As many as the cluster keeps. Compose files and variables come first, because they are read first.
+  /// The files that fit the cluster's size limit, in reading order, so Compose files and variables have priority.
   var wire: Warren_V1_ProjectFiles {
     var message = Warren_V1_ProjectFiles()
     message.composeFiles = composeFiles.prefix(32).map(name)

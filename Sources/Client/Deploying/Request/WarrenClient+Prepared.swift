@@ -12,10 +12,10 @@ package struct PreparedSpec {
 }
 
 extension WarrenClient {
-  /// The spec as a manager would store it now. Prints what may surprise about it.
+  /// Returns the spec as a manager would store it now, and prints warnings about it.
   ///
-  /// Call it before a spec is sent: it fails on a manager that is too old for the spec, which would store it and start
-  /// its containers without the fields that it does not know.
+  /// Call this before sending a spec. It throws if a manager is too old for the spec, since that manager would store
+  /// the spec and start its containers without the fields that it does not know.
   /// - Parameter knownNodes: the cluster's nodes, if the caller has read them already.
   package func prepared(
     _ spec: ServiceSpec, knownNodes: [ClusterNode]? = nil, _ options: CallOptions

@@ -3,16 +3,16 @@ import ClusterModel
 import WarrenAPI
 import WarrenProto
 
-/// What a service keeps in anonymous volumes, and which of them it no longer mounts. Only a node that has the image
-/// knows its `VOLUME`s, so this is said once the service runs. Pure.
+/// Reports what a service keeps in anonymous volumes, and which of them it no longer mounts. Only a node that has the
+/// image knows its `VOLUME`s, so the report is made once the service runs. Pure.
 struct AnonymousVolumeReport {
   private let spec: Warren_V1_ServiceSpec
   private let paths: [String]
   private let hasStarted: Bool
-  /// Its tasks stay with their data, or fail over with it.
+  /// Whether the service's tasks stay with their data, or fail over with it.
   private let isPinned: Bool
 
-  /// - Parameter tasks: its current ones.
+  /// - Parameter tasks: the service's current tasks.
   init(_ spec: Warren_V1_ServiceSpec, tasks: [Warren_V1_Task]) {
     self.spec = spec
     paths = Set(tasks.flatMap(\.status.anonymousVolumes)).sorted()

@@ -2,7 +2,7 @@ import ClusterModel
 import WarrenAPI
 package import WarrenProto
 
-/// What became of one service.
+/// The effect of a deploy on one service.
 package struct ApplyResult: Sendable {
   package var service: Warren_V1_Service
   var effect = Warren_V1_ServiceEffect.replaced
@@ -14,11 +14,11 @@ package struct ApplyResult: Sendable {
 
   var isUnchanged: Bool { effect == .unchanged || effect == .started }
 
-  /// Whether its tasks are being replaced: by this change, or by an earlier one that has not ended.
+  /// Whether the service's tasks are being replaced, by this change or by an earlier one that has not finished.
   package var isRolling: Bool { service.hasRollout && (effect == .replaced || service.rollout.state != .completed) }
 
-  /// For a dry run.
-  /// - Parameter old: the service as it is, if it would change.
+  /// Describes the change for a dry run.
+  /// - Parameter old: the stored service, if it would change.
   func planText(old: ClusterService?, tasks: [ClusterTask]) throws -> String {
     let spec = try ServiceSpec(wire: service.spec)
     if isUnchanged { return "\(spec.name) stays as it is.\n" }
@@ -29,7 +29,7 @@ package struct ApplyResult: Sendable {
     return "\(spec.name) changes:\n" + (try plan.text(tasks: tasks)).split(separator: "\n").map { "  \($0)\n" }.joined()
   }
 
-  /// - Parameter isOver: its rollout has been waited for.
+  /// - Parameter isOver: whether the command has waited for the service's rollout to end.
   package func line(isOver: Bool) -> String {
     let name = service.spec.name
     if effect == .created { return "✓ Service created: \(name)" }
@@ -44,7 +44,7 @@ package struct ApplyResult: Sendable {
 }
 
 extension ApplyResult {
-  /// - Parameter old: nil for one that was created.
+  /// - Parameter old: the service before the change, or nil if the change created it.
   package init(old: Warren_V1_Service?, new: Warren_V1_Service) throws {
     self.init(service: new, effect: try .init(old: old.map(ClusterService.init(wire:)), new: ClusterService(wire: new)))
   }

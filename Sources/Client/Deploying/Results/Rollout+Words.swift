@@ -3,7 +3,7 @@ import WarrenAPI
 package import WarrenProto
 
 extension Warren_V1_Rollout {
-  /// How far it is, for people.
+  /// The rollout's state in words, such as `update paused`.
   package var words: String {
     let isRollback = kind == .rollback
     return switch state {
@@ -15,7 +15,6 @@ extension Warren_V1_Rollout {
     }
   }
 
-  /// `completed`, `staged`, `promoted`.
   package var progressWord: String {
     switch state {
     case .staged: "staged"
@@ -26,7 +25,7 @@ extension Warren_V1_Rollout {
 }
 
 extension Warren_V1_Service {
-  /// What can be done with a rollout that is not at its end though nothing is under way; empty otherwise.
+  /// The next steps for a rollout that is staged or promoted; empty in any other state.
   package var whatNext: String {
     let name = spec.name
     switch rollout.state {

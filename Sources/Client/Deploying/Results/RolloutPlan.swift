@@ -1,10 +1,10 @@
 package import ClusterModel
 import WarrenAPI
 
-/// What an update would do, for `--plan`. Pure: found by making the change to a copy.
+/// Predicts an update for `--plan`, by applying it to a copy of the service. Pure.
 package struct RolloutPlan {
   private let old: ClusterService
-  /// The service as it would be.
+  /// The service as it would be after the update.
   package let new: ClusterService
 
   package init(of service: ClusterService, to spec: ServiceSpec, force: Bool, at time: Timestamp = .epoch) {
@@ -43,7 +43,7 @@ package struct RolloutPlan {
     return lines.map { $0 + "\n" }.joined()
   }
 
-  /// How so many tasks would be replaced.
+  /// Describes how the tasks of `slots` slots would be replaced.
   private static func words(
     for slots: Int, _ service: ClusterService, replacing old: TaskSpec, tasks replaced: [ClusterTask]
   ) -> String {

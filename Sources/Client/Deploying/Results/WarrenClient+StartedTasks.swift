@@ -12,7 +12,7 @@ extension WarrenClient {
     Terminal.warnings(tasks.journalWarnings)
   }
 
-  /// - Parameter findings: those that have been printed. A volume that they report as left behind is not repeated.
+  /// - Parameter findings: the findings already printed. A volume that they report as left behind is not repeated.
   package func reportStartedTasks(
     of services: [Warren_V1_Service], after findings: [Finding], _ options: CallOptions
   ) async throws {

@@ -3,7 +3,7 @@ import CommandKit
 import WarrenAPI
 import WarrenProto
 
-/// The tasks that a deleted service still has, folded from the task watch.
+/// Tracks the remaining tasks of a deleted service, from the events of the task watch.
 struct DeletionProgress {
   private var tasks: [String: Warren_V1_Task] = [:]
   /// Whether the watch has sent all tasks that there were at its start.
@@ -13,12 +13,12 @@ struct DeletionProgress {
   var countText: String { "\(counted(count, "task")) left" }
   var isDone: Bool { isSynced && tasks.isEmpty }
 
-  /// The state of the first task that is left.
+  /// The state of the first remaining task.
   var reason: String? {
     tasks.values.min { ($0.slot, $0.id) < ($1.slot, $1.id) }.map { "\($0.displayName) \($0.status.words)" }
   }
 
-  /// - Returns: a line about the task, if it has come a step closer to its end.
+  /// Applies an event of the watch, and returns a line to print if a task has come closer to stopping.
   mutating func apply(_ change: Warren_V1_WatchTasksResponse) -> String? {
     let task = change.task
     switch change.kind {

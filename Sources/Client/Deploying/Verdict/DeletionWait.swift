@@ -38,7 +38,7 @@ private final class DeletionWait: Sendable {
     }
   }
 
-  /// The tasks go first, and the service's record with the last of them. Only then is its name free again.
+  /// Waits for the tasks to go, and then for the service's record. Only then is the service's name free again.
   private func follow() async throws {
     try await client.followTasks(ofService: service.id) { [self] in show($0) }
     while try await unlessMissing({ try await client.service(service.id, options.callOptions) }) != nil {
@@ -46,7 +46,7 @@ private final class DeletionWait: Sendable {
     }
   }
 
-  /// - Returns: whether tasks may be left.
+  /// Shows a change, and returns whether any tasks may remain.
   private func show(_ change: Warren_V1_WatchTasksResponse) -> Bool {
     state.withLock { state in
       if let line = state.progress.apply(change) { state.printer.change(line) }

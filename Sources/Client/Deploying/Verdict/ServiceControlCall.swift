@@ -9,11 +9,11 @@ package import WarrenProto
 package struct ServiceControlCall {
   let client: WarrenClient
   let options: ClientSettings
-  /// Until the containers have stopped, or until they are up as after a deploy.
+  /// Whether to wait until the containers have stopped, or are up as after a deploy.
   var waits = true
-  /// Waits only until the containers have started, healthy or not.
+  /// Whether the wait ends once the containers have started, healthy or not.
   var untilStarted = false
-  /// False for a caller that handles SIGINT and SIGTERM itself.
+  /// Whether SIGINT and SIGTERM end the wait. Set this to false if the caller handles them.
   package var endsOnSignal = true
 
   package init(client: WarrenClient, options: ClientSettings, waits: Bool = true, untilStarted: Bool = false) {
@@ -23,7 +23,7 @@ package struct ServiceControlCall {
     self.untilStarted = untilStarted
   }
 
-  /// - Parameter grace: in place of each service's stop timeout.
+  /// - Parameter grace: overrides each service's stop timeout.
   @discardableResult
   package func run(
     _ action: Warren_V1_ControlServicesRequest.Action, on names: [String], grace: Duration? = nil
@@ -60,11 +60,11 @@ package struct ServiceControlCall {
       $0.task = id
       $0.signal = signal
     }
-    // Not retried: a second signal may mean something else.
+    // The call is not retried, because a process may react differently to a second signal.
     _ = try await client.stream { try await $0.signalTask(request, options: options.callOptions) }
   }
 
-  /// Signals the first process of each running task. A task that cannot be reached does not keep it from the others.
+  /// Signals the first process of each running task. If one task is unreachable, the others still get the signal.
   private func send(_ signal: String, to services: [String]) async throws {
     try await client.require(.commands, options.callOptions)
     let tasks = try await TaskChoice.running(of: services, client: client, options: options)

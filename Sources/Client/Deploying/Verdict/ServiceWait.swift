@@ -5,8 +5,8 @@ import GRPCCore
 package import WarrenAPI
 package import WarrenProto
 
-/// Waits for the leader's verdict on a change of one service. A command makes it before the change, so that managers
-/// which cannot give a verdict are refused while nothing has been stored.
+/// Waits for the leader's verdict on a change of one service. A command creates the wait before the change, so that it
+/// fails before anything is stored if the managers are too old to give a verdict.
 ///
 /// A wait throws `failedPrecondition` with the verdict's failure, `notFound` if someone deletes the service,
 /// `deadlineExceeded`, or `cancelled` after Ctrl-C.
@@ -57,8 +57,7 @@ package struct ServiceWait {
     try await client.service(service.id, options.callOptions).printWhyIdle()
   }
 
-  /// Waits until the service's rollout has ended, or waits to be promoted.
-  /// - Returns: the service as it is then.
+  /// Waits until the service's rollout has ended or awaits promotion, and returns the updated service.
   package func forRollout(of service: Warren_V1_Service) async throws -> Warren_V1_Service {
     var latest = service
     if !service.control.stopped {
@@ -78,7 +77,7 @@ package struct ServiceWait {
     }
   }
 
-  /// The leader reports a deletion as a failure while it lasts, and as an unknown id afterwards. Both become one error.
+  /// Runs `wait`, and throws one error for a deleted service, which the leader reports as failed, then as unknown.
   private func noticingDeletion<Value>(
     of service: Warren_V1_Service, _ wait: () async throws -> Value
   ) async throws -> Value {

@@ -3,11 +3,11 @@ import WarrenProto
 
 /// Draws the progress that comes with the leader's verdicts: a bar for each service that had to be waited for.
 struct VerdictDisplay {
-  /// A single service has its bar even if the first verdict is final, and the verdict's reason is about that service.
+  /// Whether the wait is for a single service, which always gets a bar, and shows the verdict's reason for waiting.
   private let isForOneService: Bool
   private let makeBoard: (_ count: Int) -> ProgressBoard
   private var printers: [String: ProgressPrinter] = [:]
-  /// The lines that were shown, and the names of the tasks whose logs were.
+  /// The lines already shown, and the names of the tasks whose logs were shown.
   private var shown: Set<String> = []
   private(set) var printedLogLines: Set<String> = []
 
@@ -40,6 +40,6 @@ struct VerdictDisplay {
 }
 
 extension Warren_V1_DeployProgress {
-  /// For example `2/3 running`.
+  /// The progress as text, such as `2/3 running`.
   var countText: String { "\(done)/\(total) \(verb)" }
 }

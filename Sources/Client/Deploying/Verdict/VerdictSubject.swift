@@ -7,7 +7,7 @@ enum VerdictSubject {
   case replicas(Warren_V1_Service)
   case rollout(Warren_V1_Service)
 
-  /// Nil for a deploy, which may have many.
+  /// The service that is waited for; nil for a deploy, which may have many.
   var service: Warren_V1_Service? {
     switch self {
     case .deploy: nil
@@ -28,7 +28,7 @@ enum VerdictSubject {
     return WarrenError(.cancelled, message)
   }
 
-  /// - Parameter verdict: the last one; empty if none has arrived.
+  /// - Parameter verdict: the latest verdict, or an empty one if none has arrived.
   func timeout(after limit: Duration, _ verdict: Warren_V1_CheckDeployResponse) -> WarrenError {
     let name = service?.spec.name ?? ""
     let time = DurationText.format(limit)

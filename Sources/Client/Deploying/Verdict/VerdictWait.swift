@@ -16,9 +16,10 @@ package struct VerdictWait {
   private let client: WarrenClient
   private let options: ClientSettings
   private let rolling: [ApplyResult]
-  /// An older leader ignores its `watch`, so a command that sets one requires `FeatureLevel.verification` first.
+  /// An older leader ignores this request's `watch`, so a command that sets it must require
+  /// `FeatureLevel.verification`.
   package var request = Warren_V1_CheckDeployRequest()
-  /// False for a caller that handles SIGINT and SIGTERM itself.
+  /// Whether SIGINT and SIGTERM end the wait. Set this to false if the caller handles them.
   package var endsOnSignal = true
   var subject = VerdictSubject.deploy
   var showsProgress = true
@@ -42,7 +43,7 @@ package struct VerdictWait {
     if services.isEmpty { request.watch.lenient = true }
   }
 
-  /// - Parameter rolledOut: called at the end for each rollout that has succeeded, also when another service has not.
+  /// - Parameter rolledOut: called at the end for each successful rollout, even if another service has failed.
   package func wait(rolledOut: (ApplyResult) -> Void = { _ in }) async throws {
     _ = try await successfulVerdict(rolledOut: rolledOut)
   }
@@ -71,7 +72,7 @@ package struct VerdictWait {
     var printedLogLines: Set<String> = []
   }
 
-  /// A deploy repeats a log that it has printed, because the lines of other services have come in between.
+  /// Prints the problems' logs. A deploy repeats a log that it has shown, since other services' lines came in between.
   private func printLogs(of problems: [Warren_V1_DeployProblem], after seen: Seen) {
     for line in problems.flatMap(\.logLines) where subject.service == nil || !seen.printedLogLines.contains(line) {
       Terminal.note(line)
@@ -100,8 +101,8 @@ package struct VerdictWait {
     }
   }
 
-  /// Asks after pauses that grow. A change of the subject's tasks cuts the pause short, and the next one is then just
-  /// long enough for a container that has started to count as running.
+  /// Polls for the verdict with growing pauses. A change of the subject's tasks ends the pause early, and the next
+  /// pause is then just long enough for a started container to count as running.
   private func poll(_ observe: (Seen) -> Void) async throws {
     var request = request
     var display = VerdictDisplay(isForOneService: subject.service != nil)
@@ -144,11 +145,11 @@ package struct VerdictWait {
     case change
   }
 
-  /// A watch that fails costs only time, so its error is dropped: the next verdict reports the cause.
+  /// Wakes the poll when a task changes. A failed watch only slows the poll, so its error is ignored.
   private func reportChanges(to waker: AsyncStream<Wake>.Continuation) async {
     guard let service = subject.service else { return }
     try? await client.followTasks(ofService: service.id) { change in
-      // No verdict becomes final because a task is on its way up.
+      // A task that is still starting cannot make a verdict final.
       let isStarting = [.pending, .assigned, .preparing, .starting].contains(change.task.status.state)
       if change.kind == .removed || !isStarting { waker.yield(.change) }
       return true
