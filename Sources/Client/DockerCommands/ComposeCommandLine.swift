@@ -2,9 +2,9 @@ import ArgumentParser
 import ClusterModel
 import CommandKit
 
-/// Where the command line of Compose differs from Warren's.
+/// Translates Compose's command line and exit codes, where they differ from Warren's.
 enum ComposeCommandLine {
-  /// Compose's other commands, and the nearest thing to each.
+  /// The Compose commands that Warren lacks, each with its nearest alternative.
   private static let alternatives = [
     "attach": "compose logs -f", "events": "events -f", "pause": "compose stop",
     "scale": "compose up -d --scale SERVICE=N", "stats": "stats",
@@ -17,8 +17,8 @@ enum ComposeCommandLine {
     @Flag var dryRun = false
   }
 
-  /// Rewrites `compose …` as `compose VERB --name=value… -- ARGUMENT…`, which ArgumentParser cannot misread. It would
-  /// not tell the two `-f` of `-f FILE logs -f` apart. Other commands stay as they are.
+  /// Rewrites `compose …` as `compose VERB --name=value… -- ARGUMENT…`, because ArgumentParser could not otherwise tell
+  /// the two `-f` in `-f FILE logs -f` apart. Other commands are returned unchanged.
   static func normalized(_ arguments: [String]) throws -> [String] {
     guard arguments.first == "compose" else { return arguments }
     var words = arguments.dropFirst()
@@ -34,6 +34,6 @@ enum ComposeCommandLine {
     return try ["compose", verb] + options + table.normalized(words, endsAtArgument: verb == "exec" || verb == "run")
   }
 
-  /// Compose has one status for all of its own errors.
+  /// Maps Warren's exit codes to 1, which Compose uses for all of its own errors. Codes for signals are kept.
   static func exitCode(for code: Int32) -> Int32 { code == 0 || code > 128 ? code : ExitCodes.failed }
 }

@@ -4,9 +4,9 @@ import ClusterModel
 import CommandKit
 import Foundation
 
-/// Where the command line of Docker differs from Warren's.
+/// Translates Docker's command line and exit codes, where they differ from Warren's.
 package enum DockerCommandLine {
-  /// Docker's longer spellings.
+  /// Docker's two-word commands, each with its short form.
   private static let synonyms = [
     ["container", "ls"]: ["ps"], ["container", "list"]: ["ps"], ["image", "ls"]: ["images"],
     ["image", "list"]: ["images"], ["image", "rm"]: ["rmi"], ["image", "pull"]: ["pull"],
@@ -15,17 +15,17 @@ package enum DockerCommandLine {
     ["system", "info"]: ["info"],
   ]
 
-  /// Docker's further spellings of the options of `run`. Elsewhere `-h` asks for help.
+  /// Docker's alternative spellings of `run` options. In other commands `-h` asks for help.
   private static let runSpellings = ["-h": "--hostname", "--net": "--network", "--net-alias": "--network-alias"]
 
-  /// The arguments of a program that may have been started through a link.
+  /// Returns the program's arguments, prefixed with the matching command if it was started through a Docker link.
   package static func arguments(of commandLine: [String]) -> [String] {
     let links = ["docker": ["docker"], "docker-compose": ["docker", "compose"]]
     let program = commandLine.first?.split(separator: "/").last.map(String.init) ?? ""
     return links[program, default: []] + commandLine.dropFirst()
   }
 
-  /// As `ComposeCommandLine.normalized`, which it also applies.
+  /// Normalizes a `docker` or `compose` command line, as `ComposeCommandLine.normalized` does for the latter.
   package static func normalized(_ arguments: [String]) throws -> [String] {
     guard arguments.first == "docker" else { return try ComposeCommandLine.normalized(arguments) }
     if ProcessInfo.processInfo.environment[LocalProgram.callerVariable] != nil {
@@ -65,7 +65,7 @@ package enum DockerCommandLine {
     return result
   }
 
-  /// Docker has one status for its own errors, and another under `run`, where the rest belong to the container.
+  /// Maps Warren's exit codes to Docker's: 1 for its own errors, or 125 under `run`, where 1 is the container's.
   package static func exitCode(for code: Int32, of arguments: [String]) -> Int32 {
     guard arguments.first == "docker" || arguments.first == "compose" else { return code }
     let status = ComposeCommandLine.exitCode(for: code)

@@ -33,7 +33,7 @@ struct ComposeConfig: AsyncParsableCommand {
     let text = try render(ProjectFiles(common, naming: keys))
     if quiet { return }
     guard let output else { return Terminal.write(text) }
-    // A new file is private, because it has the values of the variables.
+    // Create the file with mode 0600, because it holds the values of the variables.
     umask(0o077)
     do { try text.write(toFile: output, atomically: false, encoding: .utf8) } catch {
       throw WarrenError(.failedPrecondition, "cannot write \(output); check its directory and permissions")

@@ -43,7 +43,7 @@ struct ComposeDown: AsyncParsableCommand {
       choice.add(specs.filter { services.isEmpty || services.map(project.serviceName).contains($0.name) })
       choice.externals = Set(declared?.externals.filter { $0.kind == .volume }.map(\.name) ?? [])
       let own = volumes ? try await client.volumesIfAny(options.callOptions).filter(choice.belongsToStack) : []
-      // The managers can finish it alone only if no volume of the stack has to stay.
+      // The managers can delete the volumes by themselves only if none of the stack's volumes has to stay.
       let takesAllVolumes = volumes && isWhole && own.allSatisfy(choice.contains)
       if let grace = stopping.grace { try await project.control(.stop, leaving, grace: grace, client) }
       if isWhole {
@@ -86,7 +86,7 @@ struct ComposeDown: AsyncParsableCommand {
     } catch  where ErrorKind(error) == .notFound { return Terminal.notes(["project \(project.name) is not deployed"]) }
     for started in operations {
       let operation = try await OperationWait(client: client, timeout: options.convergenceTimeout).wait(for: started)
-      // Otherwise it would call volumes kept that are deleted next.
+      // If volumes are deleted separately below, the report would wrongly list them as kept.
       if withVolumes == volumes { operation.printCleanup(isText: false) }
       try operation.requireSuccess()
     }

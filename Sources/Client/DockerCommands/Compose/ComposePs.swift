@@ -37,7 +37,7 @@ struct ComposePs: AsyncParsableCommand {
     return status + [state]
   }
 
-  /// It goes to standard error, because scripts read the table as Compose prints it.
+  /// Returns a note about a crash. The note goes to standard error, because scripts expect Compose's table unchanged.
   private static func crashNote(on container: ProjectContainer) -> String? {
     guard let exit = container.task.status.lastExit, exit.isCrash else { return nil }
     return "note: \(container.name) crashed \(TimeText.age(of: exit.at.wire)) ago: \(exit.reason); "

@@ -12,7 +12,7 @@ struct ComposeRm: AsyncParsableCommand {
   @Argument(help: "Services, as the Compose file names them (default: all).") var services: [String] = []
   @Flag(name: .shortAndLong, help: "Also delete those that run.") var stop = false
   @Flag(name: .shortAndLong, help: "Move their anonymous volumes to the trash.") var volumes = false
-  // It never asks.
+  // Accepted for compatibility, and ignored: this command never asks for confirmation.
   @Flag(name: .shortAndLong, help: .hidden) var force = false
   @OptionGroup(title: "Project") var common: ProjectOptions
 
@@ -21,7 +21,7 @@ struct ComposeRm: AsyncParsableCommand {
     try await project.options.withClient { client in
       let deployed = try await project.deployed(services, client)
       let alive = try await project.containers(of: deployed, withOneOffs: true, client).filter { $0.state != .exited }
-      // A job has no container between its runs.
+      // A scheduled job has no container between its runs, but does not count as stopped.
       let leaving = deployed.filter { service in
         let isIdle = !service.spec.hasSchedule && !service.waitsToStart || service.control.stopped
         return stop || isIdle && !alive.contains { $0.task.serviceID.rawValue == service.id }

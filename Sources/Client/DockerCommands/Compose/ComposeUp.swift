@@ -26,7 +26,7 @@ struct ComposeUp: AsyncParsableCommand {
   @Flag(help: "Show what would change, and change nothing.") var dryRun = false
   @Flag(help: "Back up, try the change on a copy of the data first, and roll back if it fails.") var rehearse = false
   @Flag(help: "Take the project over from Docker on this machine, with its images and volumes.") var fromDocker = false
-  // It never asks.
+  // Accepted for compatibility, and ignored: this command never asks for confirmation.
   @Flag(name: .shortAndLong, help: .hidden) var yes = false
   @OptionGroup var preparing: PreparationOptions
   @OptionGroup(title: "Without --detach") var attaching: AttachOptions

@@ -4,19 +4,19 @@ import CommandKit
 import WarrenAPI
 import WarrenProto
 
-/// All tasks of the cluster as Docker's containers.
+/// All tasks of the cluster, presented as Docker containers.
 struct ContainerIndex {
-  /// On a service without replicas, which exists only for its one run.
+  /// The label of a service that has no replicas, and exists only for one run.
   static let oneOffLabel = "io.warren.one-off"
 
   let client: WarrenClient
   let options: ClientSettings
   let services: [Warren_V1_Service]
   let nodes: [ClusterNode]
-  /// The newest first.
+  /// The containers, newest first.
   let containers: [ProjectContainer]
 
-  /// For what `Project` does to services of any stack.
+  /// A nameless project, whose methods can act on the services of any stack.
   var project: Project { Project(name: "", outline: nil, options: options) }
 
   init(_ client: WarrenClient, _ options: ClientSettings) async throws {
@@ -33,7 +33,7 @@ struct ContainerIndex {
     }.sorted { ($1.task.meta.createdAt, $0.name) < ($0.task.meta.createdAt, $1.name) }
   }
 
-  /// A service that was created stopped has no task yet, where Docker has a container that can be listed and started.
+  /// Returns stand-in tasks for a service that was created stopped, since Docker would list its containers already.
   private static func placeholders(for service: Warren_V1_Service) throws -> [ClusterTask] {
     guard service.wasNeverStarted, !service.deleting, !service.spec.hasSchedule else { return [] }
     let stored = try ClusterService(wire: service)
@@ -51,8 +51,8 @@ struct ContainerIndex {
     return try await options.withClient { try await body(try await ContainerIndex($0, options)) }
   }
 
-  /// Finds a container by its name, by its service's if that has one replica, by the name that Compose 1 gave it, or by
-  /// the beginning of its id.
+  /// Finds a container by its name, by its service's name if there is one replica, by the name that Compose 1 gave it,
+  /// or by a prefix of its id.
   func lookUp(_ text: String) throws(WarrenError) -> ProjectContainer? {
     let name = String(text.trimmingPrefix("/"))
     let tests: [(ProjectContainer) -> Bool] = [
@@ -69,7 +69,7 @@ struct ContainerIndex {
     throw WarrenError(.invalidArgument, "\(text.quoted) means \(found.count) containers; use an id, such as \(ids)")
   }
 
-  /// A container that has a task.
+  /// Finds a container, and throws if it is only the placeholder of a service that has never started.
   func find(_ text: String) throws(WarrenError) -> ProjectContainer {
     let container = try findEvenIfUnstarted(text)
     let service = services.first { $0.id == container.task.serviceID.rawValue }
@@ -83,7 +83,7 @@ struct ContainerIndex {
     throw WarrenError(.notFound, "No such container: \(text); see 'warren docker ps -a'")
   }
 
-  /// An exited container of `run --rm -d` gives up its name at once, before the leader would remove it.
+  /// Frees a name that an exited container of `run --rm -d` still holds. Throws if another container has the name.
   func freeName(_ name: String) async throws {
     let isAlive = containers.contains { $0.name == name && $0.state != .exited }
     if !isAlive, let service = services.first(where: { $0.spec.name == name && $0.isRemovedOnExit }) {
@@ -102,7 +102,7 @@ struct ContainerIndex {
     container.state != .exited && nodes.contains { $0.id == container.task.nodeID && $0.state == .down }
   }
 
-  /// The services of these containers. Warren stops, starts and deletes whole services, so all replicas must be named.
+  /// Returns the containers' services. Warren acts on whole services, so this throws unless all replicas are named.
   func services(of named: [ProjectContainer]) throws(WarrenError) -> [Warren_V1_Service] {
     let ids = Set(named.filter { $0.task.run == nil }.map(\.task.serviceID.rawValue))
     let names = Set(named.map(\.name))
@@ -115,7 +115,7 @@ struct ContainerIndex {
     return services.filter { ids.contains($0.id) }
   }
 
-  /// Stops the runs among these containers, and waits for that.
+  /// Stops the one-off runs among these containers, and waits until they have ended.
   func endRuns(among named: [ProjectContainer], removing: Bool = false) async throws {
     for container in named where container.task.run != nil {
       var request = Warren_V1_EndRunRequest()
@@ -137,11 +137,11 @@ struct ContainerIndex {
     try await project.delete(leaving.filter { !$0.isRemovedOnExit }, withAnonymousVolumes: withAnonymousVolumes, client)
   }
 
-  /// Deletes those of the services that `run --rm -d` made, with their anonymous volumes.
+  /// Deletes the services that `run --rm -d` created, with their anonymous volumes, and skips all others.
   func removeAfterExit(_ services: [Warren_V1_Service]) async throws {
     for service in services where service.isRemovedOnExit {
       do { try await project.delete([service], withAnonymousVolumes: true, client) } catch {
-        // The leader may have been faster.
+        // The leader may have deleted the service already.
         if ErrorKind(error) != .notFound { throw error }
       }
     }

@@ -16,7 +16,7 @@ struct Inspection {
 
   let index: ContainerIndex
 
-  /// Prints those that exist before it fails for one that does not, as Docker does.
+  /// Prints the objects that exist, and then throws if any is missing, as Docker does.
   static func print(_ names: [String], kinds: [Kind], format: String?) async throws {
     try await ContainerIndex.connected { index in
       var records: [Google_Protobuf_Struct] = []
@@ -55,7 +55,7 @@ struct Inspection {
     return nil
   }
 
-  /// Empty for a volume on another machine: a script would read or fill a directory that is not the volume.
+  /// Returns a volume's directory. Empty for a volume on another machine, so that no script uses a wrong directory.
   func mountpoint(ofData dataID: String, on node: String?) -> String {
     index.nodes.first { $0.id.rawValue == node && $0.runsTasksOnThisMachine }?.description.mountpoint(ofData: dataID)
       ?? ""

@@ -5,8 +5,8 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Removes unused objects for Docker's `prune` commands. It keeps all that Docker would keep, and also the stopped
-/// services that `docker run` did not make: the cluster holds their history, and often their only definition.
+/// Removes unused objects for Docker's `prune` commands. Besides all that Docker would keep, stopped services that
+/// `docker run` did not create are kept: the cluster holds their history, and often their only definition.
 struct Pruning {
   enum Kind: Equatable {
     case containers, networks, images
@@ -30,7 +30,7 @@ struct Pruning {
       }
     }
 
-    /// The nodes do not report the labels of images, and Docker has no `until` for volumes.
+    /// The supported filters. The nodes do not report the labels of images, and Docker has no `until` for volumes.
     var filters: [String] {
       switch self {
       case .containers, .networks: ["until", "label", "label!"]
@@ -58,7 +58,7 @@ struct Pruning {
     if kinds != [.networks] { Terminal.line("Total reclaimed space: \(ByteCount.text(freedBytes))") }
   }
 
-  /// The containers that a prune removes. A service goes only with all of its containers.
+  /// Returns the containers that a prune removes. A service is removed only if all of its containers can be.
   static func exited(
     among containers: [ProjectContainer], of services: [Warren_V1_Service], _ filter: PruneFilter
   ) -> [ProjectContainer] {
@@ -72,7 +72,7 @@ struct Pruning {
     let byService = Dictionary(grouping: containers, by: \.task.serviceID.rawValue)
     return services.filter { !$0.deleting }.flatMap { service in
       let own = byService[service.id, default: []]
-      // Only `docker run` makes services that keep their files outside a stack.
+      // Outside a stack, only services of `docker run` have `keepFiles` set.
       let isOfDockerRun = service.stack == nil && service.spec.task.container.options.keepFiles
       let willRestart = !service.control.stopped && own.contains { $0.task.spec.restart.condition == .any }
       if isOfDockerRun { return !willRestart && own.allSatisfy(isRemovable) ? own : [] }
@@ -132,7 +132,7 @@ struct Pruning {
     return names.sorted()
   }
 
-  /// - Returns: the objects that were removed. One that is gone or in use by now is skipped with a note.
+  /// Deletes the objects, and returns those deleted. An object that is gone or in use by now is skipped with a note.
   private func remove<Object>(_ objects: [Object], _ delete: (Object) async throws -> Void) async throws -> [Object] {
     var removed: [Object] = []
     for object in objects {

@@ -4,7 +4,7 @@ import Manifests
 
 /// `docker run --volumes-from`: gives a new container the volumes and paths that another one has.
 enum VolumeSharing {
-  /// Mounts each volume by its name, also an anonymous one. Targets that `spec` has a mount for are left alone.
+  /// Mounts the source's volumes by name, including anonymous ones. Targets that `spec` already mounts are left alone.
   static func share(from source: ProjectContainer, as request: VolumesFrom, with spec: inout TaskSpec) throws {
     let task = source.task
     let container = task.spec.container
@@ -28,7 +28,7 @@ enum VolumeSharing {
     let livePaths = container.options.livePaths.filter { $0.nodeID == node }
     mounts += livePaths.map { Mount(kind: .bind, source: $0.source, target: $0.target, readOnly: true) }
 
-    // As in Docker, `-v /path` makes a new volume only where no other container gives one.
+    // As in Docker, `-v /path` creates a new volume only if no shared volume has that target.
     let targets = Set(mounts.map(\.target.normalisedPath))
     spec.container.mounts.removeAll { $0.isAnonymousVolume && targets.contains($0.target.normalisedPath) }
     let shared = mounts.filter { spec.container.mount(at: $0.target) == nil }.map(request.shared)
@@ -36,7 +36,7 @@ enum VolumeSharing {
     spec.container.options.dockerAPIPaths += container.options.dockerAPIPaths.filter {
       spec.container.mount(at: $0) == nil && !spec.container.options.dockerAPIPaths.contains($0)
     }
-    // A volume brings the task to its node, but on another node the same path is another directory.
+    // Pin the task: a volume does so by itself, but a bind path is a different directory on another node.
     if shared.contains(where: { $0.kind == .bind }) { spec.placement.constraints.append("node.id==\(node)") }
 
     let originals = livePaths.flatMap(\.copyTargets)

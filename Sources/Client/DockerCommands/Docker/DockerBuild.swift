@@ -24,7 +24,7 @@ struct DockerBuild: AsyncParsableCommand {
   @Flag(help: "Use no cached layer.") var noCache = false
   @Flag(help: "Pull newer base images.") var pull = false
   @Flag(name: .shortAndLong, help: "Hide the builder's progress.") var quiet = false
-  // The builders do so by themselves.
+  // Accepted for compatibility, and ignored: the builders remove intermediate containers anyway.
   @Flag(name: [.long, .customLong("force-rm")], help: .hidden) var rm = false
 
   func validate() throws {
@@ -43,12 +43,12 @@ struct DockerBuild: AsyncParsableCommand {
       builder.flags += ["--no-cache": noCache, "--pull": pull, "--quiet": quiet].filter(\.value).keys.sorted()
       builder.variables = Dictionary(ShellVariables.assignments(buildArg).map(\.keyAndValue)) { $1 }
       for name in tag {
-        // buildah would put a short name under localhost/.
+        // Use the full name, because buildah would put a short one under localhost/.
         let full = try ImageReference(name).description
         let build = ImageBuild(repository: "localhost/build", context: context)
         _ = try await builder.build(build, of: name, index.nodes) { _ in full }
         Terminal.safeNote("✓ Image built: \(name)")
-        // Further names are for the same image.
+        // Further tags must name the same image, so their builds use the cache.
         builder.flags.removeAll { $0 == "--no-cache" || $0 == "--pull" }
       }
     }

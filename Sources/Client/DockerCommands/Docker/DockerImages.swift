@@ -42,7 +42,7 @@ struct DockerImages: AsyncParsableCommand {
 }
 
 extension Warren_V1_Image {
-  /// Without the default registry, as Docker prints it.
+  /// The image's reference without the default registry, as Docker prints it.
   var shortName: String { String(reference.trimmingPrefix("docker.io/library/").trimmingPrefix("docker.io/")) }
 
   var shortNameParts: (repository: String, tag: String?) {
@@ -53,7 +53,7 @@ extension Warren_V1_Image {
 }
 
 extension ImageInventory {
-  /// By name, or by at least four digits of the digest.
+  /// Finds an image's copies by name, or by at least four leading digits of the digest.
   func find(_ text: String) -> [Warren_V1_Image] {
     let named = copies(of: text)
     let digits = text.trimmingPrefix("sha256:")

@@ -25,8 +25,8 @@ struct DockerNetworkConnect: AsyncParsableCommand {
     if networks.contains(where: { $0.name == network.lowercased() }) {
       throw WarrenError(.alreadyExists, "\(container) is already in network \(network); nothing was changed")
     }
-    // A key of a Compose file, such as db, may mean another service in the new network. So of the aliases that held
-    // in every network, only the container's name comes along.
+    // An alias such as db may mean another service in the new network. So of the aliases that applied to every network,
+    // only the container's name is carried over.
     let names = spec.task.networkAliases.filter { $0 == spec.containerName } + alias
     networks.append(NetworkAttachment(name: network, aliases: names.distinct { $0.lowercased() }))
     spec.task.networks = networks
@@ -41,7 +41,7 @@ struct DockerNetworkDisconnect: AsyncParsableCommand {
 
   @Argument(help: "Name or id of the network.") var network: String
   @Argument(help: "Name or id of the container.") var container: String
-  // Docker needs it for the stale endpoints of removed containers, which Warren does not have.
+  // Ignored: Docker needs this flag for stale endpoints of removed containers, which Warren does not have.
   @Flag(name: .shortAndLong, help: .hidden) var force = false
 
   func run() async throws {
@@ -64,7 +64,7 @@ struct DockerNetworkDisconnect: AsyncParsableCommand {
 
 extension ContainerIndex {
   /// Updates the container's service, and waits for the new containers.
-  /// - Parameter change: gets the service's spec and the network's name.
+  /// - Parameter change: edits the service's spec, given the network's name.
   fileprivate func changeNetwork(
     _ network: String, of name: String, by change: (inout ServiceSpec, String) throws -> Void
   ) async throws {

@@ -21,7 +21,7 @@ struct DockerNetworkCreate: AsyncParsableCommand {
     commandName: "create", abstract: "Create a network.",
     discussion: example("warren docker network create proxy"))
 
-  /// The last two are known only so that their refusal can name an alternative.
+  /// The network drivers. macvlan and ipvlan are listed only so that their refusal can name an alternative.
   enum Driver: String, Choice { case bridge, overlay, macvlan, ipvlan }
 
   @Argument(help: "Its name.") var name: String
@@ -35,7 +35,7 @@ struct DockerNetworkCreate: AsyncParsableCommand {
   @Option(help: "Accepted with a warning: addresses come from the cluster's range.") var subnet: [String] = []
   @Flag(help: "Accepted with a warning: containers have IPv4 addresses only.") var ipv6 = false
   @Option(name: [.long, .customLong("ip-range"), .customLong("aux-address")], help: .hidden) var gateway: [String] = []
-  // Every network spans the cluster, and any container can join it.
+  // These options change nothing: every network spans the cluster, and any container can join it.
   @Option(name: .shortAndLong, help: .hidden) var driver = Driver.bridge
   @Flag(name: [.long, .customLong("ipv4")], help: .hidden) var attachable = false
   @Option(help: .hidden) var scope: String?
@@ -140,7 +140,7 @@ struct DockerNetworkRm: AsyncParsableCommand {
 }
 
 extension [Warren_V1_Network] {
-  /// By name, or by at least four characters of the id. Docker's network `bridge` is Warren's `default`.
+  /// Finds a network by name, or by at least four characters of its id. Docker's `bridge` is Warren's `default`.
   func find(_ text: String) -> Warren_V1_Network? {
     let name = text == "bridge" ? ClusterNetwork.default.name : text.lowercased()
     let byID = filter { text.count >= 4 && $0.id.hasPrefix(text) }

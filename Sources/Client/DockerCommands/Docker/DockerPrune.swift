@@ -92,7 +92,7 @@ struct DockerSystemPrune: AsyncParsableCommand {
   @Flag(help: "Also move the anonymous volumes that no service uses to the trash.") var volumes = false
   @OptionGroup var options: PruneOptions
 
-  /// Containers go first, because removing them leaves other objects unused.
+  /// The kinds to prune. Containers come first, because removing them leaves other objects unused.
   var kinds: [Pruning.Kind] {
     [.containers, .networks] + (volumes ? [.volumes(includingNamed: false)] : []) + (all ? [.images] : [])
   }

@@ -38,7 +38,7 @@ struct DockerPs: AsyncParsableCommand {
     ("Status", "STATUS"), ("Ports", "PORTS"), ("Names", "NAMES"),
   ]
 
-  /// By the id of the task.
+  /// Measures the files that each container has written, by task id.
   private func sizes(_ client: WarrenClient) async throws -> [String: [DiskItem]] {
     let reports = try await client.measureDisks(DiskQuery(containersOnly: true))
     try MeasurementGaps.report(in: reports)

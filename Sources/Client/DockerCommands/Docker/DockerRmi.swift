@@ -22,7 +22,7 @@ struct DockerRmi: AsyncParsableCommand {
         throw WarrenError(.notFound, "No such image: \(missing); see 'warren docker images'")
       }
       let copies = images.flatMap(inventory.find)
-      // A service needs its image on the other nodes too, when its own fails.
+      // Keep a service's image on all nodes, since the service may have to move when its node fails.
       let needed = index.services.flatMap { inventory.copies(of: $0.spec.task.container.image) }
       let used = Set((copies.filter(\.inUse) + copies.filter(needed.contains)).map(\.reference))
       let result = try await index.client.removeImages(

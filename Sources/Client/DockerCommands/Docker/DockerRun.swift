@@ -119,7 +119,7 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
     if !detach, health.asksForCheck { Terminal.warn("the --health options have no effect without --detach") }
     if !detach, !sigProxy { Terminal.warn("--sig-proxy=false has no effect: the container ends with this command") }
     let status = try await ContainerIndex.connected { index in
-      // The last container that has a target provides it.
+      // If several containers have the same target, the last one provides it.
       for source in volumesFrom.reversed() {
         try VolumeSharing.share(from: try index.find(source.name), as: source, with: &spec.task)
       }

@@ -28,7 +28,7 @@ struct DockerStats: AsyncParsableCommand {
     try await ContainerIndex.connected { first in
       let chosen = Set(try containers.map(first.find).map(\.name))
       var meter = UsageMeter()
-      // A rate takes two samples.
+      // A rate needs two samples.
       meter.add(try await first.client.usage(first.options.callOptions).usage)
       try await Task.sleep(for: .seconds(1))
       try await live.poll {

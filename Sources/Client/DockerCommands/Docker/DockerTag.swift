@@ -27,7 +27,7 @@ struct DockerTag: AsyncParsableCommand {
     let name = try ImageReference(target).description
     try await ContainerIndex.connected { index in
       let copies = await ImageInventory(of: index.nodes, index.client).find(source).sorted(on: \.nodeID)
-      // A tag may have moved on some nodes only. This machine's node then decides which image is meant.
+      // The tag may name different images on different nodes, so prefer the image on this machine's node.
       let local = try index.nodes.imageNode().id.rawValue
       guard let image = copies.first(where: { $0.nodeID == local }) ?? copies.first else {
         throw WarrenError(.notFound, "No such image: \(source); see 'warren docker images'")
@@ -42,8 +42,8 @@ struct DockerTag: AsyncParsableCommand {
     }
   }
 
-  /// An archive without content: its index gives the new name to a digest that the node has. The size -1 asks the node
-  /// for the real descriptor, and makes an older node refuse the archive.
+  /// Builds an archive without content, whose index gives the new name to a digest that the node has. The size -1 asks
+  /// the node for the real descriptor, and makes an older node refuse the archive.
   static func archive(naming image: Warren_V1_Image, _ name: String) throws -> [UInt8] {
     let digest = try Digest(image.digest)
     var entry = Descriptor(mediaType: MediaType.ociManifest, digest: digest, size: -1)

@@ -11,19 +11,19 @@ struct DockerVersion: AsyncParsableCommand {
     commandName: "version", abstract: "Show the version of Docker that Warren is compared with.",
     discussion: example("warren docker version --format '{{.Server.Version}}'"))
 
-  /// Those of test/comparison.
+  /// The versions of Docker that test/comparison compares Warren with.
   static let engine = "28.5.2"
   static let api = "1.51"
   static let compose = "5.5.1"
 
   @Option(name: .shortAndLong, help: "json, or a template such as '{{.Server.Version}}'.") var format: String?
-  /// For `docker --version`.
+  /// Set when the command line was `docker --version`.
   @Flag(help: .private) var oneLine = false
 
   func run() async throws {
     if oneLine { return Terminal.line("Docker version \(Self.engine), build warren-\(WarrenVersion.current)") }
     let options = ClientSettings()
-    // Scripts ask for the server's version to learn whether it runs.
+    // Contact the cluster, because scripts ask for the server's version to learn whether it is running.
     let machine = try await options.withClient { try await $0.clusterNodes(options.callOptions) }.imageNode()
       .description
     let sides = [("Client", WarrenVersion.current), ("Server", machine.warrenVersion)]

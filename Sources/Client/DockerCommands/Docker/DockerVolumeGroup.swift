@@ -38,7 +38,7 @@ struct DockerVolumeCreate: AsyncParsableCommand {
     do {
       _ = try await ClientSettings().call { [request] in try await $0.createVolume(request, options: $1) }
     } catch let error as WarrenError where error.code == .alreadyExists {
-      // Install scripts create their volumes at every run.
+      // An existing volume is not an error: install scripts create their volumes on every run.
     }
     Terminal.safeLine(request.name)
   }

@@ -14,7 +14,7 @@ struct DockerHealthOptions: ParsableArguments {
   @Option(durationHelp: "Time between two checks in that period (default: 5s).") var healthStartInterval: Duration?
   @Flag(help: "Do not run the image's check.") var noHealthcheck = false
 
-  /// As in Docker, zero means the default.
+  /// The timings that were given. As in Docker, zero means the default.
   private var timings: HealthTimings {
     let given = { (duration: Duration?) in duration == .zero ? nil : duration }
     var timings = HealthTimings()
@@ -32,7 +32,7 @@ struct DockerHealthOptions: ParsableArguments {
     if noHealthcheck, asksForCheck { throw ValidationError("--no-healthcheck contradicts the --health options") }
   }
 
-  /// The command becomes only a readiness check. A liveness check would end a container that Docker lets run.
+  /// Sets the command as a readiness check only. A liveness check would end a container that Docker leaves running.
   func apply(to task: inout TaskSpec) {
     task.ignoresImageHealth = noHealthcheck
     if !healthCmd.isEmpty {

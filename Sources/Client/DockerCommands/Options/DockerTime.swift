@@ -2,7 +2,7 @@ import CommandKit
 import SwiftProtobuf
 
 enum DockerTime {
-  /// For Docker a bare number is seconds since 1970, not an age.
+  /// Parses a time as Docker does: a bare number is seconds since 1970, not an age.
   static func parse(_ text: String) throws -> Google_Protobuf_Timestamp {
     if let seconds = UInt32(text) { return .init(seconds: Int64(seconds), nanos: 0) }
     return try TimeText.parseAllowingLocal(text)

@@ -9,7 +9,7 @@ struct FlagTable {
     let takesValue: Bool
   }
 
-  /// What ArgumentParser tells tools about a command, so that no option is declared twice.
+  /// ArgumentParser's JSON description of a command. Reading it avoids declaring each option twice.
   private struct ToolInfo: Decodable {
     struct Name: Decodable {
       let kind: String
@@ -25,10 +25,10 @@ struct FlagTable {
   }
 
   private let path: String
-  /// By spelling.
+  /// The options by their spelling, such as `-f` or `--file`.
   private var entries = ["--version": Entry(name: "--version", takesValue: false)]
 
-  /// - Parameter path: the command, for errors.
+  /// - Parameter path: the command's full name, for error messages.
   init(_ command: any ParsableArguments.Type, path: String) throws {
     self.path = path
     for argument in try JSONDecoder().decode(ToolInfo.self, from: Data(command._dumpHelp().utf8)).command.arguments {
@@ -36,17 +36,17 @@ struct FlagTable {
       guard let name = spellings.first(where: { $0.hasPrefix("--") }) else { continue }
       for spelling in spellings { entries[spelling] = Entry(name: name, takesValue: argument.kind == "option") }
     }
-    // Compose's, unless the command has its own.
+    // Compose's global short options apply unless the command uses the same letters.
     for (short, long) in [("-f", "--file"), ("-p", "--project-name")] {
       entries[short] = entries[short] ?? entries[long]
     }
   }
 
-  /// Makes `spelling` stand for the option `name`, also if it had another meaning.
+  /// Makes `spelling` stand for the option `name`, replacing any earlier meaning.
   mutating func add(_ spelling: String, for name: String) { entries[spelling] = entries[name] }
 
-  /// The options under their long names, then `--` and the arguments.
-  /// - Parameter endsAtArgument: all that follows the first argument is a container's command.
+  /// Returns the options under their long names, followed by `--` and the arguments.
+  /// - Parameter endsAtArgument: whether everything after the first argument is a container's command.
   func normalized(_ words: ArraySlice<String>, endsAtArgument: Bool) throws(WarrenError) -> [String] {
     var words = words
     var options = try take(from: &words)

@@ -5,12 +5,12 @@ import Glibc
 import SwiftProtobuf
 import Takeover
 
-/// What Docker's lists share: `--filter`, `--format` and `--quiet`.
+/// The options that Docker's lists share: `--filter`, `--format` and `--quiet`.
 struct ListOptions: ParsableArguments {
   /// One line of a list.
   struct Row {
     var record: Google_Protobuf_Struct
-    /// What each filter compares its value with.
+    /// The values that each filter is compared with, by the filter's key.
     let attributes: [String: [String]]
   }
 
@@ -23,7 +23,7 @@ struct ListOptions: ParsableArguments {
   func hasFilter(_ key: String) -> Bool { filter.contains { $0.keyAndValue.key == key } }
 
   /// - Parameters:
-  ///   - keys: of the filters that the list has.
+  ///   - keys: the filter keys that the list supports.
   ///   - columns: the fields of the table, and their titles.
   func print(
     _ rows: [Row], filters keys: [String], id: String = "ID", columns: KeyValuePairs<String, String>
@@ -38,7 +38,7 @@ struct ListOptions: ParsableArguments {
     Terminal.write(try RecordFormat.render(try select(rows, keys).map(\.record), template: template, titles: titles))
   }
 
-  /// As in Docker, every label must match, and one value of each other key.
+  /// Applies the filters. As in Docker, all `label` filters must match, and at least one value of each other key.
   func select(_ rows: [Row], _ keys: [String]) throws -> [Row] {
     try Dictionary(grouping: filter.map(\.keyAndValue), by: \.key).reduce(rows) { rows, group in
       guard keys.contains(group.key) else {
@@ -70,7 +70,7 @@ struct ListOptions: ParsableArguments {
 }
 
 extension [String: String] {
-  /// What the filter `label` matches.
+  /// The strings that a `label` filter can match: each key, and each `key=value`.
   var labelAttributes: [String] { flatMap { [$0.key, "\($0.key)=\($0.value)"] } }
   var labelText: String { map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",") }
 }

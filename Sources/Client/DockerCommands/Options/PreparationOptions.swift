@@ -1,7 +1,7 @@
 import ArgumentParser
 import CommandKit
 
-/// What `up` and `run` share.
+/// The options that `up` and `run` share.
 struct PreparationOptions: ParsableArguments {
   enum Pull: String, Choice { case policy, always, missing, never }
 

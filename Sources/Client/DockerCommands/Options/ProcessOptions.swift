@@ -3,7 +3,7 @@ import ClientKit
 import CommandKit
 import Manifests
 
-/// What `exec` and `run` share.
+/// The options that `exec` and `run` share.
 struct ProcessOptions: ParsableArguments {
   @Option(name: .shortAndLong, help: ArgumentHelp("Set a variable, or pass on this shell's.", valueName: "key[=value]"))
   var env: [String] = []
@@ -12,15 +12,15 @@ struct ProcessOptions: ParsableArguments {
   @Flag(name: [.customShort("T"), .long, .customLong("no-TTY")], help: "Give the command no terminal.")
   var noTty = false
   @Flag(help: "Do not pass standard input on (also --interactive=false).") var noInteractive = false
-  // The defaults, which people type out of habit.
+  // `-i` and `-t` are the defaults, and are accepted because people type them out of habit.
   @Flag(name: .shortAndLong, help: .hidden) var interactive = false
   @Flag(name: .shortAndLong, help: .hidden) var tty = false
 
-  /// Only between two terminals: it would change the bytes of a dump that is redirected.
+  /// Whether the command gets a terminal. Input and output must both be terminals, or a redirected dump is altered.
   var usesTerminal: Bool { !noTty && Terminal.isInteractive }
 
   func validate() throws {
-    // Not in a transform: ArgumentParser would print the value.
+    // Checked here because ArgumentParser would print a value that a transform refuses, and it may be a secret.
     do { _ = try ShellVariables.assignments(env).map(KeyValue.parseEnvironment) } catch {
       throw ValidationError("\(error)")
     }

@@ -16,13 +16,13 @@ struct ProjectOptions: ParsableArguments {
   var projectDirectory: String?
   @OptionGroup var compose: ComposeOptions
 
-  // Not GlobalOptions, whose --timeout means something else in Compose.
+  // `GlobalOptions` is not used here, because `--timeout` means something else in Compose.
   @Option(help: ArgumentHelp("Unix socket of the daemon (also WARREN_SOCKET).", valueName: "path")) var socket: String?
   @Option(help: ArgumentHelp("API address of a manager (also WARREN_MANAGER).", valueName: "host:port"))
   var manager: String?
   @Option(help: ArgumentHelp("Imported context (also WARREN_CONTEXT).", valueName: "name")) var context: String?
 
-  // These only choose how Compose draws its progress.
+  // Accepted for compatibility, and ignored: these options only choose how Compose draws its progress.
   @Option(help: .hidden) var ansi: String?
   @Option(help: .hidden) var progress: String?
   @Flag(help: .hidden) var noAnsi = false

@@ -7,6 +7,6 @@ struct StopTimeout: ParsableArguments {
 
   var grace: Duration? { timeout.map(Self.grace) }
 
-  /// A negative one means no limit, for which the longest that managers accept stands.
+  /// A negative timeout means no limit, and becomes the longest grace period that managers accept.
   static func grace(seconds: Int32) -> Duration { .seconds(seconds < 0 ? 24 * 3600 : seconds) }
 }

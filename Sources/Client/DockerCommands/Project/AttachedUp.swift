@@ -14,7 +14,7 @@ struct AttachedUp: Sendable {
   private let project: Project
   private let attaching: AttachOptions
   private let client: WarrenClient
-  /// By the managers' clock.
+  /// The time just before the deploy, by the managers' clock.
   private let began: Google_Protobuf_Timestamp
   private let earlierExits: [TaskID: Timestamp]
 
@@ -25,7 +25,7 @@ struct AttachedUp: Sendable {
     let code: Int32
   }
 
-  /// Call it before the deploy.
+  /// Create this before the deploy, so that earlier logs and exits can be told from new ones.
   init(_ project: Project, _ attaching: AttachOptions, _ client: WarrenClient) async throws {
     self.project = project
     self.attaching = attaching
@@ -35,8 +35,8 @@ struct AttachedUp: Sendable {
       .reduce(into: [:]) { $0[$1.task.id] = $1.task.status.lastExit?.at }
   }
 
-  /// - Parameter named: the keys on the command line.
-  /// - Returns: the exit status.
+  /// Follows the services, and returns the command's exit status.
+  /// - Parameter named: the service keys on the command line.
   func run(_ services: [Warren_V1_Service], named: [String]) async throws -> Int32 {
     let shown = services.filter { isShown(project.key($0.spec.name), named: named) }
     var logs = ProjectLogs(project: project, services: shown)
@@ -67,7 +67,7 @@ struct AttachedUp: Sendable {
       && (named.isEmpty || named.contains(key) || attaching.attachDependencies)
   }
 
-  /// - Returns: the exit that stops the others; nil when all have exited by themselves.
+  /// Reports exits, and returns the first one that aborts the run, or nil once all containers have exited.
   private func watch(_ watched: [Warren_V1_Service], among services: [Warren_V1_Service]) async throws -> Exit? {
     let jobs = Set(services.flatMap(\.spec.startsAfterCompletion))
     var exits = earlierExits
@@ -90,8 +90,7 @@ struct AttachedUp: Sendable {
     return status
   }
 
-  /// - Returns: whether some container has yet to start.
-  /// - Throws: why one cannot.
+  /// Returns whether any container has yet to start, and throws if one cannot start.
   private func checkStart(of services: [Warren_V1_Service]) async throws -> Bool {
     let request = Warren_V1_CheckDeployRequest.with {
       $0.serviceIds = services.map(\.id)

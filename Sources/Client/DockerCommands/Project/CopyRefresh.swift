@@ -15,12 +15,12 @@ struct CopyRefresh {
   private var project: Project { files.project }
   private var options: ClientSettings { project.options }
 
-  /// - Returns: the ids of the services that run with new tasks now, and so need no restart.
+  /// - Returns: the ids of the services that now run new tasks, and so need no restart.
   func run(for services: [Warren_V1_Service]) async throws -> Set<String> {
     try await noteUnsentFiles(of: services)
     var request = try await request(for: services)
     if request.changes.isEmpty { return [] }
-    // A deploy does more than a restart may, so only the services with changed files get one.
+    // A deploy changes more than a restart should, so deploy only the services whose files have changed.
     let revisions = Dictionary(services.map { ($0.spec.name, $0.revision) }) { first, _ in first }
     let plan = try await send(request, isDryRun: true)
     let changed = plan.services.filter { $0.revision != revisions[$0.spec.name] }
@@ -69,7 +69,7 @@ struct CopyRefresh {
         })
     }
     request.stack = project.name
-    // That makes none of them an orphan, and leaves their images and their stops alone.
+    // Listing all services as inactive keeps them from becoming orphans, and leaves their images and stops alone.
     request.inactiveServices = try await project.deployed(withOrphans: true, client).map(\.spec.name)
     addConfigs(unsent, of: paths.set, to: &request)
     return request
@@ -90,7 +90,7 @@ struct CopyRefresh {
     try [Finding](wire: plan.findings).filter { $0.kind == .updated && $0.object.kind == kind }.map(\.object.name)
   }
 
-  /// Names the files whose edits a restart shows under Compose, but which only a deploy sends here.
+  /// Notes the files whose edits a restart picks up under Compose, but which only a deploy sends in Warren.
   private func noteUnsentFiles(of services: [Warren_V1_Service]) async throws {
     let users = try services.filter { !$0.deleting }.map(ClusterService.init(wire:)).filter { service in
       let container = service.spec.task.container
@@ -103,7 +103,7 @@ struct CopyRefresh {
     }
     let written = declared.relativePaths.filter { !$0.mount.readOnly }.map(\.mount.source)
     for path in declared.relativePaths where path.hasContent {
-      // What a service writes is data, and has no original here.
+      // A path that a service writes to is data, and has no original on this machine.
       guard !written.contains(where: { $0.overlaps(path: path.mount.source) }),
         let service = users.first(where: { $0.spec.name == path.serviceName }),
         let mount = service.spec.task.container.mount(at: path.mount.target), mount.kind != .tmpfs
@@ -116,7 +116,7 @@ struct CopyRefresh {
     }
   }
 
-  /// The entries under `configs` that these services use, and that a deploy would give a new value.
+  /// Returns the entries under `configs` that these services use, and that a deploy would change.
   private func changedConfigs(of services: [ClusterService], in declared: DocumentSet) async throws -> [String] {
     var request = Warren_V1_ApplyServicesRequest()
     let references = services.flatMap(\.spec.task.container.configs)
@@ -130,13 +130,13 @@ struct CopyRefresh {
         $0.version = service.meta.version
       }
     }
-    // Someone who may restart a service need not be allowed to deploy it.
+    // Ignore errors: a user who may restart a service may not be allowed to deploy it.
     guard let plan = try? await send(request, isDryRun: true) else { return [] }
     let names = try updated(.config, in: plan)
     return Set(references.filter { names.contains($0.name) }.map { "\($0.name) (\($0.target))" }).sorted()
   }
 
-  /// Such a service reads no copy, so it keeps its containers, as under Compose.
+  /// Whether the service can only run beside its original files. It then reads no copy, and keeps its containers.
   private func staysWithOriginals(_ service: ClusterService, among nodes: [ClusterNode]) async throws -> Bool {
     guard let home = service.spec.task.container.options.livePaths.first?.nodeID else { return false }
     if nodes.filter(\.isWorker).map(\.id) == [home] { return true }

@@ -7,15 +7,15 @@ import Manifests
 import WarrenAPI
 import WarrenProto
 
-/// A Compose project, found as Compose finds it. A key is a service's name in the file.
+/// A Compose project, located as Compose locates it. A "key" is a service's name in the Compose file.
 struct Project: Sendable {
   let name: String
-  /// Nil when only the name is known. The deployed services are the project then.
+  /// The outline of the Compose files, or nil if only the name is known. The deployed services then form the project.
   let outline: ComposeOutline?
   let options: ClientSettings
   var waitTimeout: Duration?
 
-  /// `--wait-timeout` limits the wait for services, not a pull or a build.
+  /// The settings for waits. `--wait-timeout` limits only the wait for services, not a pull or a build.
   var waitOptions: ClientSettings {
     var options = options
     options.timeout = waitTimeout
@@ -26,12 +26,12 @@ struct Project: Sendable {
   func key(_ serviceName: String) -> String { String(serviceName.trimmingPrefix("\(name)_")) }
   func entry(_ key: String) -> ComposeOutline.Service? { outline?.services.first { $0.key == key } }
 
-  /// The key of the service that has this key or this `container_name`.
+  /// Resolves a service's key or `container_name` to its key.
   private func resolved(_ text: String) -> String {
     (entry(text) ?? outline?.services.first { $0.containerName == text })?.key ?? text
   }
 
-  /// The named services of the file, or all whose profile is selected.
+  /// Returns the keys of the named services or, if none is named, of all services whose profile is selected.
   func keys(_ named: [String], withDependencies: Bool = false) throws(WarrenError) -> Set<String> {
     let all = outline?.services ?? []
     let named = named.map(resolved)
@@ -41,15 +41,15 @@ struct Project: Sendable {
     return Self.closure(of: named) { withDependencies ? entry($0)?.dependencies.filter(enabled.contains) ?? [] : [] }
   }
 
-  /// `keys`, and the services that restart with them, directly or not.
+  /// Returns `keys` and the services that restart with them, directly or indirectly.
   func restarting(with keys: [String]) -> [String] {
     let enabled = outline?.services.filter(\.isEnabled) ?? []
     return Self.closure(of: keys.map(resolved)) { key in enabled.filter { $0.restartsWith.contains(key) }.map(\.key) }
       .sorted()
   }
 
-  /// The deployed ones of the named services, sorted by name.
-  /// - Parameter withOrphans: if none is named, also those that the file does not have or does not select.
+  /// Returns the named services that are deployed, sorted by name.
+  /// - Parameter withOrphans: if none is named, also include services that the file lacks or does not select.
   func deployed(_ named: [String] = [], withOrphans: Bool = false, _ client: WarrenClient) async throws
     -> [Warren_V1_Service]
   {
@@ -61,7 +61,7 @@ struct Project: Sendable {
     return all.filter { chosen.contains(key($0.spec.name)) }
   }
 
-  /// Sorted by service and number.
+  /// Returns the services' containers, sorted by service and replica number.
   func containers(of services: [Warren_V1_Service], withOneOffs: Bool = false, _ client: WarrenClient) async throws
     -> [ProjectContainer]
   {
@@ -81,7 +81,7 @@ struct Project: Sendable {
     }
   }
 
-  /// - Parameter index: the replica's number; nil for the first that runs.
+  /// - Parameter index: the replica's number; nil for the first running replica.
   func runningContainer(of key: String, index: Int?, _ client: WarrenClient) async throws -> ProjectContainer {
     let running = try await containers(of: deployed([key], client), client).filter { $0.state == .running }
     if let found = running.first(where: { index == nil || $0.task.slot == index }) { return found }
@@ -89,7 +89,7 @@ struct Project: Sendable {
     throw WarrenError(.failedPrecondition, "\(replica)service \"\(key)\" is not running; see 'warren compose ps -a'")
   }
 
-  /// Like Compose, it reports progress on standard error.
+  /// Stops, starts or restarts the services, and reports progress on standard error, as Compose does.
   func control(
     _ action: Warren_V1_ControlServicesRequest.Action, _ services: [Warren_V1_Service], grace: Duration? = nil,
     untilHealthy: Bool = false, _ client: WarrenClient
@@ -105,7 +105,7 @@ struct Project: Sendable {
   func delete(
     _ services: [Warren_V1_Service], withAnonymousVolumes: Bool = false, _ client: WarrenClient
   ) async throws {
-    // Those that wait go first, because deleting what they wait for would start them.
+    // Delete waiting services first, because deleting their dependencies would start them.
     for service in services.filter(\.waitsToStart) + services.filter({ !$0.waitsToStart }) {
       _ = try await client.delete(service, options.callOptions)
     }
@@ -134,7 +134,7 @@ struct Project: Sendable {
 }
 
 extension Project {
-  /// For the verbs that can do without a file.
+  /// Finds the project for a command that also works without a Compose file.
   init(_ common: ProjectOptions, naming services: [String]) throws {
     self = try ProjectFiles.ifAny(common, naming: services)?.project ?? Project(withoutFiles: common)
   }
@@ -148,6 +148,6 @@ extension Project {
 }
 
 extension Warren_V1_Service {
-  /// `run` or `up --no-start` has stored it, and it has had no container of its own.
+  /// Whether `run` or `up --no-start` has stored the service, and it has never had a container of its own.
   var wasNeverStarted: Bool { waitsToStart && control.stopped }
 }

@@ -5,9 +5,9 @@ import Manifests
 import SwiftProtobuf
 import WarrenAPI
 
-/// A task in the terms of Compose.
+/// A task, presented as a Compose container.
 struct ProjectContainer: Sendable {
-  /// Docker's states. No task is paused, removing or dead, but a filter may ask for that.
+  /// Docker's container states. No task is ever paused, removing or dead, but a filter may name those states.
   enum State: String, Choice { case created, running, restarting, exited, paused, removing, dead }
 
   let task: ClusterTask
@@ -16,7 +16,7 @@ struct ProjectContainer: Sendable {
   let name: String
   let labels: [String: String]
 
-  /// - Parameter project: one without a name for a service that is in no stack.
+  /// - Parameter project: has an empty name if the service is in no stack.
   init(_ task: ClusterTask, in project: Project, serviceLabels: [String: String] = [:]) {
     self.task = task
     self.project = project.name
@@ -41,7 +41,7 @@ struct ProjectContainer: Sendable {
     return hasExitedOnce ? .restarting : .created
   }
 
-  /// False also when its last attempt could not start.
+  /// Whether the container has run and exited. A last attempt that could not start does not count.
   var hasExitedOnce: Bool { task.status.lastExit.map { $0.cause != .couldNotStart } ?? false }
   var exitCode: Int32 { state == .running ? 0 : task.status.lastExit?.code ?? 0 }
   var ports: [PublishedPort] { state == .running ? task.spec.ports : [] }
@@ -57,7 +57,7 @@ struct ProjectContainer: Sendable {
     }
   }
 
-  /// The fields of `ps --format`.
+  /// Returns the fields that `ps --format` can use.
   func record(truncates: Bool, isNodeDown: Bool = false) -> Google_Protobuf_Struct {
     let container = task.spec.container
     let node = task.nodeID?.rawValue ?? ""

@@ -7,15 +7,15 @@ import Takeover
 import WarrenAPI
 import WarrenProto
 
-/// Deploys services of a project, for `up` and `run`. All but the plan of a dry run goes to standard error.
+/// Deploys a project's services for `up` and `run`. All output goes to standard error, except a dry run's plan.
 struct ProjectDeploy {
   private let project: Project
   private let client: WarrenClient
   private let deployment: Deployment
   private let request: DeployRequest
 
-  /// Prepares the images of `keys`.
-  /// - Parameter request: from `request(for:)`.
+  /// Prepares the images of the services in `keys`.
+  /// - Parameter request: the result of `request(for:)`.
   init(
     _ request: DeployRequest, in project: Project, keys: Set<String>, _ preparing: PreparationOptions,
     _ client: WarrenClient
@@ -32,7 +32,7 @@ struct ProjectDeploy {
 
   /// Reads and checks the files.
   /// - Parameters:
-  ///   - replicas: by key, in place of the file's.
+  ///   - replicas: replica counts by service key, which override the file's.
   ///   - runsOnce: the key of a service whose first exit is the result, so that a failure is not restarted.
   static func request(
     for files: ProjectFiles, replicas: [String: Int] = [:], _ preparing: PreparationOptions, runsOnce: String? = nil,
@@ -67,7 +67,7 @@ struct ProjectDeploy {
   }
 
   /// Sends the files that a service needs, and returns the request that would deploy it.
-  /// - Parameter mounts: of `run --volume`, which may name any volume of the file.
+  /// - Parameter mounts: the values of `run --volume`, which may name any volume of the file.
   func request(for key: String, mounts: [String]) async throws -> Warren_V1_ApplyServicesRequest {
     var single = request
     single.prunes = false

@@ -2,7 +2,7 @@ import ClientKit
 import Foundation
 import Manifests
 
-/// The Compose files of a project, read once: one of them may be standard input.
+/// The Compose files of a project. They are read only once, because one of them may be standard input.
 struct ProjectFiles {
   var project: Project
   private let reader: DocumentReader
@@ -15,7 +15,7 @@ struct ProjectFiles {
     sources = try ApplyFiles.read(paths)
     let directory = common.projectDirectory ?? sources.first?.directory ?? "."
     if common.file.isEmpty, common.projectDirectory == nil, reader.environmentFiles.isEmpty, directory != "." {
-      // The .env that may have named the files also overrides the one beside them.
+      // The working directory's .env, which may have named the files, overrides the .env beside them.
       reader.environmentFiles = ["\(directory)/.env", ".env"].filter(Self.isFile)
     }
     reader.projectDirectory = directory
@@ -24,7 +24,7 @@ struct ProjectFiles {
     project = Project(name: outline.name, outline: outline, options: try common.settings())
   }
 
-  /// Nil when the project is only named. With `-p` alone, the file in this directory may be another project's.
+  /// Returns nil if the project is given only by name. With `-p` alone, a file here may belong to another project.
   static func ifAny(_ common: ProjectOptions, naming services: [String]) throws -> ProjectFiles? {
     if common.file.isEmpty {
       if !common.projectName.isEmpty { return nil }
@@ -33,7 +33,7 @@ struct ProjectFiles {
     return try ProjectFiles(common, naming: services)
   }
 
-  /// A fault in a service that the command does not need, such as a missing env file, does not stop the command.
+  /// Reads the stack. An error in a service that the command does not need, such as a missing env file, is ignored.
   func declared() throws -> DocumentSet {
     do {
       return try reader.readStack(project.name, from: sources)

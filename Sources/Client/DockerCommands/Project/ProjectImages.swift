@@ -25,7 +25,7 @@ struct ProjectImages {
     inventory = await ImageInventory(of: nodes, client)
   }
 
-  /// The service whose `build` makes its image: itself, or a sibling with the same image.
+  /// Returns the service whose `build` makes this service's image: the service itself, or a sibling with that image.
   func builder(of service: DeclaredService) -> DeclaredService? {
     service.build != nil ? service : declared.services.first { $0.build != nil && $0.image == service.image }
   }
@@ -50,7 +50,7 @@ struct ProjectImages {
     return images.merging(try await builder.build(builds, nodes)) { $1 }
   }
 
-  /// As in Compose, an image that has both a name and a build is pulled if that is possible.
+  /// Pulls the image if the policy says so, and returns whether to build it. As in Compose, a pull is tried first.
   private func needsBuild(_ service: DeclaredService, wasBuilt: Bool, _ preparing: PreparationOptions) async throws
     -> Bool
   {
@@ -73,8 +73,8 @@ struct ProjectImages {
         + "no service was changed; use 'warren compose \(service.build == nil ? "pull" : "build")'")
   }
 
-  /// Pulls on each node that has the tag, so that none keeps its old meaning, or else on one node that will need it.
-  /// The next deploy of its services pins the digest, and the other nodes fetch that.
+  /// Pulls the image on each node that has the tag, so that none keeps the old image, or else on one node that will
+  /// need it. The next deploy of its services pins the digest, which the other nodes then fetch.
   func pull(_ image: String, isQuiet: Bool) async throws {
     let users = declared.services.filter { $0.image == image }.map(\.spec.name)
     let tasks = try await project.containers(of: deployed.filter { users.contains($0.spec.name) }, client).map(\.task)

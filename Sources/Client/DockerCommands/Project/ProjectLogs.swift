@@ -17,12 +17,12 @@ struct ProjectLogs: Sendable {
   var hasTimestamps = false
   var includes: @Sendable (Warren_V1_LogEntry) -> Bool = { _ in true }
 
-  /// By task, the time of the last line that was read.
+  /// The time of the last line that was read, by task id.
   private final class Positions: Sendable {
     let times = Mutex<[String: Timestamp]>([:])
   }
 
-  /// A node that cannot be reached does not hide the other services.
+  /// Prints the logs of all services, and only then throws if a node was unreachable.
   func print() async throws {
     var failure: (any Error)?
     for service in services {
@@ -65,7 +65,7 @@ struct ProjectLogs: Sendable {
       if let last = printed[entry.taskID], time <= last { return }
       positions.times.withLock { times in
         times[entry.taskID] = max(time, times[entry.taskID] ?? time)
-        // Under the lock, so that the long lines of two services do not mix.
+        // Write under the lock, so that long lines of two services do not interleave.
         if includes(entry) { Terminal.write(bytes: line(entry, width: width)) }
       }
       try Terminal.show("")

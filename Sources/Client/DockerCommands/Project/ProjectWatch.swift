@@ -10,8 +10,8 @@ struct ProjectWatch: Sendable {
   let services: [Warren_V1_Service]
   let client: WarrenClient
 
-  /// It outlasts a restart of the daemon.
-  /// - Parameter goesOn: is told what there is, and ends the watch early by returning false.
+  /// Polls the containers, and tolerates a restart of the daemon.
+  /// - Parameter goesOn: receives the current containers, and ends the watch early by returning false.
   func run(_ goesOn: ([ProjectContainer]) async throws -> Bool) async throws {
     let ids = Set(services.map(\.id))
     var answeredAt = ContinuousClock.now

@@ -2,13 +2,13 @@ import ClusterModel
 import CommandKit
 import SwiftProtobuf
 
-/// The `--format` of Compose and Docker. Of Go's templates it knows `{{.Field.Field}}`, `{{index .Field "key"}}`,
-/// `{{index .Field 0}}`, `{{.Label "key"}}` and `{{.}}`, each also after `json`.
+/// The `--format` option of Compose and Docker. The supported Go templates are `{{.Field.Field}}`, `{{index .Field
+/// "key"}}`, `{{index .Field 0}}`, `{{.Label "key"}}` and `{{.}}`, each optionally after `json`.
 enum RecordFormat {
-  /// For the commands that take no template.
+  /// The formats of the commands that take no template.
   enum Plain: String, Choice { case table, pretty, json }
 
-  /// - Parameter titles: of the columns that are not named after their fields.
+  /// - Parameter titles: the titles of the columns that are not named after their fields.
   static func render(
     _ records: [Google_Protobuf_Struct], template: String, titles: [String: String] = ["RunningFor": "CREATED"]
   ) throws -> String {
