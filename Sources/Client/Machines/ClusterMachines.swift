@@ -3,11 +3,11 @@ package import ClusterModel
 import ClusterSecurity
 import WarrenAPI
 
-/// Finds the way to each node of a cluster by SSH. A machine counts only if it has that node's certificate.
+/// Finds an SSH destination for each node of a cluster. A machine counts only if it has that node's certificate.
 package enum ClusterMachines {
   /// - Parameters:
-  ///   - given: must all be nodes of the cluster.
-  ///   - fallback: its user is tried at the address of each node that is left.
+  ///   - given: destinations that the user named. Each must be a node of the cluster.
+  ///   - fallback: supplies the SSH user for nodes that are tried at their own address.
   ///   - optional: the nodes that may be missing from the result.
   package static func find(
     _ nodes: [ClusterNode], of cluster: ClusterID, given: [SSHDestination] = [], context: SSHContext?,
@@ -44,7 +44,7 @@ package enum ClusterMachines {
 }
 
 extension ClusterNode {
-  /// The one that it advertises, or else its first.
+  /// The address that the node advertises, or else its first address.
   var reachableAddress: String? {
     let advertised = apiAddress.lastIndex(of: ":").map { String(apiAddress[..<$0]) }
     return advertised.flatMap { IPv4Address($0)?.description } ?? description.underlay?.addresses.first ?? advertised

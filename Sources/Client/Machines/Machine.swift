@@ -4,9 +4,9 @@ package import ClusterSecurity
 import Foundation
 import ProgramSupport
 
-/// What a machine says of itself over SSH.
+/// The facts that a machine reports about itself over SSH.
 package struct Machine: Sendable {
-  /// It needs nothing that a minimal Debian lacks, and changes nothing.
+  /// The script that collects the facts. It runs on a minimal Debian, and changes nothing.
   private static let probe = #"""
     . /etc/os-release
     echo "system=$ID ${ID_LIKE:-}"
@@ -44,27 +44,27 @@ package struct Machine: Sendable {
 
   var hostname: String { facts["hostname"] ?? "" }
   var architecture: String { facts["architecture"] ?? "" }
-  /// Equal for two names of one machine.
+  /// Identifies the machine, so that two names for it can be recognised.
   var fingerprint: String { facts["boot"] ?? "" }
   package var isRunning: Bool { facts["unit"] == "active" }
-  /// Names the run of `cluster create` that has started this machine's cluster; empty if none did since its boot.
+  /// The id of the `cluster create` run that started this machine's cluster; empty if none did since the last boot.
   package var setupID: String { facts["setup"] ?? "" }
-  /// Nil unless Warren is installed completely.
+  /// The installed version of Warren, or nil unless the installation is complete.
   var version: String? {
     guard let version = facts["version"], !version.isEmpty else { return nil }
     return ["", "installed", "not-installed", "config-files"].contains(facts["package"]) ? version : nil
   }
 
-  /// The node that it is. Its key stays sealed.
+  /// The node identity in the machine's certificate. Reading it does not unseal the key.
   package var identity: NodeIdentity? {
     facts["identity"].flatMap { Data(base64Encoded: $0) }.flatMap { NodeCredentials.claimedIdentity(inFile: Array($0)) }
   }
 
-  /// Whether it is a node, also if it does not say of which cluster.
+  /// Whether the machine has a node's state, even if its cluster is unknown.
   package var isOccupied: Bool { facts["identity"] != nil || facts["state"] != nil }
 
-  /// The IPv4 address that other nodes dial: that in `network`; else the one that its node advertises, or at which SSH
-  /// has arrived.
+  /// Returns the IPv4 address for other nodes to dial, within `network` if given. The advertised address is preferred,
+  /// then the one that SSH connected to.
   func address(in network: IPv4Subnet?) throws(WarrenError) -> IPv4Address {
     let own = (facts["addresses"] ?? "").split(separator: " ").compactMap { IPv4Address($0) }
     let login = facts["connection"]?.split(separator: " ").dropFirst(2).first.flatMap { IPv4Address($0) }
@@ -87,7 +87,7 @@ package struct Machine: Sendable {
         + "see what an installation by hand needs")
   }
 
-  /// A package would not replace a program that comes earlier in the search path.
+  /// Throws if Warren was installed by hand, because that program would shadow the package's in the search path.
   func requirePackaged() throws(WarrenError) {
     guard let program = facts["program"], !["", "/usr/bin/warren"].contains(program) else { return }
     throw WarrenError(

@@ -4,8 +4,7 @@ import SwiftProtobuf
 package import WarrenAPI
 import WarrenProto
 
-/// Waits until what was decided about a node is so. The manager that is asked may be the one that goes, and falls
-/// silent.
+/// Waits until a change of a node's membership has taken effect. The connected manager may itself be the one leaving.
 package struct MembershipWait {
   let client: WarrenClient
   var patience = Duration.seconds(30)
@@ -15,10 +14,10 @@ package struct MembershipWait {
     self.patience = patience
   }
 
-  /// Between questions: there is no stream of nodes or members that could be followed, and whoever is asked may go.
+  /// The polling interval. No stream reports nodes or members, and the connected manager may leave at any time.
   private static let interval = Duration.milliseconds(200)
 
-  /// False when nobody who could tell answers in time.
+  /// Whether the node has left the cluster. False if no manager confirms that in time.
   package func isGone(_ node: String) async throws -> Bool {
     try await holds {
       do {
@@ -34,7 +33,7 @@ package struct MembershipWait {
     try await holds { try await client.node(node).memberID == 0 }
   }
 
-  /// Whether its daemon has started again after a change of role.
+  /// Whether the node's daemon has restarted after a change of role.
   package func hasRestarted(_ node: String) async throws -> Bool {
     try await holds {
       let now = try await client.node(node)
@@ -46,7 +45,7 @@ package struct MembershipWait {
     try await holds { try await client.node(node).statusWord == "ready" }
   }
 
-  /// - Throws: if the node has declined, or was demoted meanwhile.
+  /// Whether the node becomes a voter in time. Throws if it has declined the promotion, or was demoted meanwhile.
   package func votes(_ node: String) async throws -> Bool {
     try await holds {
       guard try await client.node(node).roles.contains(.manager) else {

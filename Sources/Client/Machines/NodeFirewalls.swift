@@ -14,7 +14,7 @@ package enum NodeFirewalls {
     "open it, or add --open-firewall for ufw; that admits a machine's own address, so for one behind a router's NAT "
     + "admit the router's public address yourself; then run this command again"
 
-  /// A port of a node, at the host under which it is tried.
+  /// A node's port, with the host at which it is tried.
   private struct Target {
     var node: PlannedNode
     var host: String
@@ -25,11 +25,11 @@ package enum NodeFirewalls {
     }
   }
 
-  /// Before a node joins. It does not listen yet, so only a connection to it that gets no answer counts as blocked.
+  /// Checks the ports before a node joins. The node is not listening yet, so only a connection to it that gets no
+  /// answer counts as blocked.
   ///
-  /// A manager behind a NAT knows only its private address. A worker elsewhere then takes the one at which SSH reaches
-  /// that manager.
-  /// - Returns: those addresses.
+  /// A manager behind a NAT knows only its private address, so a worker elsewhere uses the manager's SSH address.
+  /// - Returns: those SSH addresses, by manager.
   static func check(_ joiner: PlannedNode, against members: [PlannedNode]) async throws -> [NodeID: HostPort] {
     let managers = members.filter { $0.isManager && $0.id != joiner.id }
     let ports = joiner.isManager ? [api.port, raft.port] : [api.port]
@@ -59,7 +59,7 @@ package enum NodeFirewalls {
   private static func blocked(
     _ targets: [Target], from source: PlannedNode, isListening: Bool
   ) async throws -> [Target] {
-    // A port that is yielded to a service answers too.
+    // A port that Warren has yielded to a service also accepts connections.
     let script = targets.enumerated().map { index, target in
       let connect = "timeout 5 bash -c 'exec 3<>/dev/tcp/$0/$1' \(target.host.shellQuoted) \(target.port) 2>&1"
       let onRefusal = isListening ? "echo \(index)" : ":"
@@ -71,7 +71,7 @@ package enum NodeFirewalls {
     return targets.indices.filter(failed.contains).map { targets[$0] }
   }
 
-  /// UDP has no answer to wait for, so the mesh itself is the test.
+  /// Checks the UDP port through the state of the mesh, since a UDP probe would get no answer.
   package static func checkMesh(of nodes: Set<NodeID>, _ client: WarrenClient) async throws {
     let deadline = ContinuousClock.now + .seconds(45)
     while true {

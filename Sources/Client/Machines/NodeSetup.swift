@@ -6,9 +6,9 @@ import SwiftProtobuf
 package import WarrenAPI
 import WarrenProto
 
-/// The steps that make a node of a machine. Each finds out whether it is still needed, so any can be repeated.
+/// The steps that turn a machine into a node. Each checks whether it is still needed, so any can be repeated.
 ///
-/// They run only commands that release 0.3.0 has too.
+/// The steps run only commands that release 0.3.0 also has.
 package enum NodeSetup {
   private struct DoctorCheck: Decodable {
     var name: String
@@ -16,7 +16,7 @@ package enum NodeSetup {
     var detail: String
     var fix: String
 
-    /// `cluster create` and `node add` lack the daemon's options, which some fixes name.
+    /// The fix. If it names a daemon option, which `cluster create` and `node add` lack, a note says where to use it.
     var advice: String {
       guard fix.contains("with --") else { return fix }
       return "\(fix); that option is of 'warren cluster init', 'manager join' and 'worker start', "
@@ -55,7 +55,7 @@ package enum NodeSetup {
     guard let checks = try? JSONDecoder().decode([DoctorCheck].self, from: Data(report.utf8)) else {
       throw WarrenError(.failedPrecondition, "warren doctor gives no report on \(machine); run it there")
     }
-    // `NodeFirewalls` tries these ports from the other machines.
+    // Skip the warnings about ports, which `NodeFirewalls` tests from the other machines.
     for check in checks where check.outcome == "warning" && !["cluster ports", "mesh"].contains(check.name) {
       Terminal.warn("\(node.id): \(check.name): \(check.detail); \(check.advice)")
     }
@@ -74,10 +74,10 @@ package enum NodeSetup {
     Terminal.safeLine("✓ Cluster started: \(node.id)")
   }
 
-  /// Returns when the node is ready, and as a manager votes.
+  /// Joins a node, and returns once it is ready and, if it is a manager, votes.
   /// - Parameters:
-  ///   - members: those that SSH reaches, for the check of the ports.
-  ///   - given: the managers' addresses for this node, in place of their own. A node that runs is restarted with them.
+  ///   - members: the existing nodes that SSH reaches, for the port check.
+  ///   - given: the addresses at which this node reaches the managers. A running node is restarted with them.
   /// - Returns: whether the node was given other addresses than the managers' own.
   @discardableResult
   package static func join(
@@ -123,7 +123,7 @@ package enum NodeSetup {
     return "--node-id \(node.id.rawValue.shellQuoted)" + (takesAddress ? " --advertise-addr \(node.address)" : "")
   }
 
-  /// Says that nothing is lost when a step fails.
+  /// Runs the steps, and adds to any error that the command can be run again.
   package static func resumable(_ steps: () async throws -> Void) async throws {
     do { try await steps() } catch let error as WarrenError where !error.message.contains("this command again") {
       throw WarrenError(error.code, "\(error.message); fix that, and run this command again")

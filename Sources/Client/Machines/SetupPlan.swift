@@ -3,20 +3,20 @@ package import ClusterModel
 import ClusterSecurity
 import CommandKit
 
-/// A machine, and the node that it is or becomes.
+/// A machine, and the node that it is or will become.
 package struct PlannedNode: Sendable {
   package let machine: Machine
   package let id: NodeID
   let address: IPv4Address
   package let isManager: Bool
-  /// Nil if the machine has a version that will do.
+  /// The package to install, or nil if the installed version can stay.
   var package: WarrenPackage?
 
   var name: String { "\(id) (\(address))" }
 }
 
 extension PlannedNode {
-  /// A node that the cluster has already.
+  /// Describes a node that is already in the cluster.
   package init(_ node: ClusterNode, on machine: Machine, isManager: Bool, network: IPv4Subnet? = nil) throws {
     let advertised = node.isManager ? node.reachableAddress.flatMap { IPv4Address($0) } : nil
     self.init(
@@ -24,19 +24,19 @@ extension PlannedNode {
   }
 }
 
-/// What `cluster create` and `node add` do to each machine, or why they touch none. Pure.
+/// Plans what `cluster create` and `node add` do to each machine, or refuses before any is changed. Pure.
 package struct SetupPlan {
   package static let resetAdvice = "to use it anyway, run there: systemctl stop warren && warren reset"
 
   package private(set) var nodes: [PlannedNode] = []
 
-  /// An even number of managers survives no more failures than one fewer.
+  /// Returns 1, 3 or 5, because an even number of managers survives no more failures than one fewer.
   package static func managerCount(among machines: Int) -> Int { machines >= 5 ? 5 : machines >= 3 ? 3 : 1 }
 
   /// - Parameters:
   ///   - managers: how many of the first machines become managers.
-  ///   - cluster: the one that machines may belong to already.
-  ///   - id: for a single machine, in place of its host name.
+  ///   - cluster: the cluster that the machines may already belong to.
+  ///   - id: the node id for a single machine, in place of its host name.
   package init(
     _ machines: [Machine], managers: Int, cluster: ClusterID?, packages: [WarrenPackage], network: IPv4Subnet?,
     id: NodeID? = nil
@@ -54,7 +54,7 @@ package struct SetupPlan {
         machine: machine, id: try machine.identity?.node ?? id ?? Self.name(for: machine, among: machines),
         address: try machine.address(in: network),
         isManager: machine.identity.map { $0.role == .manager } ?? (index < managers))
-      // A new version for a node is `cluster upgrade`'s work.
+      // An existing node keeps its version: only `cluster upgrade` changes it.
       if machine.version == nil || machine.version != packages.version && !machine.isOccupied {
         node.package = try packages.fitting(machine)
       }
@@ -68,7 +68,7 @@ package struct SetupPlan {
     }
   }
 
-  /// Cloned machines often share a host name. They are then named as the user has named them.
+  /// Names a node after its host name or, if that is not unique, as with clones, after its SSH destination.
   private static func name(for machine: Machine, among all: [Machine]) throws -> NodeID {
     let isUnique = all.count { $0.hostname == machine.hostname } == 1 && machine.hostname != "localhost"
     let port = machine.destination.port.map { "-\($0)" } ?? ""

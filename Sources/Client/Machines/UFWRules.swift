@@ -33,7 +33,7 @@ package enum UFWRules {
     }
   }
 
-  /// Before a promotion, so that the other managers reach the node as soon as it is one.
+  /// Opens a manager's ports. Call this before the promotion, so that the other managers reach the node at once.
   package static func followPromotion(of id: NodeID, _ context: SSHContext, _ client: WarrenClient) async throws {
     let nodes = try await client.clusterNodes(.defaults)
     guard nodes.contains(where: { $0.id == id && !$0.isManager }) else { return }

@@ -2,7 +2,7 @@ package import ClusterModel
 import WarrenAPI
 package import WarrenProto
 
-/// Decides from one look at the cluster which node is upgraded next, and whether that is safe yet. Pure.
+/// Decides from one snapshot of the cluster which node is upgraded next, and whether that is safe yet. Pure.
 package struct UpgradeProgress {
   package var nodes: [ClusterNode]
   package var info: Warren_V1_GetClusterInfoResponse
@@ -14,7 +14,7 @@ package struct UpgradeProgress {
     self.volumes = volumes
   }
 
-  /// The workers that are down, as at a site where some machine is always off.
+  /// The workers that are down. An upgrade may skip them, since at some sites a machine is always off.
   package var absentWorkers: [ClusterNode] { nodes.filter { $0.state != .ready && !$0.holdsLog } }
 
   package func without(_ skipped: Set<NodeID>) -> UpgradeProgress {
@@ -23,8 +23,7 @@ package struct UpgradeProgress {
     return rest
   }
 
-  /// The only node that is down or half upgraded, in a cluster that is otherwise healthy.
-  /// A failed upgrade leaves it so.
+  /// The one node that is down or half upgraded in an otherwise healthy cluster, as a failed upgrade leaves it.
   package var onlyCasualty: ClusterNode? {
     guard let down = nodes.first(where: { $0.state != .ready }) ?? nodes.first(where: \.hasUnfinishedUpgrade)
     else { return nil }
@@ -34,8 +33,8 @@ package struct UpgradeProgress {
     return rest.obstacle == nil ? down : nil
   }
 
-  /// A node that is down or half upgraded, the managers that follow, the leader, and the workers. The lead then changes
-  /// hands only once.
+  /// Orders the pending nodes: any that is down or half upgraded, then the followers, the leader, and the workers.
+  /// Leadership then changes only once.
   package func order(of pending: Set<NodeID>) -> [ClusterNode] {
     func rank(_ node: ClusterNode) -> Int {
       if node.state != .ready { return -2 }
@@ -45,19 +44,19 @@ package struct UpgradeProgress {
     return nodes.filter { pending.contains($0.id) }.sorted { (rank($0), $0.id) < (rank($1), $1.id) }
   }
 
-  /// Why no node may restart now; nil when all are healthy.
+  /// The reason why no node may restart now, or nil if the cluster is healthy.
   package var obstacle: String? {
     if let node = nodes.first(where: { $0.state != .ready || !$0.runtimeProblem.isEmpty }) {
       return "node \(node.id) is \(node.state == .ready ? "degraded: \(node.runtimeProblem)" : "down")"
     }
-    // A busy cluster is always a few entries ahead of its followers.
+    // Allow some lag: the leader of a busy cluster is always a few entries ahead of its followers.
     if let server = info.servers.first(where: { !$0.healthy || $0.lag > 100 }) {
       return "manager \(server.id) \(server.healthy ? "is catching up" : "does not answer")"
     }
     return volumes.first { $0.standbyStatus.state == "promoting" }.map { "volume \($0.name) is failing over" }
   }
 
-  /// What has happened to the application since `earlier`, which an upgrade must not cause.
+  /// Describes the failovers since `earlier`. An upgrade must not cause any.
   package func failovers(since earlier: UpgradeProgress) -> [String] {
     let before = Dictionary(earlier.volumes.map { ($0.id, $0.standbyStatus.lastFailover) }) { $1 }
     return volumes.filter { $0.standbyStatus.hasLastFailover && $0.standbyStatus.lastFailover != before[$0.id] }
@@ -66,6 +65,6 @@ package struct UpgradeProgress {
 }
 
 extension ClusterNode {
-  /// Such a node may count as ready, and have the new version, although its daemon does not run.
+  /// Whether the node's upgrade is unfinished. The node may then look ready and upgraded although its daemon is down.
   package var hasUnfinishedUpgrade: Bool { orderedRestart?.reason == .upgrade }
 }

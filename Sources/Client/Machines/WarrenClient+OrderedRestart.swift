@@ -7,7 +7,7 @@ import WarrenProto
 extension WarrenClient {
   /// Runs `upgrade` while the leader expects the node's daemon to restart.
   ///
-  /// After a failure the order stays stored, and shows the next run that this node's upgrade is unfinished.
+  /// After a failure the restart order stays stored, which tells the next run that this upgrade is unfinished.
   package func withOrderedRestart<Value: Sendable>(
     of node: NodeID, _ options: CallOptions, upgrade: () async throws -> Value
   ) async throws -> Value {
@@ -17,8 +17,8 @@ extension WarrenClient {
     // An upload or a locked package manager can delay the restart for longer than one order lasts.
     let renewal = Task {
       while true {
-        // A heartbeat, so that the order expires if this client dies. It must be more frequent than the 30 s after
-        // which `NodeConditions` reports the restart as overdue.
+        // Renew the order periodically, so that it expires if this client dies. The interval must be shorter than the
+        // 30 s after which `NodeConditions` reports the restart as overdue.
         try await Task.sleep(for: OrderedRestart.limit / 6)
         // The restart may interrupt this call.
         _ = try? await setUpgrading(true, node, options)

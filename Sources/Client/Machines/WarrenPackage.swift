@@ -4,13 +4,13 @@ import CommandKit
 import Foundation
 import ProgramSupport
 
-/// What is installed on a machine: a Debian package, or this program, of which the machine makes one.
+/// The software to install on a machine: a Debian package, or this program, which the machine then packages.
 package struct WarrenPackage: Equatable, Sendable {
   private static let directory = "/var/cache/warren"
 
   package let version: String
   let architecture: String
-  /// Nil for this program.
+  /// The path of the package file, or nil for this program.
   let file: String?
 
   static var thisProgram: WarrenPackage {
@@ -21,9 +21,9 @@ package struct WarrenPackage: Equatable, Sendable {
     #endif
   }
 
-  /// One for each architecture, all of one version. This program stands in for a missing one of its own version.
+  /// Returns the packages in `files`, which must all have one version, and this program if it has that version too.
   ///
-  /// They are known by their names, because the client may have no dpkg. The machine checks their content.
+  /// Packages are identified by file name, because the client may have no dpkg. The machine checks their content.
   package static func choices(from files: [String]) throws(WarrenError) -> [WarrenPackage] {
     let packages = try files.map { file throws(WarrenError) in
       guard FileManager.default.isReadableFile(atPath: file) else {
@@ -43,8 +43,8 @@ package struct WarrenPackage: Equatable, Sendable {
 
   package func isOlder(than other: String) -> Bool { version.compare(other, options: .numeric) == .orderedAscending }
 
-  /// apt installs what the package depends on and recommends, also where the machine turns recommendations off.
-  /// The package restarts a daemon that runs.
+  /// Installs the package with its dependencies and recommendations, even if the machine turns recommendations off. The
+  /// installation restarts a running daemon.
   package func install(on machine: SSHDestination) async throws {
     let path = file ?? "/proc/self/exe"
     let size = try FileHandle(forReadingFrom: URL(filePath: path)).seekToEnd()
@@ -74,9 +74,9 @@ package struct WarrenPackage: Equatable, Sendable {
     }
   }
 
-  /// Waits for another apt, as runs in the first minutes of a new server. `DPkg::Lock::Timeout` does not cover the lock
-  /// of the lists. A failure is no reason to stop: a site without a mirror may have all that is needed.
-  /// - Returns: why it failed.
+  /// Runs `apt-get update`, after waiting for another apt, which is common on a new server. `DPkg::Lock::Timeout` does
+  /// not cover the lock of the lists.
+  /// - Returns: the reason for a failure. That is not fatal: a site without a mirror may have all that is needed.
   private static func updateLists(on machine: SSHDestination) async throws -> String? {
     let script = "apt-get -qq -o APT::Update::Error-Mode=any update 2>&1 </dev/null || echo failed"
     let deadline = ContinuousClock.now + .seconds(600)
@@ -92,7 +92,7 @@ package struct WarrenPackage: Equatable, Sendable {
     return nil
   }
 
-  /// The package of `make package`, without its manual page, completions and examples.
+  /// The script that builds the package of `make package`, without its manual page, completions and examples.
   private var packagingScript: String {
     let values = [
       "@PREFIX@": "/usr", "@VERSION@": version, "@ARCHITECTURE@": architecture, "@SIZE@": "0",
